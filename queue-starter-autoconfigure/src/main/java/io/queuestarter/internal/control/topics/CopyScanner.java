@@ -27,8 +27,9 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Reads the copies in side and schedule topics, within one time limit. <em>Not
- * thread-safe.</em>
+ * Reads the copies in side and schedule topics for a check, without running or committing
+ * them. All reads of one scanner share a time limit, so the result may be incomplete.
+ * <em>Not thread-safe.</em>
  */
 final class CopyScanner implements AutoCloseable {
 
@@ -45,7 +46,10 @@ final class CopyScanner implements AutoCloseable {
 		this.deadline = new Deadline(limit, cluster.time()::nanoTime);
 	}
 
-	/** The side and schedule topics of some sources that hold records and may be read. */
+	/**
+	 * The side and schedule topics of the given sources, if they hold records and may be
+	 * read.
+	 */
 	static List<TopicState> filledTopics(Queue queue, Collection<String> sources) {
 		List<String> names = sources.stream().flatMap(queue.topics().sideTopics()::allFor).toList();
 		return new TreeMap<>(queue.cluster().topics().quietly().states(names)).values()
@@ -55,7 +59,7 @@ final class CopyScanner implements AutoCloseable {
 	}
 
 	/**
-	 * Visits the copies of a group that its commits do not cover.
+	 * Visits the copies of a group that are not settled according to its commits.
 	 * @return for each partition, the offset up to which it was read
 	 */
 	Map<TopicPartition, Long> read(TopicState topic, String group, Map<TopicPartition, OffsetAndMetadata> commits,
@@ -72,7 +76,7 @@ final class CopyScanner implements AutoCloseable {
 		});
 		Scan scan = this.scanner.scan(starts, ends, Long.MAX_VALUE, this.deadline.remaining(), (copy) -> {
 			ConsumerRecord<byte[], byte[]> record = copy.record();
-			// As in the engine, a copy that names no group belongs to each.
+			// As in the engine, a copy that names no group belongs to every group.
 			if (group.equals(Objects.requireNonNullElse(copy.group(), group))
 					&& !settled.getOrDefault(record.partition(), OffsetRanges.EMPTY).contains(record.offset())) {
 				visitor.accept(record);
@@ -83,12 +87,14 @@ final class CopyScanner implements AutoCloseable {
 		return scan.next();
 	}
 
-	/** The number of copies that were found, for a finding. */
+	/**
+	 * Formats a number of copies for a finding, as a lower bound if the time ran out.
+	 */
 	String describe(long count) {
 		return (this.isComplete ? "" : "at least ") + count;
 	}
 
-	/** Whether the time has sufficed so far. */
+	/** Whether all reads so far have reached the end within the time limit. */
 	boolean isComplete() {
 		return this.isComplete;
 	}

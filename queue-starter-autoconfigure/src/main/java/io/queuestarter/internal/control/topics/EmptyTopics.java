@@ -18,9 +18,10 @@ import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.TopicState;
 
 /**
- * Finds out which topics of a cluster have no records, for all queues of an instance.
- * Many queues may read one source, and each of them checks the side topics of all others.
- * <em>Thread-safe.</em>
+ * Caches which topics of a cluster have no records, for all queues of an instance. Many
+ * queues may read one source, and each of them checks the side topics of all others when
+ * it searches for its own former topics. An answer is never refreshed;
+ * {@link TopicCatalog} replaces this object after a few seconds. <em>Thread-safe.</em>
  */
 final class EmptyTopics {
 
@@ -37,8 +38,8 @@ final class EmptyTopics {
 	}
 
 	/**
-	 * Returns the empty ones of some topics, and asks the broker once for each. A topic
-	 * whose offsets are unknown is not empty.
+	 * Returns which of the given topics are empty. The broker is asked only once for each
+	 * topic. A topic whose offsets are unknown does not count as empty.
 	 */
 	synchronized List<String> among(Collection<String> topics) {
 		List<String> unknown = new ArrayList<>(topics);
@@ -52,6 +53,9 @@ final class EmptyTopics {
 		return found;
 	}
 
+	/**
+	 * A topic is empty if the start offset equals the end offset in all its partitions.
+	 */
 	private List<String> findEmpty(List<String> names) {
 		TopicAdmin admin = this.cluster.topics().quietly();
 		List<TopicState> topics = admin.states(names)

@@ -23,8 +23,12 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
- * One search for {@link FormerTopics}. Names and commits suggest topics; their records
- * decide. <em>Not thread-safe.</em>
+ * One search for topics in which an earlier version, id or configuration of a queue has
+ * left waiting records. {@link FormerTopics} then drains them.
+ * <p>
+ * A topic is a candidate if its name starts with that of a source, is configured as a
+ * former topic, or if the group has offsets in it. That proves nothing, so the headers of
+ * its records decide whether it belongs to the queue. <em>Not thread-safe.</em>
  */
 final class FormerTopicSearch {
 
@@ -39,11 +43,16 @@ final class FormerTopicSearch {
 	/** Topics in which the group has offsets. */
 	private final Set<String> committed;
 
-	/** Topics with a default or configured name. */
+	/**
+	 * Topics that have the default name of a side topic for any queue id, or are
+	 * configured as former topics.
+	 */
 	private final Set<String> named = new HashSet<>();
 
 	/**
-	 * Those of them that no current version writes for this queue id, with their source.
+	 * Topics whose name alone marks them as former topics of this queue, each with its
+	 * source. They are configured as such, or are the numbered retry topics and the park
+	 * topic that an earlier version wrote for this queue id.
 	 */
 	private final Map<String, String> retired = new HashMap<>();
 
@@ -55,7 +64,9 @@ final class FormerTopicSearch {
 		this.committed = commits.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
 	}
 
-	/** Topics that are worth a look. */
+	/**
+	 * The topics that may be former topics of the given sources, and are not in use now.
+	 */
 	Set<String> candidates(Collection<String> sources) {
 		Set<String> candidates = new HashSet<>(this.committed);
 		NavigableSet<String> names = this.catalog.names(this.cluster);
@@ -75,7 +86,8 @@ final class FormerTopicSearch {
 		candidates.addAll(this.named);
 		candidates.removeIf(this.catalog.usedBy(this.cluster, this.queue.group()));
 		candidates.removeIf((name) -> isCurrent(name, names));
-		// Only its records could show that such a topic is the queue's.
+		// Empty topics are dropped if only their records could show that they belong to
+		// the queue.
 		this.catalog.emptyAmong(this.cluster, candidates.stream().filter((name) -> !isLikely(name)).toList())
 			.forEach(candidates::remove);
 		if (!this.named.containsAll(candidates)) {
@@ -91,7 +103,11 @@ final class FormerTopicSearch {
 		return candidates;
 	}
 
-	/** A queue with a pattern knows its targets only after its first assignment. */
+	/**
+	 * Whether a topic is a current side or schedule topic of the queue. This goes by
+	 * name, because a queue with a pattern lists the topics that it writes to only after
+	 * its first assignment.
+	 */
 	private boolean isCurrent(String topic, Set<String> existing) {
 		String source = this.queue.topics().role(topic).source();
 		return existing.contains(source) && this.queue.topics().sideTopics().allFor(source).anyMatch(topic::equals);
@@ -108,12 +124,15 @@ final class FormerTopicSearch {
 		}
 	}
 
-	/** Whether a candidate is probably the queue's, although it cannot be read. */
+	/** Whether name and commits alone suggest that a candidate belongs to the queue. */
 	boolean isLikely(String topic) {
 		return this.retired.containsKey(topic) || (this.named.contains(topic) && this.committed.contains(topic));
 	}
 
-	/** The role of a candidate, or nothing if it is not the queue's. Blocks. */
+	/**
+	 * Reads some records of a candidate, and returns whether it is a side or a schedule
+	 * topic, or nothing if it does not belong to the queue. Waits for the broker.
+	 */
 	Optional<TopicRole> roleOf(TopicState topic) {
 		TopicSample sample = this.catalog.sample(this.cluster, topic).orElse(null);
 		if (sample == null) {
@@ -127,7 +146,8 @@ final class FormerTopicSearch {
 		Predicate<TopicSample.Copy> isOwn = (copy) -> this.queue.topics().consumes(copy.source())
 				&& copy.group().equals(this.queue.group());
 		Optional<TopicSample.Copy> own = sample.copies().stream().filter(isOwn).findAny();
-		// Groups may share a topic, and the sample may have missed this one's records.
+		// Groups may share a topic, and the sample may have missed the records of this
+		// group.
 		if (own.isEmpty() && isLikely(topic.name())
 				&& sample.copies().stream().anyMatch((copy) -> this.queue.topics().consumes(copy.source()))) {
 			own = TopicSample.findUncommitted(this.cluster, topic, this.commits, isOwn);

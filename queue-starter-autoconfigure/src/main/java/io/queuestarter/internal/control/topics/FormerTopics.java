@@ -25,21 +25,27 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**
- * Drains topics that a queue no longer writes to: the retry and park topics of format
- * version 1, and side and schedule topics of an earlier id or name. <em>Confined to the
- * survey</em>, except {@link #searchSoon()}.
+ * Finds and drains topics that a queue no longer writes to, so that the records waiting
+ * there still run. These are the retry and park topics of format version 1, and the side
+ * and schedule topics of an earlier id or name. A finding tells operators when such a
+ * topic can be deleted. <em>Confined to the survey</em>, the task that checks the queue's
+ * topics, except {@link #searchSoon()}.
  */
 final class FormerTopics {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(FormerTopics.class);
 
 	/**
-	 * An instance that left the group may have left a topic, which brokers list a little
-	 * later.
+	 * For this long after startup or {@link #searchSoon()}, every check searches. An
+	 * instance that left the group may have left a topic behind, which the brokers list
+	 * only a little later.
 	 */
 	private static final long EAGER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-	/** Time between later searches. Each lists all topics of the cluster. */
+	/**
+	 * Time between searches otherwise. It is long, because a search lists all topics of
+	 * the cluster.
+	 */
 	private static final long SEARCH_NANOS = TimeUnit.MINUTES.toNanos(5);
 
 	private static final String NOT_READ = "records that wait in topics of an earlier version or id are not processed";
@@ -52,16 +58,19 @@ final class FormerTopics {
 
 	private final Map<String, TopicRole> found = new HashMap<>();
 
-	/** Those with unprocessed records. */
+	/** Former topics with unprocessed records. */
 	private final Set<String> draining = new HashSet<>();
 
-	/** Those without records. Whoever writes to one later may be somebody else. */
+	/**
+	 * Former topics without records. If records appear later, the topic is examined
+	 * again, because somebody else may have written them.
+	 */
 	private final Set<String> empty = new HashSet<>();
 
 	/** The last result of {@link RemovedSources}. */
 	private List<Finding> removed = List.of();
 
-	/** Volatile; time of the last reason to search. */
+	/** Volatile; when a search was last requested. */
 	private volatile long doubtedNanos;
 
 	private long searchedNanos;
@@ -77,7 +86,7 @@ final class FormerTopics {
 		this.catalog = catalog;
 	}
 
-	/** Makes the next looks search for further topics. */
+	/** Makes the checks of the next minute search for more former topics. */
 	void searchSoon() {
 		this.doubtedNanos = this.time.nanoTime();
 	}
@@ -87,10 +96,12 @@ final class FormerTopics {
 	}
 
 	/**
-	 * Reads former topics that hold records.
+	 * Searches for former topics if that is due, and makes the queue read those that hold
+	 * records.
 	 * @param commits commits of the queue's group
 	 * @param grants receives missing permissions
-	 * @return topics that can be deleted, or could not be checked
+	 * @return findings on topics that can be deleted, could not be checked, or belong to
+	 * a removed source
 	 */
 	List<Finding> look(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
 		long now = this.time.nanoTime();
@@ -134,7 +145,11 @@ final class FormerTopics {
 		}
 	}
 
-	/** Forgets a topic that is deleted, or is denied after it was drained. */
+	/**
+	 * Whether a topic may be read. If not, the queue stops reading it. The missing
+	 * permission is reported if records probably wait there; otherwise the topic is
+	 * forgotten.
+	 */
 	private boolean isReadable(TopicState topic, FormerTopicSearch search, MissingGrants grants) {
 		String name = topic.name();
 		if (topic.allows(AclOperation.READ)) {
@@ -156,8 +171,9 @@ final class FormerTopics {
 	}
 
 	/**
-	 * A drained topic is read for as long as it holds records. Otherwise its commits
-	 * would expire, and the records would run again.
+	 * Makes the queue read a former topic, and returns a finding once all its records are
+	 * processed. Even then, the topic is read for as long as it holds records. Otherwise
+	 * its commits would expire, and the records would run again.
 	 */
 	private Optional<Finding> drain(TopicState topic, TopicRole role, Map<TopicPartition, OffsetAndMetadata> commits) {
 		String name = topic.name();

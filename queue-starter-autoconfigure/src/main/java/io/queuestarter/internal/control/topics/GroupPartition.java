@@ -19,7 +19,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
- * A partition of a consumer group, as the broker knows it.
+ * The progress of a consumer group in one partition, as the broker knows it.
  *
  * @param topic topic of the partition
  * @param partition number of the partition
@@ -27,17 +27,16 @@ import io.queuestarter.internal.engine.ledger.AckedSetCodec;
  * does
  * @param committed committed offset, -1 if there is none
  * @param end end offset
- * @param finished number of finished records behind the committed offset
+ * @param finished number of settled records above the committed offset, which the commit
+ * metadata lists
  */
 public record GroupPartition(String topic, int partition, @Nullable String reader, long committed, long end,
 		long finished) {
 
 	/**
-	 * How far a group has read its partitions, and who reads them.
-	 * @param cluster cluster of the group
-	 * @param group a consumer group
-	 * @param places for side and schedule partitions, the source partition whose owner
-	 * reads them
+	 * Asks the broker how far a group has read its partitions, and who reads them.
+	 * @param places for each side and schedule partition, the source partition whose
+	 * owner reads it
 	 * @return all existing partitions that are assigned or have a committed offset
 	 */
 	public static List<GroupPartition> all(KafkaCluster cluster, String group,

@@ -12,9 +12,13 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Repeats the checks for copies that a change of offsets has left behind. They read whole
- * topics, so they take at most a fifth of the time. <em>Confined to the survey</em>,
- * except {@link #startsFrom}.
+ * Schedules two checks for copies that were left behind in side and schedule topics:
+ * after an offset reset of their source ({@link ResetSources}), or by a consumer group
+ * that has stopped ({@link StoppedGroups}).
+ * <p>
+ * The checks read whole topics, so they may use at most a fifth of the time. If they take
+ * 10 seconds, they run every 50 seconds. <em>Confined to the survey</em>, the task that
+ * checks the queue's topics, except {@link #startsFrom}.
  */
 final class LeftCopies {
 
@@ -30,7 +34,7 @@ final class LeftCopies {
 
 	private final StoppedGroups groups;
 
-	/** Set by the consumer threads. */
+	/** Whether the checks must run before they are due. Set by the consumer threads. */
 	private final AtomicBoolean isUrgent = new AtomicBoolean(true);
 
 	private long nextNanos;
@@ -43,12 +47,17 @@ final class LeftCopies {
 		this.groups = new StoppedGroups(queue, catalog);
 	}
 
-	/** Returns whether a survey should follow at once. */
+	/**
+	 * Notes the commits from which newly assigned partitions start. Returns whether a
+	 * survey should run at once, because the offsets may have been reset.
+	 */
 	boolean startsFrom(Map<TopicPartition, OffsetAndMetadata> commits) {
 		return this.resets.startsFrom(commits) && !this.isUrgent.getAndSet(true);
 	}
 
-	/** Waits for the broker. */
+	/**
+	 * Runs both checks if they are due, and reports their findings. Waits for the broker.
+	 */
 	void lookIfDue() {
 		long start = this.queue.time().nanoTime();
 		if (!this.isUrgent.getAndSet(false) && start - this.nextNanos < 0) {

@@ -43,7 +43,6 @@ public final class LogBoundsReader {
 	/**
 	 * Updates the log bounds of all partitions assigned to this instance. Values that the
 	 * broker does not return stay unknown until the next call.
-	 * @param queues the queues
 	 */
 	public static void look(Collection<Queue> queues) {
 		queues.stream().collect(Collectors.groupingBy(Queue::cluster)).forEach(LogBoundsReader::look);
@@ -52,8 +51,6 @@ public final class LogBoundsReader {
 	/**
 	 * Reads the ends of the partitions that are not fetched, so that their lag still
 	 * grows. Waits for the broker.
-	 * @param cluster the cluster
-	 * @param queues queues that read from it
 	 */
 	public static void lookAtPaused(KafkaCluster cluster, Collection<Queue> queues) {
 		for (IsolationLevel isolation : IsolationLevel.values()) {
@@ -102,7 +99,8 @@ public final class LogBoundsReader {
 				IsolationLevel.READ_UNCOMMITTED);
 		Map<TopicPartition, Long> ends = topics.knownOffsets(starts.keySet(), OffsetSpec.latest(),
 				IsolationLevel.READ_UNCOMMITTED);
-		// Asked after the ends are known: below them means that a transaction is open.
+		// The last stable offsets are read after the ends, so a value below the end
+		// proves that a transaction is open.
 		Map<TopicPartition, Long> readable = topics.knownOffsets(ends.keySet(), OffsetSpec.latest(),
 				IsolationLevel.READ_COMMITTED);
 		Map<TopicPartition, LogBounds> bounds = new HashMap<>();

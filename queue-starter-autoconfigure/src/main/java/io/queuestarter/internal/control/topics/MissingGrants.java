@@ -14,7 +14,9 @@ import io.queuestarter.internal.base.cluster.KafkaScripts;
 import io.queuestarter.internal.base.cluster.TopicState;
 
 /**
- * Collects the permissions that a queue lacks, for one message. <em>Not thread-safe.</em>
+ * Collects the Kafka permissions (ACLs) that a queue lacks. They become one message,
+ * which lists the consequences and the shell commands that grant the permissions. <em>Not
+ * thread-safe.</em>
  */
 final class MissingGrants {
 
@@ -27,20 +29,23 @@ final class MissingGrants {
 
 	private boolean isSerious;
 
-	/** A permission without which records or commands are affected. */
+	/** Adds a missing permission without which records or commands are affected. */
 	void needed(ResourceType type, String name, AclOperation operation, String consequence) {
 		this.isSerious = true;
 		add(type, name, operation, consequence);
 	}
 
-	/** The same, if a topic lacks it. */
+	/** Adds a needed permission, unless the topic already allows the operation. */
 	void needed(TopicState topic, AclOperation operation, String consequence) {
 		if (!topic.allows(operation)) {
 			needed(ResourceType.TOPIC, topic.name(), operation, consequence);
 		}
 	}
 
-	/** A permission that a company may well withhold, if a topic lacks it. */
+	/**
+	 * Adds an optional permission, unless the topic already allows the operation. A
+	 * company may withhold such a permission on purpose, so it does not count as serious.
+	 */
 	void optional(TopicState topic, AclOperation operation, String consequence) {
 		if (!topic.allows(operation)) {
 			add(ResourceType.TOPIC, topic.name(), operation, consequence);
@@ -57,7 +62,7 @@ final class MissingGrants {
 		return this.isSerious;
 	}
 
-	/** What is off, and the commands that turn it on; empty if nothing is missing. */
+	/** The message for operators; empty if nothing is missing. */
 	String text(KafkaScripts scripts) {
 		if (this.grants.isEmpty()) {
 			return "";

@@ -30,9 +30,12 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**
- * Finds the topics that a queue has for the side topics of other services, such as
- * {@code trips-audit-retry-billing-retry}. Versions up to 3520198 create them. Their
- * records run like any other waiting ones. <em>Confined to the survey.</em>
+ * Tells operators which nested topics can be deleted. If the topic pattern of the queue
+ * {@code billing} matches {@code trips-audit-retry}, the side topic of another service (a
+ * "neighbour"), then versions up to commit 3520198 create the nested topic {@code
+ * trips-audit-retry-billing-retry} for it. Records that wait there run as usual, so a
+ * topic is listed only once it is drained. <em>Confined to the survey</em>, the task that
+ * checks the queue's topics.
  */
 final class NestedTopics {
 
@@ -50,7 +53,10 @@ final class NestedTopics {
 		this.catalog = catalog;
 	}
 
-	/** Lists those that can be deleted. Waits for the broker. */
+	/**
+	 * Returns a finding with the nested topics that can be deleted, if there are any.
+	 * Waits for the broker.
+	 */
 	Optional<Finding> look() {
 		if (!this.queue.topics().hasPattern() || !this.queue.topics().creates()) {
 			return Optional.empty();
@@ -71,7 +77,10 @@ final class NestedTopics {
 		}
 	}
 
-	/** The neighbour's topic may be deleted already, so the own names show it, too. */
+	/**
+	 * The drained nested topics. Their sources are also derived from the names of this
+	 * queue's side topics, because the neighbour's topic may be deleted already.
+	 */
 	private List<String> drained() {
 		QueueTopics topics = this.queue.topics();
 		Set<String> names = this.catalog.names(this.queue.cluster());
@@ -89,7 +98,9 @@ final class NestedTopics {
 	}
 
 	/**
-	 * A record that still waits in one topic of a source may reach each of the others.
+	 * The topics of one source that can be deleted. There are none while a record waits
+	 * in its side or schedule topic, because that record may still move to any of the
+	 * others.
 	 */
 	private Stream<String> drainedOf(String source, Set<String> names, Predicate<String> isDrained) {
 		// A dead-letter topic with a fixed name serves all sources.
@@ -105,8 +116,9 @@ final class NestedTopics {
 	}
 
 	/**
-	 * Its records decide. Without any, its name does: a record would bring the topics
-	 * back.
+	 * Whether a source is a neighbour's topic, which holds only copies that this queue
+	 * skips. For an empty or deleted source, the name decides. A wrong guess does no
+	 * harm, because the first record would create the queue's topics again.
 	 */
 	private boolean isOfNeighbour(String source) {
 		TopicState topic = this.queue.cluster().topics().quietly().state(source);
@@ -127,8 +139,8 @@ final class NestedTopics {
 	}
 
 	/**
-	 * Each group that has written to the topic or reads it must have committed its end.
-	 * Writers commit nothing in a dead-letter topic, so that must be empty.
+	 * Whether every group that has written to the topic or reads it has committed its
+	 * end. Writers commit nothing in a dead-letter topic, so such a topic must be empty.
 	 */
 	private boolean isDrained(String name, Supplier<Map<String, Map<TopicPartition, OffsetAndMetadata>>> commits) {
 		TopicState topic = this.queue.cluster().topics().quietly().state(name);
@@ -167,7 +179,8 @@ final class NestedTopics {
 				commits.put(group, request.get());
 			}
 			catch (ClusterException ex) {
-				// A denied writer has no commits here, so its topics are not listed.
+				// A denied group counts as having no commits, so the topics that it
+				// wrote to do not count as drained.
 				if (!ex.isDenied()) {
 					throw ex;
 				}

@@ -36,16 +36,22 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * Finds out which copies of one source are skipped when the group has lost its commits,
- * and starts at the end. <em>Not thread-safe.</em>
+ * Decides which copies in the side and schedule topics of one source are skipped when the
+ * group has lost its commits, and starts at the end of the source. Reading all copies
+ * would run old records again, and skipping all would lose the records that still wait.
+ * The result is a commit for each partition, in which everything is settled except the
+ * copies to keep. <em>Not thread-safe.</em>
  */
 /*
- * A record that waits for its time leaves a copy in each partition that it passes. Only
- * its latest copy is kept, so that it runs once. A latest copy in the schedule topic is
- * also kept if it became due while no instance ran: records go on to the side topic
- * before they run.
+ * A record that waits for its due time moves through schedule partitions and then to the
+ * side topic, and leaves a copy in each partition. Only its latest copy is kept, so that
+ * it runs once. For example, a record has copies from 9:00 and 10:00, and is due at
+ * 12:00. A start at 10:30 skips the first copy and keeps the second.
  *
- * Whatever exceeds a limit is kept.
+ * A latest copy in the schedule topic is also kept if it became due while no instance
+ * ran. If the record had run, it would have a later copy in the side topic.
+ *
+ * Copies that cannot be examined within the limits of time and memory are kept.
  */
 public final class OldCopies {
 
@@ -54,13 +60,17 @@ public final class OldCopies {
 	private static final Duration LEAST_TIME = Duration.ofSeconds(1);
 
 	/**
-	 * A copy that was due this long before the last write has run, even if retention has
-	 * deleted its successor.
+	 * A scheduled copy that was due this long before the last write to its topic counts
+	 * as finished, even if retention has deleted the record's next copy.
 	 */
 	private static final long LATE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
 	private static final int MOST_RECORDS = 100_000;
 
+	/**
+	 * Orders the copies of one record. With equal timestamps, the copy in the partition
+	 * with the longer wait is the earlier.
+	 */
 	private static final Comparator<Copy> EARLIEST_FIRST = Comparator.comparingLong(Copy::timestamp)
 		.thenComparing(Copy::waitMillis, Comparator.reverseOrder())
 		.thenComparingLong(Copy::offset);
@@ -72,7 +82,10 @@ public final class OldCopies {
 	/** When a broker last stored a report of the group. */
 	private final Optional<Instant> lastReport;
 
-	/** Of the waits that have a copy which may still have to run. */
+	/**
+	 * The latest copy of each wait. A wait is tracked from its first copy that may still
+	 * have to run.
+	 */
 	private final Map<Wait, Copy> latest = new HashMap<>();
 
 	/** For each partition, the offset from which all copies are kept. */
@@ -92,14 +105,18 @@ public final class OldCopies {
 			.filter(Instant.EPOCH::isBefore);
 	}
 
-	/** Leaves out sources that have a commit, or no copies. Waits for the broker. */
+	/**
+	 * Returns the copies to skip for each source that has such copies and no commit.
+	 * Waits for the broker.
+	 */
 	public static List<SkippedCopies> find(Queue queue, Set<String> sources) {
 		SideTopics names = queue.topics().sideTopics();
 		List<TopicState> topics = new ArrayList<>(CopyScanner.filledTopics(queue, withoutCommits(queue, sources)));
 		if (topics.isEmpty()) {
 			return List.of();
 		}
-		// A finished copy in the side topic is noted only if it succeeds a known one.
+		// Schedule topics are read first, because a finished copy in the side topic is
+		// noted only if an earlier copy of its record is known.
 		topics.sort(Comparator.comparing((topic) -> !names.keepsTime(topic.name())));
 		Map<String, OldCopies> bySource = new TreeMap<>();
 		// The consumer does not poll meanwhile, and startup has checked that it may pause
@@ -139,9 +156,10 @@ public final class OldCopies {
 	}
 
 	/**
-	 * A time that has come even if this host's clock is ahead, which a starting instance
-	 * cannot know yet. Without reports, that is about the time of the last copy.
-	 * Scheduled records reach the side topic shortly before they are due.
+	 * A time that has certainly passed. This host's clock may be ahead, which a starting
+	 * instance cannot know yet. So this is the time of the group's last report or,
+	 * without reports, about the time of the last copy. A margin is added to the latter,
+	 * because scheduled records reach the side topic shortly before they are due.
 	 */
 	private long provenMillis(TopicState side) {
 		return this.lastReport.map(Instant::toEpochMilli).orElseGet(() -> lastWriteMillis(side) + Schedule.NEAR_MILLIS);
@@ -176,7 +194,10 @@ public final class OldCopies {
 		}
 	}
 
-	/** Only what this group has written in a known format is skipped. */
+	/**
+	 * Whether a copy names its group and has a known format. Other copies never count as
+	 * finished.
+	 */
 	private static boolean isKnown(ConsumerRecord<?, ?> record) {
 		return CopyFormat.isReadable(record)
 				&& record.headers().lastHeader(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP) != null;
@@ -215,6 +236,10 @@ public final class OldCopies {
 	private record Wait(Origin origin, int merges, int attempts) {
 	}
 
+	/**
+	 * A copy. {@code waitMillis} is the wait of its schedule partition, or -1 in the side
+	 * topic.
+	 */
 	private record Copy(TopicPartition partition, long offset, long timestamp, long waitMillis, boolean mayRun) {
 	}
 

@@ -24,18 +24,20 @@ import io.queuestarter.internal.engine.deadletter.WriterLabel;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Finds records that wait in side and schedule topics of a source that the group no
- * longer reads. They are not run, because the handler may no longer understand them.
+ * Finds records that wait in the side and schedule topics of a source that the group no
+ * longer reads. They are reported as findings but not run, because the handler may no
+ * longer understand them.
  *
  * @param queue the queue that reports them
  * @param catalog the topics of its cluster
  * @param commits the commits of its group
- * @param earlier the last result, whose topics are not read again
+ * @param earlier the findings of the previous check, whose topics need not be searched
+ * again
  */
 record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, OffsetAndMetadata> commits,
 		List<Finding> earlier) {
 
-	/** Waits for the broker. */
+	/** Returns a finding for each topic with such records. Waits for the broker. */
 	List<Finding> find() {
 		KafkaCluster cluster = this.queue.cluster();
 		Predicate<String> isUsed = this.catalog.usedBy(cluster, this.queue.group());
@@ -48,7 +50,8 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 		if (sources.isEmpty()) {
 			return List.of();
 		}
-		// Instances with other settings or other queues may read them.
+		// Other members of the group may still read these sources, with other settings
+		// or queues.
 		List<String> assigned = cluster.groups()
 			.members(this.queue.group())
 			.stream()
@@ -62,7 +65,10 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 			.toList();
 	}
 
-	/** Those with the configured name, or the default name for any id. */
+	/**
+	 * The existing side and schedule topics of a source: those with the configured name,
+	 * or with the default name for any queue id.
+	 */
 	private Stream<String> topicsOf(String source) {
 		NavigableSet<String> names = this.catalog.names(this.queue.cluster());
 		Stream<String> usual = names.subSet(source, source + Character.MAX_VALUE)
@@ -83,7 +89,7 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 							.flatMap((sample) -> sample.copies().stream())
 							.anyMatch(isOwn));
 		long count = mayBeOwn ? uncommitted(topic) : 0;
-		// Another group may share the topic.
+		// The count alone proves nothing, because another group may share the topic.
 		boolean waits = count > 0 && (this.earlier.stream().anyMatch((finding) -> name.equals(finding.topic()))
 				|| TopicSample.findUncommitted(cluster, topic, this.commits, isOwn).isPresent());
 		return !waits ? Optional.empty() : Optional

@@ -21,12 +21,16 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Finds moved records that still run, although somebody has set the offsets of their
- * source past them. <em>Confined to the survey</em>, except {@link #startsFrom}.
+ * Reports records in side and schedule topics that still run, although somebody has reset
+ * the offsets of their source past them. For example, an operator resets {@code trips-0}
+ * to 900 to drop a backlog, but a copy of offset 850 waits in the side topic.
+ * <em>Confined to the survey</em>, the task that checks the queue's topics, except
+ * {@link #startsFrom}.
  */
 /*
- * Kafka's tools commit neither metadata nor a leader epoch. A queue that has moved a
- * record has polled it, and so commits its epoch, if the cluster has epochs at all.
+ * A reset is recognized by its commit: Kafka's tools commit neither metadata nor a leader
+ * epoch. A queue that has moved a record has polled it, and so commits its epoch, if the
+ * cluster has epochs at all.
  */
 final class ResetSources {
 
@@ -34,7 +38,10 @@ final class ResetSources {
 
 	private final Queue queue;
 
-	/** Offsets that may have been set from outside, until no copy below them waits. */
+	/**
+	 * Source offsets that may come from a reset. They are kept until no copy of an
+	 * earlier record waits.
+	 */
 	private final Map<TopicPartition, Long> resets = new ConcurrentHashMap<>();
 
 	/** Whether the current search has read all copies. */
@@ -45,7 +52,8 @@ final class ResetSources {
 	}
 
 	/**
-	 * Notes the commits before the queue changes them. Returns whether any is suspect.
+	 * Notes the commits of newly assigned partitions, before the queue changes them.
+	 * Returns whether any of these partitions may have been reset.
 	 */
 	boolean startsFrom(Map<TopicPartition, OffsetAndMetadata> commits) {
 		commits.forEach((partition, commit) -> {
@@ -57,10 +65,10 @@ final class ResetSources {
 		return !Collections.disjoint(this.resets.keySet(), commits.keySet());
 	}
 
-	/** Waits for the broker. */
+	/** Returns a finding for each topic with such records. Waits for the broker. */
 	List<Finding> find() {
 		Map<TopicPartition, Long> known = new HashMap<>(this.resets);
-		// The next owner of a partition counts its copies.
+		// Each instance counts only the copies of the partitions that it owns now.
 		known.keySet()
 			.retainAll(this.queue.partitions().stream().map(PartitionView::partition).collect(Collectors.toSet()));
 		this.isComplete = true;
@@ -82,6 +90,8 @@ final class ResetSources {
 		try (CopyScanner scanner = new CopyScanner(cluster, LIMIT)) {
 			scanner.read(topic, group, cluster.groups().commits(group), (copy) -> {
 				Origin origin = Origin.written(copy);
+				// On a cluster without leader epochs, the queue's own commits look like
+				// resets.
 				if (copy.leaderEpoch().isPresent() && origin.offset() < known
 					.getOrDefault(new TopicPartition(origin.topic(), origin.partition()), 0L)) {
 					count.increment();

@@ -23,9 +23,14 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * Finds out which partitions the side and schedule topics have, so that the consumers can
- * read them. It sends no request while these topics are empty. <em>Confined to its
- * check</em>, except {@link #surveyed()}.
+ * Keeps the placement of side and schedule partitions up to date. The group does not
+ * subscribe to them. Instead, each is "placed" with a source partition, whose owner reads
+ * it. This task supplies {@link SideTopics} with the partition counts for that, and with
+ * the "orphans": topics whose source does not exist, so that the group must subscribe to
+ * them.
+ * <p>
+ * It sends no request while the side and schedule topics are empty. <em>Confined to its
+ * task</em>, except {@link #surveyed()}.
  */
 public final class SidePlacement {
 
@@ -33,7 +38,10 @@ public final class SidePlacement {
 
 	private static final Duration USUAL = Duration.ofSeconds(15);
 
-	/** While the group rebalances, or an instance of an earlier version is in it. */
+	/**
+	 * The interval after a failure, while the group rebalances, or while an instance of
+	 * an earlier version is in it.
+	 */
 	private static final Duration SOON = Duration.ofSeconds(1);
 
 	private static final int FAILURES_UNTIL_FINDING = 3;
@@ -42,12 +50,17 @@ public final class SidePlacement {
 
 	private final SideTopics topics;
 
-	/** Whether the queue knows if it can use its side topics. */
+	/**
+	 * Whether the topics have been checked (surveyed) once, so that the queue knows if it
+	 * can use its side topics.
+	 */
 	private final AtomicBoolean isSurveyed = new AtomicBoolean();
 
 	private int failures;
 
-	/** Topics that were not missing from the start. */
+	/**
+	 * Topics that have been seen to exist. If one of them is missing, it was deleted.
+	 */
 	private final Set<String> existed = new HashSet<>();
 
 	public SidePlacement(Queue queue, SideTopics topics) {
@@ -55,12 +68,17 @@ public final class SidePlacement {
 		this.topics = topics;
 	}
 
-	/** Returns whether this was the first survey. */
+	/**
+	 * Notes that the topics have been surveyed. Returns whether this was the first time.
+	 */
 	public boolean surveyed() {
 		return !this.isSurveyed.getAndSet(true);
 	}
 
-	/** Returns the time until the next look. Waits for the broker. */
+	/**
+	 * Updates the placement, and returns the time until the next update. Waits for the
+	 * broker.
+	 */
 	public Duration look() {
 		if (!this.isSurveyed.get()) {
 			return USUAL;
@@ -81,7 +99,11 @@ public final class SidePlacement {
 		}
 	}
 
-	/** Returns whether nothing is about to change. */
+	/**
+	 * Places the partitions of the given topics, except those that the group has assigned
+	 * to a member. Returns whether the result is stable, so that the next update can
+	 * wait.
+	 */
 	private boolean place(Set<String> read) {
 		if (read.isEmpty()) {
 			this.topics.orphans(read);
@@ -114,7 +136,11 @@ public final class SidePlacement {
 		return !topic.isDenied() && !topic.exists();
 	}
 
-	/** A write to a deleted topic would wait a minute before it fails and creates it. */
+	/**
+	 * If a topic was deleted, logs how many records are lost. If records are being moved,
+	 * it also creates the topic again, because their write would wait a minute before it
+	 * fails and creates the topic.
+	 */
 	private void checkExists(TopicState topic) {
 		if (!isAbsent(topic)) {
 			this.existed.add(topic.name());
@@ -152,8 +178,8 @@ public final class SidePlacement {
 	}
 
 	/**
-	 * Partitions of the group's members. Instances of earlier versions subscribe to side
-	 * and schedule topics.
+	 * The partitions that the group has assigned to its members. They may include side
+	 * and schedule partitions, because instances of earlier versions subscribe to them.
 	 * @return the partitions, or {@code null} during a rebalance, when Kafka lists none
 	 */
 	private @Nullable Set<TopicPartition> assigned() {
@@ -168,7 +194,8 @@ public final class SidePlacement {
 		}
 		catch (ClusterException ex) {
 			if (ex.isDenied() || ex.isUnsupported()) {
-				// A second reader would only repeat records.
+				// Assume that none is assigned. At worst, a partition then has two
+				// readers, and records run twice.
 				return new HashSet<>();
 			}
 			throw ex;

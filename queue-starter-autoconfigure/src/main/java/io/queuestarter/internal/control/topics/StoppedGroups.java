@@ -26,15 +26,19 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * Finds records that another group has left in the queue's side and schedule topics, as
- * after the group was renamed. They are not run, because they may be those of another
- * service. <em>Confined to the survey.</em>
+ * Finds records that another consumer group has left in the queue's side and schedule
+ * topics, typically because the group was renamed. They are reported as findings but not
+ * run, because they may belong to another service. <em>Confined to the survey</em>, the
+ * task that checks the queue's topics.
  */
 final class StoppedGroups {
 
 	private static final Duration LIMIT = Duration.ofSeconds(5);
 
-	/** For so long, instances with the old name may run beside those with the new one. */
+	/**
+	 * For this long after startup, instances with the old group name may still run and
+	 * write copies.
+	 */
 	private static final long DEPLOYMENT_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
 	private static final int MOST_RECORDS = 100_000;
@@ -45,12 +49,17 @@ final class StoppedGroups {
 
 	private final long startMillis;
 
-	/** Topics that held records at the first look; only those can be inherited. */
+	/**
+	 * The topics still to check. Only a topic that already held records at its first
+	 * check can have been inherited from another group.
+	 */
 	private final List<String> inherited = new ArrayList<>();
 
 	private final Set<String> seenSources = new HashSet<>();
 
-	/** Pairs of group and topic that need no further look. */
+	/**
+	 * Pairs of group and topic in which no record waits, and which are not checked again.
+	 */
 	private final Set<List<String>> cleared = new HashSet<>();
 
 	StoppedGroups(Queue queue, TopicCatalog catalog) {
@@ -59,7 +68,10 @@ final class StoppedGroups {
 		this.startMillis = queue.time().now().toEpochMilli();
 	}
 
-	/** Waits for the broker. */
+	/**
+	 * Returns a finding for each stopped group and topic with waiting records. Waits for
+	 * the broker.
+	 */
 	List<Finding> find() {
 		KafkaCluster cluster = this.queue.cluster();
 		List<String> added = this.queue.topics()
@@ -95,7 +107,8 @@ final class StoppedGroups {
 
 	private Optional<Finding> examine(TopicState topic, String group) {
 		GroupAdmin groups = this.queue.cluster().groups().quietly();
-		// The list has only permitted groups, so the broker logs no denial.
+		// The list has only groups that this application may see. Checking it first
+		// avoids a denied request, which the broker would log.
 		boolean isVisible = groups.names().contains(group);
 		if (isVisible && !groups.members(group).isEmpty()) {
 			return Optional.empty();
@@ -127,8 +140,9 @@ final class StoppedGroups {
 	}
 
 	/**
-	 * Without commits, only a due time shows that a record waits. Returns 0 if the group
-	 * still writes.
+	 * Counts the records that were not due at startup. If the commits of a group cannot
+	 * be read, only the due time shows that a record waits. Returns 0 if the group still
+	 * writes, because it has not stopped then.
 	 */
 	private long countNotDue(CopyScanner scanner, TopicState topic, String group) {
 		Set<Origin> records = new HashSet<>();

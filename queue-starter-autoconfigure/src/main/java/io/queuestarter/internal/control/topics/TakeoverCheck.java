@@ -18,8 +18,10 @@ import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Warns once if a queue seems to replace a plain listener, and would not keep its offsets
- * or its order. <em>Confined to its task</em>, except {@link #startsFrom}.
+ * Warns once if a queue seems to replace a plain {@code @KafkaListener}, and behaves
+ * differently in one of two ways. Either its group has no offsets while a group named
+ * like its id has some, or it continues from a plain consumer's offsets and {@code
+ * ordering} is not set. <em>Confined to its task</em>, except {@link #startsFrom}.
  */
 public final class TakeoverCheck {
 
@@ -39,8 +41,9 @@ public final class TakeoverCheck {
 	}
 
 	/**
-	 * Notes the commits before the queue changes them. Returns whether they are the
-	 * first.
+	 * Notes the commits of newly assigned partitions, before the queue changes them.
+	 * Returns whether this is the first assignment of source partitions, the only one
+	 * that is checked.
 	 */
 	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		List<TopicPartition> sources = partitions.stream()
@@ -55,12 +58,15 @@ public final class TakeoverCheck {
 		return !this.isDone && this.first.get() != null;
 	}
 
-	/** A survey has found none of the topics that a queue creates at its first start. */
+	/**
+	 * Notes that the topics which a queue creates at its first start were all missing, so
+	 * the queue has probably never run.
+	 */
 	void lacksTopics() {
 		this.lackedTopics = true;
 	}
 
-	/** Waits for the broker. */
+	/** Runs the check if it is due. Waits for the broker. */
 	void look() {
 		Start start = this.first.get();
 		if (this.isDone || start == null) {
@@ -80,8 +86,10 @@ public final class TakeoverCheck {
 	}
 
 	/**
-	 * A queue that has finished all records commits no metadata either, but a leader
-	 * epoch.
+	 * Whether the commits seem to come from a plain consumer. Empty metadata is not
+	 * enough, because a queue that has finished all records commits none either. So the
+	 * leader epoch, which a queue commits, must be missing too, unless the queue has
+	 * never run.
 	 */
 	private boolean areOfPlainConsumer(List<OffsetAndMetadata> commits) {
 		return commits.stream().anyMatch((commit) -> commit.offset() > 0) && commits.stream()
@@ -92,7 +100,8 @@ public final class TakeoverCheck {
 		String id = this.queue.id();
 		GroupAdmin groups = this.queue.cluster().groups().quietly();
 		try {
-			// The list has only permitted groups, so the broker logs no denial.
+			// The list has only groups that this application may see. Checking it first
+			// avoids a denied request, which the broker would log.
 			if (!id.equals(this.queue.group()) && groups.names().contains(id)
 					&& !Collections.disjoint(groups.commits(id).keySet(), partitions)) {
 				LOGGER

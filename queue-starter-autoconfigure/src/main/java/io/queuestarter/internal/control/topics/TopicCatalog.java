@@ -23,8 +23,10 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * What the queues of an instance know about other topics than their own. They share it,
- * so that a hundred queues ask no more than one. <em>Thread-safe.</em>
+ * Knowledge that all queues of an instance share: which topics exist, who wrote their
+ * records, and which topics and circuit breakers the other queues use. Answers of the
+ * broker are cached, so that a hundred queues send no more requests than one queue.
+ * <em>Thread-safe.</em>
  */
 public final class TopicCatalog {
 
@@ -34,7 +36,10 @@ public final class TopicCatalog {
 
 	private final Map<KafkaCluster, Listing> listings = new ConcurrentHashMap<>();
 
-	/** By the identity of the topic. Who writes a topic does not change. */
+	/**
+	 * By the identity of the topic. A sample never expires, because the writers of a
+	 * topic are assumed not to change.
+	 */
 	private final Map<String, TopicSample> samples = new ConcurrentHashMap<>();
 
 	public void add(Queue queue) {
@@ -53,7 +58,10 @@ public final class TopicCatalog {
 			.collect(Collectors.toSet());
 	}
 
-	/** Tells the sources and targets of this instance's queues in a group. */
+	/**
+	 * Returns a test for whether any queue of a group on this instance consumes a topic
+	 * or writes to it.
+	 */
 	Predicate<String> usedBy(KafkaCluster cluster, String group) {
 		List<Queue> own = this.queues.stream()
 			.filter((queue) -> queue.group().equals(group) && queue.cluster().address().equals(cluster.address()))
@@ -66,7 +74,7 @@ public final class TopicCatalog {
 	}
 
 	/**
-	 * Dead-letter topics of a queue that another queue of this instance has, too.
+	 * The dead-letter topics that a queue shares with another queue of this instance.
 	 */
 	public Set<String> sharedDeadLetterTopics(Queue queue) {
 		return this.queues.stream()
@@ -82,7 +90,7 @@ public final class TopicCatalog {
 		return listing(cluster).names();
 	}
 
-	/** Those of some topics that had no records a few seconds ago. May block. */
+	/** Returns which of the given topics had no records a few seconds ago. May block. */
 	List<String> emptyAmong(KafkaCluster cluster, Collection<String> topics) {
 		return listing(cluster).empty().among(topics);
 	}
@@ -97,7 +105,10 @@ public final class TopicCatalog {
 		return last;
 	}
 
-	/** Returns nothing if the topic is empty. May block. */
+	/**
+	 * Who wrote the first and last records of a topic, or nothing if the topic is empty.
+	 * May block.
+	 */
 	Optional<TopicSample> sample(KafkaCluster cluster, TopicState topic) {
 		TopicSample sample = this.samples.get(topic.identity());
 		List<TopicPartition> filled = (sample != null) ? List.of() : List.copyOf(ends(cluster, topic).keySet());

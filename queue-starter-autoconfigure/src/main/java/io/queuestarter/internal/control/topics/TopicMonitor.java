@@ -18,8 +18,11 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Repeats the {@link TopicSurvey} of one queue, and reports its findings. <em>Confined to
- * its task</em>, except {@link #searchSoon()} and {@link #startsFrom}.
+ * Runs the recurring checks of one queue's topics, and reports their findings. The main
+ * check is the {@link TopicSurvey}, which creates missing topics and checks permissions.
+ * The others search for topics and copies that an earlier version, configuration or group
+ * has left, and for mistakes in replacing a plain listener. <em>Confined to its
+ * task</em>, except {@link #searchSoon()} and {@link #startsFrom}.
  */
 public final class TopicMonitor {
 
@@ -27,7 +30,10 @@ public final class TopicMonitor {
 
 	private static final Duration SURVEY = Duration.ofSeconds(30);
 
-	/** Time between two surveys while something is wrong. */
+	/**
+	 * Time between two surveys while something is wrong, or a former topic is being
+	 * drained.
+	 */
 	private static final Duration SURVEY_SOON = Duration.ofSeconds(10);
 
 	private static final Duration SECOND_TRY = Duration.ofSeconds(1);
@@ -45,7 +51,10 @@ public final class TopicMonitor {
 	/** Runs in each survey, once missing topics are created. */
 	private final Runnable prepared;
 
-	/** The last message about optional permissions. */
+	/**
+	 * The last message about missing permissions, so that it is logged only once; empty
+	 * if none is missing.
+	 */
 	private String hint = "";
 
 	private boolean hasFailed;
@@ -60,20 +69,28 @@ public final class TopicMonitor {
 	}
 
 	/**
-	 * Notes the commits before the queue changes them. Returns whether a survey should
-	 * follow.
+	 * Notes the commits of newly assigned partitions, before the queue changes them.
+	 * Returns whether a survey should run at once.
 	 */
 	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		boolean areFirst = this.takeover.startsFrom(partitions, commits);
 		return this.left.startsFrom(commits) || areFirst;
 	}
 
-	/** Makes the next surveys search for former topics. */
+	/**
+	 * Makes the next surveys search for topics that the queue wrote to under an earlier
+	 * version, id or name.
+	 */
 	public void searchSoon() {
 		this.former.searchSoon();
 	}
 
-	/** Returns the time until the next survey. Waits for the broker. */
+	/**
+	 * Runs the checks, and returns the time until the next survey. Waits for the broker.
+	 * @param maySkip whether the queue is idle enough to skip this survey
+	 * @param readsCommands whether the queue can read its commands, so that this
+	 * permission needs no check
+	 */
 	public Duration survey(BooleanSupplier maySkip, boolean readsCommands) {
 		if (this.hint.isEmpty() && !this.former.isDraining() && !this.takeover.isDue() && maySkip.getAsBoolean()) {
 			return SURVEY;
@@ -111,7 +128,10 @@ public final class TopicMonitor {
 		return isCalm ? SURVEY : SURVEY_SOON;
 	}
 
-	/** One failure is normal: a broker may not know yet what another has described. */
+	/**
+	 * Reports a failure only if it repeats. One failure is normal, because a broker may
+	 * not know a topic yet that another broker has described.
+	 */
 	private Duration failed(QueueException error) {
 		if (!this.hasFailed) {
 			this.hasFailed = true;

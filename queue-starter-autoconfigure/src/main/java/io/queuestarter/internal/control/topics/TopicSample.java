@@ -34,9 +34,10 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * What the first and last records of a topic say about who wrote it. A name alone proves
- * nothing: {@code trips-eu-billing-retry} may belong to {@code trips} or to
- * {@code trips-eu}.
+ * Who wrote a topic, judging by the headers of the first and last ten records of some
+ * partitions. A queue uses this to recognize its own former topics, and those of others.
+ * A name alone proves nothing: {@code trips-eu-billing-retry} may belong to {@code trips}
+ * or to {@code trips-eu}.
  *
  * @param copies the different kinds of copies that were found
  * @param hasOthers whether a record was found that no queue wrote
@@ -74,7 +75,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	}
 
 	/**
-	 * Searches the records behind the commits of a group.
+	 * Finds any matching copy at or after the committed offsets of a group.
 	 * @throws QueueException if they cannot be read in time
 	 */
 	static Optional<Copy> findUncommitted(KafkaCluster cluster, TopicState topic,
@@ -101,9 +102,10 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 
 	/**
 	 * Whether the topic holds nothing but waiting records. Dead letters have nearly the
-	 * same headers.
-	 * @param isCommitted whether the group has read the topic, which it does not do with
-	 * dead letters
+	 * same headers, so ambiguous copies alone are enough only if the group has read the
+	 * topic.
+	 * @param isCommitted whether the group has offsets in the topic, which it never has
+	 * in a dead-letter topic
 	 */
 	boolean isOnlyWaiting(boolean isCommitted) {
 		Set<Shape> shapes = this.copies.stream().map(Copy::shape).collect(Collectors.toSet());
@@ -111,7 +113,11 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 				&& (isCommitted || shapes.contains(Shape.WAITING) || shapes.contains(Shape.SCHEDULED));
 	}
 
-	/** What the headers of a copy allow. */
+	/**
+	 * What a copy is, judging by its headers: a record in a schedule topic, a record that
+	 * waits in a side topic, or a dead letter. The last two cannot always be
+	 * distinguished.
+	 */
 	enum Shape {
 
 		SCHEDULED, WAITING, WAITING_OR_DEAD, DEAD
@@ -133,7 +139,8 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 			ConsumerRecord<?, ?> record = copy.record();
 			boolean isScheduled = record.topic().endsWith(SideTopics.SCHEDULED)
 					&& TypedHeaders.last(record.headers(), QueueSchedule.HEADER) != null;
-			// Spring Kafka's dead letters have no listener either, but an exception.
+			// A record that was moved without a failure names no listener. Spring
+			// Kafka's dead letters name none either, but they have an exception.
 			boolean isHealthy = copy.listener() == null
 					&& record.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_FQCN) == null;
 			if (group == null || source == null || (!isScheduled && !isHealthy && copy.listener() == null)) {
@@ -144,8 +151,9 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 		}
 
 		/**
-		 * Format version 1 gave both counts to waiting records, and only counts above 0
-		 * to dead letters.
+		 * Classifies a copy that names its listener. Format version 1 wrote the counts of
+		 * both retries and timeouts to waiting records, but only counts above 0 to dead
+		 * letters. So a count of 0 proves that the record waits.
 		 */
 		private static Shape shapeOf(DeadLetter copy) {
 			List<String> counts = List.of(DeadLetterHeaders.RETRIES, DeadLetterHeaders.TIMEOUTS);

@@ -34,8 +34,10 @@ import io.queuestarter.internal.engine.deadletter.TargetTopic;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**
- * One check of a queue's topics and permissions. It creates missing topics, and finds the
- * side and schedule topics that hold records. <em>Not thread-safe.</em>
+ * One check of a queue's topics and permissions. It creates missing "targets", the topics
+ * that the queue writes to, and finds the side and schedule topics that hold records. It
+ * also collects missing permissions, and findings on targets that are unusable or less
+ * safe than their source. <em>Not thread-safe.</em>
  */
 final class TopicSurvey {
 
@@ -102,14 +104,20 @@ final class TopicSurvey {
 		compareWithSources();
 	}
 
-	/** The dead-letter topic may be that of a neighbour, so side topics go first. */
+	/**
+	 * Whether all side topics are missing. Dead-letter topics are checked only if the
+	 * queue has no side topics, because another service may have created them.
+	 */
 	private boolean lacksOwnTopics() {
 		Destination.Kind kind = this.topics.sideTopics().exist() ? Destination.Kind.SIDE : Destination.Kind.DEAD_LETTER;
 		List<TargetTopic> own = this.targets.stream().filter((target) -> target.kind() == kind).toList();
 		return !own.isEmpty() && own.stream().allMatch((target) -> state(target.name()).description() == null);
 	}
 
-	/** Whether no topic showed that the queue has run before. */
+	/**
+	 * Whether the topics that a queue creates were all missing, which suggests its first
+	 * start.
+	 */
 	boolean lackedTopics() {
 		return this.lackedTopics;
 	}
@@ -126,7 +134,11 @@ final class TopicSurvey {
 		return Objects.requireNonNull(this.states.get(topic));
 	}
 
-	/** Nobody should be asked to create or grant a topic for a neighbour's side topic. */
+	/**
+	 * Whether a target is missing, and all its sources look like side topics of another
+	 * service that the pattern has matched. Nobody should be asked to create such a
+	 * target, or to grant permissions for it.
+	 */
 	private boolean isUnneeded(TargetTopic target) {
 		return state(target.name()).description() == null && !this.topics.sideTopics().isRead(target.name())
 				&& target.sources().stream().allMatch(this.topics::isLikelyOfNeighbour);
@@ -164,8 +176,9 @@ final class TopicSurvey {
 	}
 
 	/**
-	 * Reads side and schedule topics that hold records, because the instance that wrote
-	 * them may have stopped. Also those with commits, which only their reader renews.
+	 * Makes the queue read the side and schedule topics that hold records, because the
+	 * instance that wrote them may have stopped. Topics with commits are read too,
+	 * because only their reader keeps these commits from expiring.
 	 */
 	private void findWaitingRecords(Set<TopicPartition> committed) {
 		List<TopicPartition> partitions = this.targets.stream()
@@ -208,7 +221,10 @@ final class TopicSurvey {
 					this.cluster.time().now(), found.text(this.group, this.cluster.scripts()))));
 	}
 
-	/** Returns nothing if the group is denied. */
+	/**
+	 * Reads the commits of a group. If that is denied, notes the missing permission and
+	 * returns nothing.
+	 */
 	private Optional<Map<TopicPartition, OffsetAndMetadata>> commitsOf(String name, String consequence) {
 		try {
 			return Optional.of(this.cluster.groups().quietly().commits(name));
