@@ -19,20 +19,24 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * How far back a search from the newest dead letter has come, as text: for each
- * partition, the lowest offset that it has passed.
+ * The paging cursor of a search that returns the newest dead letters first. For each
+ * partition, it holds the offset below which the next page continues. The text is {@code
+ * newest}, followed by these offsets, compressed and in URL-safe Base64.
  */
 final class BackwardCursor {
 
 	private static final int MOST_PARTITIONS = 100_000;
 
-	/** The cursor of the first page, and the start of all others. */
+	/** The cursor of the first page, and the prefix of all later cursors. */
 	static final String NEWEST = "newest";
 
 	private BackwardCursor() {
 	}
 
-	/** A forward cursor has a slash after its topic. */
+	/**
+	 * Whether a text is a backward cursor. A forward cursor starts with a topic name,
+	 * which may also begin with {@code newest}, but it always contains a slash.
+	 */
 	static boolean isOne(@Nullable String text) {
 		return text != null && text.startsWith(NEWEST) && !text.contains("/");
 	}
@@ -57,7 +61,10 @@ final class BackwardCursor {
 		return NEWEST + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
 	}
 
-	/** Partitions that it does not list are finished. */
+	/**
+	 * Parses a cursor. The search has finished the partitions that the cursor does not
+	 * list.
+	 */
 	static Map<TopicPartition, Long> read(String text, Set<String> topics) {
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		try (DataInputStream in = new DataInputStream(new InflaterInputStream(
@@ -70,7 +77,7 @@ final class BackwardCursor {
 					ends.put(new TopicPartition(topic, partition), in.readLong());
 				}
 			}
-			// The checksum is compared at the end.
+			// Reading to the end also verifies the checksum.
 			Assert.isTrue(in.read() < 0, "Too long");
 			return ends;
 		}

@@ -17,20 +17,27 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Finds one page of dead letters, the newest first. Kafka reads only forward, so it reads
- * growing windows from the end of each partition, and joins them by time. <em>Not
- * thread-safe.</em>
+ * Finds one page of dead letters, the newest first. Kafka reads only forward, so the
+ * search reads chunks from the end of each partition, and merges their matches by
+ * timestamp. The chunks grow fourfold in each round. For a page of 50 and one partition
+ * that ends at 1,000, it reads the offsets 900 to 999, then 500 to 899, and so on until
+ * the page is full. <em>Not thread-safe.</em>
  *
  * @param <T> type of the results
  */
 final class BackwardSearch<T> {
 
-	/** Offsets of the first round, and of the largest, over all partitions. */
+	/** Maximum number of offsets in the first round, over all partitions. */
 	private static final int FIRST_ROUND = 1_000;
 
+	/** Maximum number of offsets in any round, over all partitions. */
 	private static final int LARGEST_ROUND = 20_000;
 
-	/** A larger letter is converted at once, although most are never shown. */
+	/**
+	 * A match is normally converted only when it enters the page, because most are never
+	 * shown. A letter above this size is converted at once, so that it does not stay in
+	 * memory.
+	 */
 	private static final int KEPT_BYTES = 4 * 1024;
 
 	private final LetterSource source;
@@ -84,6 +91,7 @@ final class BackwardSearch<T> {
 		return this.found.size() >= this.search.limit();
 	}
 
+	/** For each unfinished partition, the offset below which the next page continues. */
 	private Map<TopicPartition, Long> remaining() {
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		this.tails.forEach((partition, tail) -> ends.put(partition,
@@ -92,7 +100,7 @@ final class BackwardSearch<T> {
 		return ends;
 	}
 
-	/** Reads the partitions that have no match at hand. */
+	/** Reads the next chunk of each partition that has no buffered match. */
 	private void read(LetterScanner scanner, long window, Deadline deadline) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		Map<TopicPartition, Long> ends = new HashMap<>();
@@ -108,6 +116,8 @@ final class BackwardSearch<T> {
 		this.scanned += scan.scanned();
 		starts.forEach((partition, start) -> {
 			Tail tail = Objects.requireNonNull(this.tails.get(partition));
+			// After a timeout, the newest letters of the chunk are missing, so it must
+			// be read again.
 			if (scan.next().getOrDefault(partition, start) < tail.unread.end()) {
 				tail.matches.clear();
 			}
@@ -137,8 +147,9 @@ final class BackwardSearch<T> {
 	}
 
 	/**
-	 * Takes the newest matches, as long as no unread letter can be newer, or none will be
-	 * read.
+	 * Moves the newest matches to the page, as long as no unread letter can be newer.
+	 * @param isLast whether nothing more will be read, so that unread letters do not
+	 * matter
 	 */
 	private void take(boolean isLast) {
 		while (!isFull()) {
@@ -154,13 +165,13 @@ final class BackwardSearch<T> {
 		}
 	}
 
-	/** What is left of one partition. */
+	/** The part of one partition that is not on a page yet. */
 	private final class Tail {
 
 		/** In the order of their offsets. */
 		private final Deque<Match<T>> matches = new ArrayDeque<>();
 
-		/** Offsets below the matches that may hold further ones. */
+		/** Offsets below the buffered matches that must still be searched. */
 		private OffsetRanges unread;
 
 		/** The lowest timestamp that was read. */
@@ -174,6 +185,10 @@ final class BackwardSearch<T> {
 			return this.matches.isEmpty() && !this.unread.isEmpty();
 		}
 
+		/**
+		 * The timestamp of the newest buffered match, or else the latest that an unread
+		 * letter is expected to have.
+		 */
 		long time() {
 			return this.matches.isEmpty() ? this.earliest : this.matches.getLast().timestamp();
 		}

@@ -27,7 +27,7 @@ final class ByteSearch {
 		}
 	}
 
-	/** Number of matched bytes after the next one. */
+	/** Number of matched bytes after one more byte of the content. */
 	private int matched(int before, byte next) {
 		int matched = before;
 		while (matched > 0 && this.bytes[matched] != next) {

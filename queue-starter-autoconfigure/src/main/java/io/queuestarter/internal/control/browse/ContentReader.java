@@ -19,12 +19,17 @@ import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Decodes the records of a queue for one request or job. It leaves out dangerous records,
- * and stops calling a deserializer that is too slow. <em>Not thread-safe.</em>
+ * Decodes keys and payloads with the deserializers of a queue, so that one request or job
+ * can show or search them. It skips "dangerous" records, whose deserialization might
+ * crash or hang the process. Once slow calls have used up a time budget, it calls no
+ * deserializer any more. <em>Not thread-safe.</em>
  */
 public final class ContentReader {
 
-	/** Only longer calls use up the time, because a job may decode a million letters. */
+	/**
+	 * Only calls that take at least this long count against the time budget, because a
+	 * job may decode a million letters.
+	 */
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	private final Queue queue;
@@ -49,7 +54,10 @@ public final class ContentReader {
 		return DeadLetterReason.CRASH.tag().equals(letter.reason());
 	}
 
-	/** Names further dangerous records, such as the originals of such letters. */
+	/**
+	 * Sets which other records are treated as dangerous, such as the originals of
+	 * dangerous letters.
+	 */
 	public void leaveOut(Predicate<ConsumerRecord<byte[], byte[]>> records) {
 		this.isLeftOut = records;
 	}
@@ -77,7 +85,10 @@ public final class ContentReader {
 		return text;
 	}
 
-	/** A schema registry finds its subject by this name. */
+	/**
+	 * The topic name to pass to the deserializer. For a copy, that is its source topic,
+	 * because a schema registry finds its subject by this name.
+	 */
 	private String sourceOf(ConsumerRecord<byte[], byte[]> record) {
 		boolean isOriginal = this.queue.topics().consumes(record.topic()) && !this.queue.settings().readsLetters();
 		return isOriginal ? record.topic()

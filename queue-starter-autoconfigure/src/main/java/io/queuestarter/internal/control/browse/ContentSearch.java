@@ -19,12 +19,18 @@ import io.queuestarter.internal.engine.handler.decode.DecodedText;
 import io.queuestarter.internal.engine.handler.decode.StoredText;
 
 /**
- * Compares keys and payloads with a text for one request or job, and notes those that
- * cannot be compared. <em>For one thread</em>, except {@link #skipped()}.
+ * Implements the filter conditions {@code key} and {@code contains} for one request or
+ * job. It compares the stored bytes and the deserialized text, but never the parts of a
+ * payload that a mask hides from operators. It also notes the records that it could not
+ * compare, so that the response can say why matches may be missing. <em>For one
+ * thread</em>, except {@link #skipped()}.
  */
 public final class ContentSearch {
 
-	/** A plan id has room for this many places. */
+	/**
+	 * The id of a plan (the dry run of a job) can hold the positions of this many records
+	 * that could not be decoded.
+	 */
 	public static final int MOST_UNDECODED = 1_000;
 
 	private static final String NOT_COMPARED = "not_compared";
@@ -42,15 +48,18 @@ public final class ContentSearch {
 	/**
 	 * Creates a search.
 	 * @param reader decodes records; {@code null} to compare only their bytes
-	 * @param mask returns what is shown of a payload, or {@code null} for nothing; it is
-	 * {@code null} itself without masks
+	 * @param mask returns the visible text of a payload, or {@code null} if all of it is
+	 * hidden; pass {@code null} if the queue has no masks
 	 */
 	public ContentSearch(@Nullable ContentReader reader, @Nullable Function<String, @Nullable String> mask) {
 		this.reader = reader;
 		this.mask = mask;
 	}
 
-	/** Masks do not apply, because only somebody who knows the whole key gets a match. */
+	/**
+	 * Matches letters with exactly this key. Masks do not apply, because only somebody
+	 * who already knows the whole key gets a match.
+	 */
 	Predicate<DeadLetter> hasKey(String wanted) {
 		ByteSearch bytes = new ByteSearch(wanted);
 		return (letter) -> {
@@ -64,8 +73,8 @@ public final class ContentSearch {
 	}
 
 	/**
-	 * Only what is shown is compared, or the matches would confirm masked digits one by
-	 * one.
+	 * Matches letters whose payload contains a text. Masked parts are not compared,
+	 * because repeated searches would otherwise reveal masked digits one by one.
 	 */
 	Predicate<DeadLetter> contains(String wanted) {
 		ByteSearch bytes = new ByteSearch(wanted);
@@ -121,16 +130,17 @@ public final class ContentSearch {
 	}
 
 	/**
-	 * Places of the records that a second try might decode; one more than
-	 * {@link #MOST_UNDECODED} if there are too many.
+	 * Positions, such as {@code trips-dlq-0@88}, of the records whose decoding failed or
+	 * was too slow, and might succeed next time. If there are too many, the list has one
+	 * more than {@link #MOST_UNDECODED}.
 	 */
 	public List<String> undecoded() {
 		return List.copyOf(this.undecoded);
 	}
 
 	/**
-	 * Keeps a job from decoding the letters that its plan could not, because it would
-	 * then take more than the plan has counted.
+	 * Keeps a job from decoding the letters that its plan could not decode. Otherwise the
+	 * job might match more letters than the plan has counted.
 	 */
 	public void leaveUndecoded(Collection<String> places) {
 		Set<String> leftOut = new HashSet<>(places);
@@ -143,8 +153,8 @@ public final class ContentSearch {
 	}
 
 	/**
-	 * Whether a record could not be read. A masked one does not count, because all that
-	 * is shown of it was compared.
+	 * Whether any record could not be read. A masked record does not count, because all
+	 * its visible text was compared.
 	 */
 	public boolean hasUnreadable() {
 		return this.skipped.containsKey(NOT_COMPARED);

@@ -5,12 +5,14 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Limits the distinct names under which dead letters are counted, because their writers
- * choose them. <em>Not thread-safe.</em>
+ * Limits the number of distinct names, such as exception classes, by which dead letters
+ * are counted. The names come from record headers, so there could be any number of them.
+ * After 200 names, all new names are counted as {@code (others)}. <em>Not
+ * thread-safe.</em>
  */
 public final class CountedNames {
 
-	/** Stands for all further names. The page knows it, too. */
+	/** Replaces all names beyond the limit. The web page relies on this text. */
 	static final String OTHERS = "(others)";
 
 	static final int MOST = 200;
@@ -18,9 +20,8 @@ public final class CountedNames {
 	private final Map<String, String> names = new HashMap<>();
 
 	/**
-	 * Chooses the name to count under.
-	 * @param name an exception, reason or topic
-	 * @return an equal text that all counts share, or the one for all others
+	 * Returns the name to count under: one shared instance of the given name, or
+	 * {@link #OTHERS}.
 	 */
 	public String of(String name) {
 		return (this.names.size() < MOST && !name.equals(OTHERS))

@@ -35,43 +35,26 @@ public final class DeadLetter {
 		this.partition = partition;
 	}
 
-	/**
-	 * Creates a dead letter.
-	 * @param record a record of a dead-letter topic
-	 * @return the dead letter
-	 */
 	public static DeadLetter of(ConsumerRecord<byte[], byte[]> record) {
 		return new DeadLetter(record, new TopicPartition(record.topic(), record.partition()));
 	}
 
-	/**
-	 * Record in the dead-letter topic.
-	 * @return the record
-	 */
+	/** Record in the dead-letter topic. */
 	public ConsumerRecord<byte[], byte[]> record() {
 		return this.record;
 	}
 
-	/**
-	 * Source topic of the record.
-	 * @return the topic, or {@code null} if unknown
-	 */
+	/** Source topic of the record. */
 	public @Nullable String originTopic() {
 		return this.headers.name(KafkaHeaders.DLT_ORIGINAL_TOPIC, KafkaHeaders.ORIGINAL_TOPIC);
 	}
 
-	/**
-	 * Partition in the source topic.
-	 * @return the partition, or {@code null} if unknown
-	 */
+	/** Partition in the source topic. */
 	public @Nullable Integer originPartition() {
 		return this.headers.fourBytes(KafkaHeaders.DLT_ORIGINAL_PARTITION, KafkaHeaders.ORIGINAL_PARTITION);
 	}
 
-	/**
-	 * Offset in the source topic.
-	 * @return the offset, or {@code null} if unknown
-	 */
+	/** Offset in the source topic. */
 	public @Nullable Long originOffset() {
 		return this.headers.eightBytes(KafkaHeaders.DLT_ORIGINAL_OFFSET, KafkaHeaders.ORIGINAL_OFFSET);
 	}
@@ -79,7 +62,6 @@ public final class DeadLetter {
 	/**
 	 * Timestamp in the source topic. Spring Kafka's retry topics store it in a separate
 	 * header.
-	 * @return the timestamp, or {@code null} if unknown
 	 */
 	public @Nullable Instant originTimestamp() {
 		Long millis = this.headers.eightBytes(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, KafkaHeaders.ORIGINAL_TIMESTAMP);
@@ -89,18 +71,12 @@ public final class DeadLetter {
 		return (millis != null) ? Instant.ofEpochMilli(millis) : null;
 	}
 
-	/**
-	 * Consumer group that dead-lettered the record.
-	 * @return the group, or {@code null} if unknown
-	 */
+	/** Consumer group that dead-lettered the record. */
 	public @Nullable String group() {
 		return this.headers.name(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP);
 	}
 
-	/**
-	 * Queue that dead-lettered the record.
-	 * @return the queue id, or {@code null} if unknown
-	 */
+	/** Id of the queue that dead-lettered the record. */
 	public @Nullable String listener() {
 		return this.headers.name(DeadLetterHeaders.LISTENER);
 	}
@@ -115,10 +91,7 @@ public final class DeadLetter {
 		return this.headers.name(DeadLetterHeaders.REASON);
 	}
 
-	/**
-	 * Number of attempts.
-	 * @return the number; 0 if unknown
-	 */
+	/** Number of attempts; 0 if unknown. */
 	public int attempts() {
 		int ours = this.headers.decimal(DeadLetterHeaders.ATTEMPTS);
 		if (ours >= 0) {
@@ -128,35 +101,23 @@ public final class DeadLetter {
 		return (springs != null && springs <= Integer.MAX_VALUE) ? springs.intValue() : 0;
 	}
 
-	/**
-	 * How often the record was merged before it was dead-lettered again.
-	 * @return the number
-	 */
+	/** How often the record was merged before it was dead-lettered again. */
 	public int merges() {
 		return Math.max(0, this.headers.decimal(DeadLetterHeaders.MERGES));
 	}
 
-	/**
-	 * Exception class of the last attempt.
-	 * @return the class name, or {@code null} if unknown
-	 */
+	/** Exception class of the last attempt. */
 	public @Nullable String exception() {
 		return this.headers.name(KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.EXCEPTION_FQCN,
 				KafkaHeaders.DLT_KEY_EXCEPTION_FQCN, KafkaHeaders.KEY_EXCEPTION_FQCN);
 	}
 
-	/**
-	 * Class of the exception's cause.
-	 * @return the class name, or {@code null} if unknown
-	 */
+	/** Class of the exception's cause. */
 	public @Nullable String cause() {
 		return this.headers.name(KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN, KafkaHeaders.EXCEPTION_CAUSE_FQCN);
 	}
 
-	/**
-	 * Message of the exception.
-	 * @return the message, or {@code null} if unknown
-	 */
+	/** Message of the exception. */
 	public @Nullable String message() {
 		return this.headers.text(KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.EXCEPTION_MESSAGE,
 				KafkaHeaders.DLT_KEY_EXCEPTION_MESSAGE, KafkaHeaders.KEY_EXCEPTION_MESSAGE);
@@ -179,18 +140,12 @@ public final class DeadLetter {
 		return (cause != null) ? cause : (type != null) ? type : UNKNOWN;
 	}
 
-	/**
-	 * Partition of the dead-letter topic.
-	 * @return topic and partition
-	 */
+	/** Partition of the dead-letter topic. */
 	public TopicPartition partition() {
 		return this.partition;
 	}
 
-	/**
-	 * Offset in the dead-letter topic.
-	 * @return the offset
-	 */
+	/** Offset in the dead-letter topic. */
 	public long offset() {
 		return this.record.offset();
 	}

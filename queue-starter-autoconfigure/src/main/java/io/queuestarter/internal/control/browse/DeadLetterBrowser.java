@@ -34,34 +34,20 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	private final SearchSettings settings;
 
-	/**
-	 * Creates a browser.
-	 * @param scanners opens a scanner
-	 * @param settings limits of a search
-	 * @param nanoTime clock for the timeout
-	 */
 	public DeadLetterBrowser(Function<ReadAccess, LetterScanner> scanners, SearchSettings settings,
 			LongSupplier nanoTime) {
 		this.scanners = new Scanners(scanners, settings.timeout(), nanoTime);
 		this.settings = settings;
 	}
 
-	/**
-	 * Limits of a search.
-	 * @return the settings
-	 */
 	public SearchSettings settings() {
 		return this.settings;
 	}
 
 	/**
-	 * Searches dead letters, in offset order within a partition. With the cursor
-	 * {@code newest}, the newest come first.
-	 * @param <T> type of the results
-	 * @param source topics to search
-	 * @param search search conditions
+	 * Returns one page of matching dead letters, in offset order within a partition. With
+	 * the cursor {@code newest}, the newest come first.
 	 * @param view converts each match
-	 * @return the matches
 	 * @throws InvalidParameterException if the cursor does not belong to these topics
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
@@ -112,11 +98,10 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	/**
-	 * Continues a pass until it is complete or the timeout is over.
-	 * @param source the dead letters
-	 * @param pass the pass
-	 * @return {@code false} if letters were resolved since it began, so that it cannot
-	 * continue
+	 * Continues a pass over all dead letters, until it is complete or the timeout is
+	 * over.
+	 * @return {@code false} if the pass cannot continue, because letters were resolved or
+	 * a topic was created again since it began
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public boolean advance(LetterSource source, LetterPass pass) {
@@ -125,13 +110,10 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	/**
-	 * Lends a scanner to another kind of search. It counts toward the limit of searches
-	 * at a time.
-	 * @param <T> type of the result
-	 * @param source dead letters of a queue
-	 * @param task gets the scanner, and what reads the state of the dead-letter
-	 * partitions
-	 * @return the result of the task
+	 * Lends a scanner to another kind of search, which then counts toward the limit of
+	 * concurrent searches.
+	 * @param task gets the scanner, and a supplier that reads the state of the
+	 * dead-letter partitions
 	 */
 	public <T> T lend(LetterSource source,
 			BiFunction<LetterScanner, Supplier<Map<TopicPartition, LetterLog>>, T> task) {
@@ -140,12 +122,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	/**
 	 * Reads one dead letter.
-	 * @param <T> type of the result
-	 * @param source dead-letter topics of the queue
-	 * @param partition partition of one of these topics
-	 * @param offset offset in the partition
-	 * @param view converts the dead letter
-	 * @return the dead letter, or empty if the offset holds no letter of the queue
+	 * @return the converted letter, or empty if the offset holds no letter of the queue
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public <T> Optional<T> find(LetterSource source, TopicPartition partition, long offset, LetterView<T> view) {
@@ -171,11 +148,10 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	/**
-	 * Counts the dead letters of several queues. If the timeout is too short for those of
-	 * a cluster, the next call counts on. If a source cannot be read, its overview
-	 * contains the error.
-	 * @param sources dead letters by queue
-	 * @param isQuiet whether to leave out requests that were denied lately
+	 * Counts the dead letters of several queues. If the timeout is too short, the counts
+	 * are partial, and the next call continues them. If a source cannot be read, its
+	 * overview contains the error.
+	 * @param isQuiet whether to leave out requests that were denied recently
 	 * @return one overview per source, in the same order
 	 */
 	public List<SourceOverview> overview(List<LetterSource> sources, boolean isQuiet) {

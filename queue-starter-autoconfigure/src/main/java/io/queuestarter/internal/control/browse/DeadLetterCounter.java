@@ -15,8 +15,10 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.QueueException;
 
 /**
- * Counts the unresolved dead letters of the queues on one cluster. Callers take turns,
- * and each continues where the last one stopped. <em>Thread-safe.</em>
+ * Counts the unresolved dead letters of the queues on one cluster. That means reading
+ * them, which can take longer than one request. So the counts are kept between calls.
+ * Concurrent callers take turns, each of which reads for up to two seconds and continues
+ * where the previous turn stopped. <em>Thread-safe.</em>
  */
 final class DeadLetterCounter {
 
@@ -28,9 +30,7 @@ final class DeadLetterCounter {
 
 	private final Semaphore turn = new Semaphore(1, true);
 
-	/**
-	 * By queue id. Only for the caller whose turn it is.
-	 */
+	/** By queue id. Only the caller that holds {@link #turn} uses it. */
 	private final Map<String, Map<TopicPartition, PartitionCount>> counts = new HashMap<>();
 
 	DeadLetterCounter(ReadAccess access, Scanners scanners) {
@@ -63,6 +63,7 @@ final class DeadLetterCounter {
 	}
 
 	/**
+	 * Waits for a turn, continues the counts, and puts the results into {@code found}.
 	 * Returns whether any offset was read.
 	 */
 	private boolean takeTurn(List<LetterSource> sources, Map<LetterSource, SourceOverview> found, boolean isQuiet) {
@@ -92,6 +93,10 @@ final class DeadLetterCounter {
 		}
 	}
 
+	/**
+	 * Starts the new counts of a queue from the parts of its previous counts that are
+	 * still valid.
+	 */
 	private Map<TopicPartition, PartitionCount> renew(LetterSource source, Map<TopicPartition, LetterLog> logs) {
 		Map<TopicPartition, PartitionCount> earlier = this.counts.getOrDefault(source.queue(), Map.of());
 		Map<TopicPartition, PartitionCount> current = new HashMap<>();
@@ -103,7 +108,8 @@ final class DeadLetterCounter {
 	}
 
 	/**
-	 * One scan serves all queues, also those that share a topic.
+	 * Reads uncounted offsets, and returns whether it read any. One scan serves all
+	 * queues, even if they share a topic.
 	 */
 	private boolean scan(Collection<Map<TopicPartition, PartitionCount>> queues, Supplier<LetterScanner> scanner) {
 		Map<TopicPartition, List<PartitionCount>> readers = new HashMap<>();

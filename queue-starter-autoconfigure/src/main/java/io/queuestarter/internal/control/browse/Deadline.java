@@ -19,10 +19,7 @@ public final class Deadline {
 		this.end = nanoTime.getAsLong() + time.toNanos();
 	}
 
-	/**
-	 * Remaining time.
-	 * @return the time, at least 0
-	 */
+	/** Remaining time; never negative. */
 	public Duration remaining() {
 		return Duration.ofNanos(Math.max(0, this.end - this.nanoTime.getAsLong()));
 	}

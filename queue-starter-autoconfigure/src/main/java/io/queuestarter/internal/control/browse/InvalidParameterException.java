@@ -18,12 +18,6 @@ public final class InvalidParameterException extends QueueException {
 
 	private final List<String> allowed;
 
-	/**
-	 * Creates an exception.
-	 * @param parameter name of the parameter
-	 * @param value the invalid value
-	 * @param allowed allowed values or formats
-	 */
 	public InvalidParameterException(String parameter, String value, List<String> allowed) {
 		super("'" + parameter + "' is '" + value + "'; allowed: " + String.join(", ", allowed), null);
 		this.parameter = parameter;
@@ -35,26 +29,16 @@ public final class InvalidParameterException extends QueueException {
 		this(parameter, value, List.of(allowed));
 	}
 
-	/**
-	 * Name of the parameter.
-	 * @return the name
-	 */
 	public String getParameter() {
 		return this.parameter;
 	}
 
-	/**
-	 * The invalid value.
-	 * @return the value
-	 */
+	/** The invalid value. */
 	public String getValue() {
 		return this.value;
 	}
 
-	/**
-	 * Allowed values or formats.
-	 * @return the values or formats
-	 */
+	/** Allowed values or formats. */
 	public List<String> getAllowed() {
 		return this.allowed;
 	}

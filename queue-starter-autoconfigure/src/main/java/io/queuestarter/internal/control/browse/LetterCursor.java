@@ -15,12 +15,15 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Start position for the next page of a search, as text. Example:
- * {@code trips-dlq/0:4711,1:20}, with partition and offset.
+ * The paging cursor of a search for dead letters: the offset in each partition at which
+ * the next page starts. Example: {@code trips-dlq/0:4711,1:20}.
  * <p>
- * A URL cannot hold the offsets of many partitions. So a search reads only a window of
- * them at a time, in order. A cursor that starts with {@code ~} lists that window; all
- * other partitions before its last one are finished.
+ * A URL cannot hold the offsets of many partitions. So a search goes through the
+ * partitions in order, and reads only as many at a time as a cursor can list: its
+ * "window". If the full cursor is too long, it starts with {@code ~} and lists little
+ * more than that window. Unlisted partitions before the last listed partition are
+ * finished, and those after it are unread. So {@code ~trips-dlq/70:5,72:0} means that
+ * partitions 0 to 69 and 71 are finished.
  */
 final class LetterCursor {
 
@@ -32,10 +35,12 @@ final class LetterCursor {
 	private static final String WINDOW = "~";
 
 	/**
-	 * Leaves room for URL encoding, filters and cookies.
+	 * Maximum length of a cursor. The rest of a request's size limit is needed for URL
+	 * encoding, filters and cookies.
 	 */
 	private static final int LONGEST = 2_000;
 
+	/** Characters that are reserved for one partition and its offset. */
 	private static final int LONGEST_POSITION = 30;
 
 	private LetterCursor() {
@@ -68,7 +73,8 @@ final class LetterCursor {
 	static String of(ScanPlan plan) {
 		String all = write(plan.positions());
 		Map<TopicPartition, Long> listed = window(plan);
-		// Finished partitions up to the next open one must not be read again.
+		// The next unfinished partition after the window is listed too, so that the
+		// finished partitions before it are not read again.
 		Set<TopicPartition> later = plan.open().keySet();
 		later.removeAll(listed.keySet());
 		TopicPartition last = later.isEmpty() ? Collections.max(plan.positions().keySet(), ORDER)

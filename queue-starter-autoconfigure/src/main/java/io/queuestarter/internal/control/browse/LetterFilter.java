@@ -24,8 +24,9 @@ import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 
 /**
- * Selects the dead letters that match all given conditions. With a condition on keys or
- * payloads, it belongs to one request or job.
+ * The filter of a search or job, parsed from request parameters. It selects the dead
+ * letters that match all its conditions. A filter on keys or payloads counts the records
+ * that it could not compare, so it must not be shared between requests or jobs.
  */
 public final class LetterFilter {
 
@@ -72,8 +73,6 @@ public final class LetterFilter {
 
 	/**
 	 * Parses conditions for a queue without lanes.
-	 * @param parameters values by name of the condition
-	 * @return the filter
 	 * @throws InvalidParameterException if a name is unknown or a value is invalid
 	 * @see #parse(Map, ContextRules)
 	 */
@@ -113,11 +112,7 @@ public final class LetterFilter {
 		return new LetterFilter(parser);
 	}
 
-	/**
-	 * Whether a dead letter matches all conditions.
-	 * @param letter a dead letter
-	 * @return {@code true} if it does
-	 */
+	/** Whether a dead letter matches all conditions. */
 	public boolean matches(DeadLetter letter) {
 		for (Predicate<DeadLetter> condition : this.conditions) {
 			if (!condition.test(letter)) {
@@ -128,8 +123,8 @@ public final class LetterFilter {
 	}
 
 	/**
-	 * Adds the letters that could not be compared to the skipped ones of a plan or job.
-	 * Thread-safe.
+	 * Returns the skipped letters of a plan or job by reason, plus the letters whose key
+	 * or payload could not be compared. Thread-safe.
 	 */
 	public Map<String, Long> withUncompared(Map<String, Long> skipped) {
 		Map<String, Long> all = new TreeMap<>(skipped);
@@ -137,18 +132,14 @@ public final class LetterFilter {
 		return all;
 	}
 
-	/**
-	 * The parsed conditions.
-	 * @return values by name of the condition
-	 */
+	/** The parsed values, by name of the condition. */
 	public Map<String, Object> understood() {
 		return this.understood;
 	}
 
 	/**
-	 * Whether a partition can contain matches.
-	 * @param candidate partition of a dead-letter topic
-	 * @return {@code false} if the topic, partition or offset conditions exclude it
+	 * Whether a partition can contain matches, given the conditions on topic, partition
+	 * and offsets.
 	 */
 	public boolean admits(TopicPartition candidate) {
 		return (this.topic == null || this.topic.equals(candidate.topic()))
@@ -157,18 +148,16 @@ public final class LetterFilter {
 	}
 
 	/**
-	 * Lowest offset of a partition that can match.
-	 * @param candidate partition of a dead-letter topic
-	 * @return the offset, or empty without an {@code offsets} condition for the partition
+	 * Lowest offset of a partition that can match; empty without an {@code offsets}
+	 * condition for the partition.
 	 */
 	public OptionalLong lowest(TopicPartition candidate) {
 		return (this.offsets != null) ? this.offsets.lowest(candidate) : OptionalLong.empty();
 	}
 
 	/**
-	 * Highest offset of a partition that can match, inclusive.
-	 * @param candidate partition of a dead-letter topic
-	 * @return the offset, or empty without an {@code offsets} condition for the partition
+	 * Highest offset of a partition that can match, inclusive; empty without an {@code
+	 * offsets} condition for the partition.
 	 */
 	public OptionalLong highest(TopicPartition candidate) {
 		return (this.offsets != null) ? this.offsets.highest(candidate) : OptionalLong.empty();
@@ -218,7 +207,8 @@ public final class LetterFilter {
 		private final ContentSearch content;
 
 		/**
-		 * They are tested last, so that only letters which meet all others are decoded.
+		 * Conditions on keys and payloads. They are tested last, so that a letter is
+		 * decoded only if it meets all other conditions.
 		 */
 		private final List<Predicate<DeadLetter>> contentConditions = new ArrayList<>();
 

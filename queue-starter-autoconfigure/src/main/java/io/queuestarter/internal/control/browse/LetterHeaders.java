@@ -24,7 +24,9 @@ final class LetterHeaders {
 		this.headers = headers;
 	}
 
-	/** Name in the first header that is not empty. */
+	/**
+	 * Like {@link #text(String...)}, but ignores headers that are too long for a name.
+	 */
 	@Nullable String name(String... headers) {
 		return text(LONGEST_NAME, headers);
 	}

@@ -5,7 +5,8 @@ import org.apache.kafka.common.Uuid;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Offsets of a partition and which of them are resolved.
+ * A snapshot of one dead-letter partition: which offsets it has, and which of them are
+ * resolved.
  *
  * @param topic id of its topic
  * @param span start and end offset
@@ -21,7 +22,8 @@ public record LetterLog(Uuid topic, LogSpan span, Resolved resolved) {
 	}
 
 	/**
-	 * A number that changes if an unresolved offset within limits is resolved or deleted.
+	 * A hash of the unresolved offsets in a span. It changes if one of them is resolved
+	 * or deleted, which shows that an earlier count of the span is stale.
 	 */
 	long fingerprint(long from, long end) {
 		long open = Math.min(this.resolved.next(Math.max(from, this.span.start())), end);

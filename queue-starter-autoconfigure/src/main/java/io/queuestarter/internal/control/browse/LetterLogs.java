@@ -24,13 +24,16 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * The partitions of several queues' dead letters, as the brokers describe them now. The
- * queues share their requests, but not their errors. <em>Not thread-safe.</em>
+ * Reads the current state of the dead-letter partitions of several queues: their start
+ * and end offsets, and which letters are resolved. The queues share the requests to the
+ * brokers, but a problem with one queue's topics or commits fails only that queue.
+ * <em>Not thread-safe.</em>
  */
 final class LetterLogs {
 
 	/**
-	 * A short search should be partial, not fail.
+	 * These requests get at least this long, so that a search with a short timeout
+	 * returns a partial result instead of failing.
 	 */
 	private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(4);
 
@@ -45,7 +48,8 @@ final class LetterLogs {
 	private final Map<TopicPartition, Long> ends;
 
 	/**
-	 * By the group of the queue.
+	 * Requests for the commits that store the resolved letters, by the consumer group of
+	 * the queue.
 	 */
 	private final Map<String, Supplier<Map<TopicPartition, OffsetAndMetadata>>> commits = new HashMap<>();
 
@@ -58,14 +62,16 @@ final class LetterLogs {
 		Duration timeout = Collections.max(List.of(wanted, LEAST_TIMEOUT));
 		this.timeout = timeout;
 		this.admin = (isQuiet ? cluster.topics().quietly() : cluster.topics()).within(timeout);
-		// Ids first: offsets must not come from an older topic than they.
+		// Topic ids are read first. If a topic is created again meanwhile, its new id
+		// must not be paired with the old offsets.
 		this.topics = this.admin.states(sources.stream().flatMap((source) -> source.topics().stream()).toList());
 		List<TopicPartition> partitions = this.topics.values()
 			.stream()
 			.filter((topic) -> !topic.isDenied())
 			.flatMap((topic) -> topic.partitions().stream())
 			.toList();
-		// A partition without a leader must leave time for the others.
+		// Only half of the timeout, so that a partition without a leader leaves time for
+		// the others.
 		this.starts = this.admin.within(timeout.dividedBy(2))
 			.knownOffsets(partitions, OffsetSpec.earliest(), access.isolation());
 		this.ends = this.admin.knownOffsets(this.starts.keySet(), OffsetSpec.latest(), access.isolation());
@@ -74,7 +80,8 @@ final class LetterLogs {
 			.filter((end) -> !end.getValue().equals(this.starts.get(end.getKey())))
 			.map((end) -> end.getKey().topic())
 			.collect(Collectors.toSet());
-		// Commits last: letters that are merged meanwhile must not count as unresolved.
+		// Commits are read last, so that letters which are merged meanwhile do not count
+		// as unresolved.
 		GroupAdmin groups = (isQuiet ? cluster.groups().quietly() : cluster.groups()).within(timeout);
 		for (LetterSource source : sources) {
 			if (!source.topics().isEmpty() && isReadable(source)
@@ -116,8 +123,9 @@ final class LetterLogs {
 	}
 
 	/**
-	 * Otherwise nobody reads the answer about its commits, and a denied request would be
-	 * repeated at each count.
+	 * Whether the topics of a queue may be read. If not, its commits are not requested.
+	 * Nobody would read the answer, so a denial would go unnoticed and be repeated at
+	 * each count.
 	 */
 	private boolean isReadable(LetterSource source) {
 		return source.topics()

@@ -10,7 +10,8 @@ import org.apache.kafka.common.Uuid;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
- * One pass over all records that a filter may match. It can take several calls of
+ * One pass over all dead letters at the offsets that a filter allows, as the dry run of a
+ * job needs it. The pass keeps its position, because it can take several calls of
  * {@link DeadLetterBrowser#advance}. <em>Not thread-safe.</em>
  */
 public final class LetterPass {
@@ -23,9 +24,7 @@ public final class LetterPass {
 
 	private final Map<String, Uuid> topics = new HashMap<>();
 
-	/**
-	 * Hashes of what was resolved when the partitions were read.
-	 */
+	/** For each partition, a hash of its resolved offsets when the pass first saw it. */
 	private final Map<TopicPartition, Integer> resolved = new HashMap<>();
 
 	private long scanned;
@@ -43,6 +42,10 @@ public final class LetterPass {
 		this.visitor = visitor;
 	}
 
+	/**
+	 * Reads until the end or the deadline. Returns false without reading if the earlier
+	 * results are stale, because letters were resolved or a topic was created again.
+	 */
 	boolean advance(Map<TopicPartition, LetterLog> logs, LetterScanner scanner, Deadline deadline) {
 		for (Map.Entry<TopicPartition, LetterLog> entry : logs.entrySet()) {
 			LetterLog log = entry.getValue();
@@ -65,34 +68,22 @@ public final class LetterPass {
 		return true;
 	}
 
-	/**
-	 * How far the pass has come.
-	 * @return next offset by partition
-	 */
+	/** The next offset to read, by partition. */
 	public Map<TopicPartition, Long> positions() {
 		return OrderedCopy.of(this.positions);
 	}
 
-	/**
-	 * The topics that these offsets belong to.
-	 * @return their ids by name
-	 */
+	/** The ids of the topics that the positions belong to, by name. */
 	public Map<String, Uuid> topics() {
 		return OrderedCopy.of(this.topics);
 	}
 
-	/**
-	 * Records read so far.
-	 * @return their number
-	 */
+	/** Number of records read so far. */
 	public long scanned() {
 		return this.scanned;
 	}
 
-	/**
-	 * Offsets that are left to read.
-	 * @return their number; 0 if the pass is complete
-	 */
+	/** Number of offsets that are left to read; 0 if the pass is complete. */
 	public long left() {
 		return this.left;
 	}

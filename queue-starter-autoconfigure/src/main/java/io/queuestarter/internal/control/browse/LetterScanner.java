@@ -20,15 +20,18 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads dead-letter topics, all partitions in parallel. Its consumer joins no group and
- * commits no offsets. <em>Not thread-safe.</em>
+ * Reads spans of offsets from several partitions in parallel, and passes each record to a
+ * visitor. It is made for dead-letter topics, so it wraps each record as a
+ * {@link DeadLetter}, but other topics are read with it too. Its consumer joins no group
+ * and commits no offsets. <em>Not thread-safe.</em>
  */
 public final class LetterScanner implements AutoCloseable {
 
 	private static final Duration POLL = Duration.ofMillis(200);
 
 	/**
-	 * Waited for only while a position is reset or validated.
+	 * Timeout for reading the consumer's position, which blocks only while the position
+	 * is reset or validated.
 	 */
 	private static final Duration POSITION = Duration.ofSeconds(5);
 
@@ -43,12 +46,7 @@ public final class LetterScanner implements AutoCloseable {
 		this.nanoTime = nanoTime;
 	}
 
-	/**
-	 * Opens a scanner.
-	 * @param access cluster and isolation level
-	 * @param nanoTime clock for timeouts
-	 * @return the scanner; the caller must close it
-	 */
+	/** Opens a scanner, which the caller must close. */
 	public static LetterScanner open(ReadAccess access, LongSupplier nanoTime) {
 		try {
 			return new LetterScanner(
@@ -63,9 +61,6 @@ public final class LetterScanner implements AutoCloseable {
 
 	/**
 	 * Reads the start and end offsets of partitions.
-	 * @param partitions the partitions
-	 * @param timeout maximum duration
-	 * @return start and end offset by partition
 	 * @throws BrowseException if the broker did not answer in time, or refused
 	 */
 	public Map<TopicPartition, LogSpan> spans(Collection<TopicPartition> partitions, Duration timeout) {
@@ -86,11 +81,8 @@ public final class LetterScanner implements AutoCloseable {
 	}
 
 	/**
-	 * Finds the first offset at or after a time.
-	 * @param partitions the partitions
-	 * @param from the time
-	 * @param timeout maximum duration
-	 * @return offset by partition; partitions without such a record are missing
+	 * Finds the first offset at or after a time. Partitions without such a record are
+	 * missing from the result.
 	 * @throws BrowseException if the broker did not answer in time, or refused
 	 */
 	public Map<TopicPartition, Long> offsetsFrom(Collection<TopicPartition> partitions, Instant from,
@@ -132,7 +124,8 @@ public final class LetterScanner implements AutoCloseable {
 			return progress.result(StoppedBy.END);
 		}
 		return ask("records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList(), () -> {
-			// Others would keep their fetched records, and log warnings once deleted.
+			// Only these partitions stay assigned. Others would keep their fetched
+			// records in memory, and cause warnings once they are deleted.
 			if (!this.consumer.assignment().equals(open)) {
 				this.consumer.assign(open);
 			}

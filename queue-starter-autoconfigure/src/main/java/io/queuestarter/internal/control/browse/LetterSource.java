@@ -9,13 +9,14 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * The dead letters of a queue. Other queues may write to the same topics.
+ * Says where the dead letters of a queue are, and which records there belong to the
+ * queue, because other queues may write to the same topics.
  *
- * @param access how the queue reads
+ * @param access cluster and isolation level of the queue
  * @param topics the dead-letter topics
  * @param group consumer group of the queue
  * @param queue id of the queue
- * @param consumes tells its source topics
+ * @param consumes whether a topic is a source of the queue
  */
 public record LetterSource(ReadAccess access, Set<String> topics, String group, String queue,
 		Predicate<String> consumes) {
@@ -30,11 +31,12 @@ public record LetterSource(ReadAccess access, Set<String> topics, String group, 
 	}
 
 	/**
-	 * Whether a record is a dead letter of this queue. It stays one if either the queue's
-	 * id or its topics change. A letter that names no group belongs to each queue that
-	 * uses its topic.
-	 * @param letter a record of one of the topics
-	 * @return {@code false} for letters of other queues, and for {@link ResolvedNotes}
+	 * Whether a record is a dead letter of this queue. Besides the group, either the
+	 * queue id or the source topic must match, so a queue keeps its letters if one of the
+	 * two changes. A letter that names no group belongs to every queue that uses its
+	 * topic.
+	 * @return {@code false} for letters of other queues, and for {@link ResolvedNotes},
+	 * the records in which jobs list resolved offsets
 	 */
 	public boolean owns(DeadLetter letter) {
 		String writer = letter.group();
@@ -43,19 +45,14 @@ public record LetterSource(ReadAccess access, Set<String> topics, String group, 
 	}
 
 	/**
-	 * Whether no other queue may need a record.
-	 * @param letter a record of one of the topics
-	 * @return {@code true} if it can be deleted together with all records before it
+	 * Whether a purge may delete a record, together with all records before it, because
+	 * no other queue needs this record.
 	 */
 	public boolean mayDelete(DeadLetter letter) {
 		return (letter.group() != null) ? (owns(letter) || ResolvedNotes.isNote(letter)) : !isFromElsewhere(letter);
 	}
 
-	/**
-	 * Narrows the topics.
-	 * @param some the topics to keep
-	 * @return the queue's letters in these
-	 */
+	/** Returns a copy that is limited to the given topics. */
 	public LetterSource only(Collection<String> some) {
 		return new LetterSource(this.access, OrderedCopy.of(some), this.group, this.queue, this.consumes);
 	}

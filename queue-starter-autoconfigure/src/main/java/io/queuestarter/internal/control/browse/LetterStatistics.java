@@ -8,7 +8,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Causes and times of some dead letters. <em>Not thread-safe.</em>
+ * Counts the dead letters of one queue by exception and reason, and tracks their oldest
+ * and newest timestamp. The statistics of several blocks of offsets add up to the
+ * overview of a topic. <em>Not thread-safe.</em>
  */
 final class LetterStatistics {
 
@@ -18,6 +20,7 @@ final class LetterStatistics {
 
 	private final LongSummaryStatistics times = new LongSummaryStatistics();
 
+	/** Number of letters that belong to other queues. */
 	private long others;
 
 	void add(DeadLetter letter, LetterSource source, Names names) {
@@ -32,7 +35,10 @@ final class LetterStatistics {
 		}
 	}
 
-	/** Enters the names of this tally for the next count. */
+	/**
+	 * Registers the names in these statistics with a new count that reuses them, so that
+	 * they count toward its limit of distinct names.
+	 */
 	void keepIn(Names names) {
 		this.byException.keySet().forEach(names.exceptions()::of);
 		this.byReason.keySet().forEach(names.reasons()::of);
@@ -54,10 +60,10 @@ final class LetterStatistics {
 	}
 
 	/**
-	 * The names in all tallies of a queue.
+	 * Limits the distinct names over all statistics of a queue.
 	 *
-	 * @param exceptions those of exceptions
-	 * @param reasons those of reasons
+	 * @param exceptions the names of exception classes
+	 * @param reasons the names of reasons
 	 */
 	record Names(CountedNames exceptions, CountedNames reasons) {
 

@@ -9,10 +9,8 @@ package io.queuestarter.internal.control.browse;
 public interface LetterView<T> {
 
 	/**
-	 * Converts a dead letter.
-	 * @param letter the dead letter; do not keep it, because it may be large
-	 * @param resolved whether it is resolved
-	 * @return the result
+	 * Converts a dead letter. The result should not refer to the letter, which may be
+	 * large.
 	 */
 	T of(DeadLetter letter, boolean resolved);
 

@@ -10,14 +10,16 @@ import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
- * Which letters the dead-letter listener of a queue has finished, by its commits of one
- * moment. <em>Not thread-safe.</em>
+ * A snapshot of which letters the dead-letter listener of a queue has finished. That
+ * listener consumes the dead-letter topic in a group of its own, whose commits are read
+ * once. A purge uses this to warn before it deletes letters that the listener still
+ * needs. <em>Not thread-safe.</em>
  */
 public final class ListenerProgress {
 
 	private final Map<TopicPartition, Resolved> finished = new HashMap<>();
 
-	/** Waits for the broker. */
+	/** Reads the commits of the listener's group. Waits for the broker. */
 	public ListenerProgress(KafkaCluster cluster, String group) {
 		cluster.groups()
 			.commits(group)
@@ -29,7 +31,10 @@ public final class ListenerProgress {
 		return this.finished.getOrDefault(letter.partition(), Resolved.NOTHING).contains(letter.offset());
 	}
 
-	/** The number of offsets between two bounds that it may not have finished. */
+	/**
+	 * An upper bound for the number of letters in a span that the listener has not
+	 * finished.
+	 */
 	public long unfinished(TopicPartition partition, long begin, long end) {
 		return Math.max(0, end - Math.max(begin, this.finished.getOrDefault(partition, Resolved.NOTHING).watermark()));
 	}

@@ -1,17 +1,14 @@
 package io.queuestarter.internal.control.browse;
 
 /**
- * Start and end offset of a partition.
+ * A span of offsets in a partition, often from its start to its end.
  *
  * @param start lowest offset
- * @param end offset after the last readable record
+ * @param end offset after the last record, so it is exclusive
  */
 public record LogSpan(long start, long end) {
 
-	/**
-	 * Number of offsets.
-	 * @return the number, at least 0
-	 */
+	/** Number of offsets; never negative. */
 	public long size() {
 		return Math.max(0, this.end - this.start);
 	}

@@ -9,9 +9,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The count of one queue's unresolved letters in one partition. It is kept in blocks of
- * offsets, so that only new letters are read, and blocks in which a letter was resolved
- * or deleted. <em>Not thread-safe.</em>
+ * Counts one queue's unresolved dead letters in one partition, and reuses the previous
+ * count where it can. The count is kept in blocks of 4,096 offsets. A block is read again
+ * only if one of its letters was resolved or deleted.
+ * <p>
+ * For example, offsets 0 to 9,999 are counted. Then letter 5,000 is merged, and ten
+ * letters arrive. The counts of 0 to 4,095 and 8,192 to 9,999 are reused, and only 4,096
+ * to 8,191 and the ten new letters are counted. <em>Not thread-safe.</em>
  */
 final class PartitionCount {
 
@@ -29,13 +33,12 @@ final class PartitionCount {
 	private final Map<Long, Block> blocks = new HashMap<>();
 
 	/**
-	 * The first run of offsets that are not counted.
+	 * The offsets to read next. They cover the first consecutive blocks that are not
+	 * fully counted.
 	 */
 	private final LogSpan wanted;
 
-	/**
-	 * Takes over what still holds of an earlier count.
-	 */
+	/** Reuses the blocks of an earlier count that are still valid. */
 	PartitionCount(LetterSource source, LetterLog log, @Nullable PartitionCount earlier, LetterStatistics.Names names) {
 		this.names = names;
 		this.source = source;
@@ -76,7 +79,8 @@ final class PartitionCount {
 	}
 
 	/**
-	 * Takes a record of a scan that began no later than the wanted offsets.
+	 * Counts a record, unless it is resolved, already counted or outside
+	 * {@link #wanted()}. The scan must have begun at or before the start of that span.
 	 */
 	void add(DeadLetter letter) {
 		long offset = letter.offset();
@@ -91,7 +95,8 @@ final class PartitionCount {
 	}
 
 	/**
-	 * That scan has ended. Without this call, its blocks are read again.
+	 * Notes where the scan has ended, which makes its blocks valid. If the scan fails
+	 * before this call, its blocks are read again.
 	 */
 	void reached(long position) {
 		long end = Math.min(position, this.wanted.end());
@@ -118,13 +123,12 @@ final class PartitionCount {
 
 		private final LetterStatistics tally = new LetterStatistics();
 
-		/**
-		 * The offsets below are counted.
-		 */
+		/** The offsets of the block below this one are counted. */
 		private long next;
 
 		/**
-		 * Of these offsets, when they were counted.
+		 * Hash of the unresolved offsets at the time they were counted; -1 while a scan
+		 * is adding to the block.
 		 */
 		private long fingerprint;
 

@@ -6,7 +6,8 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Where and how a queue reads. Queues that agree in both can share a scanner.
+ * The cluster and isolation level with which a queue reads. Queues for which both are
+ * equal can share a {@link LetterScanner} and its consumer.
  *
  * @param cluster the queue's cluster
  * @param isolation whether it sees the records of open and aborted transactions
@@ -14,8 +15,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 public record ReadAccess(KafkaCluster cluster, IsolationLevel isolation) {
 
 	/**
-	 * For topics that only queues write. They use no transactions, so the level makes no
-	 * difference.
+	 * The access for topics that only queues write to. Queues use no transactions, so the
+	 * isolation level makes no difference.
 	 */
 	public static ReadAccess toOwnTopics(KafkaCluster cluster) {
 		return new ReadAccess(cluster, IsolationLevel.READ_UNCOMMITTED);

@@ -9,8 +9,9 @@ import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Resolved (merged, replayed or purged) dead letters of a partition. Stored as a
- * {@link ResolvedCommit}, in a consumer group used only by jobs.
+ * The resolved (merged, replayed or purged) dead letters of a partition. Kafka cannot
+ * delete single records, so such letters usually stay in their topic. Their offsets are
+ * stored as a {@link ResolvedCommit}, in a consumer group used only by jobs.
  *
  * @param watermark lowest unresolved offset
  * @param above resolved offsets above the watermark
@@ -23,9 +24,7 @@ public record Resolved(long watermark, OffsetRanges above) {
 	public static final Resolved NOTHING = new Resolved(0, OffsetRanges.EMPTY);
 
 	/**
-	 * Consumer group that stores the resolved offsets.
-	 * @param group consumer group of the queue
-	 * @return the group id
+	 * The consumer group that stores the resolved offsets for the given group of a queue.
 	 */
 	public static String group(String group) {
 		return group + ".dlq";
@@ -45,11 +44,9 @@ public record Resolved(long watermark, OffsetRanges above) {
 	}
 
 	/**
-	 * The same for a commit that may refer to notes.
-	 * @param commit the committed offset, or {@code null}
+	 * Like {@link #of(OffsetAndMetadata, long)}, for a commit that may refer to notes.
+	 * These are records that list the resolved offsets which did not fit into the commit.
 	 * @param noted the offsets in its notes, or {@code null} if it has none
-	 * @param end end offset of the partition
-	 * @return the resolved dead letters
 	 */
 	public static Resolved of(@Nullable OffsetAndMetadata commit, @Nullable OffsetRanges noted, long end) {
 		if (commit == null || commit.metadata().isEmpty() || commit.offset() > end) {
@@ -64,20 +61,14 @@ public record Resolved(long watermark, OffsetRanges above) {
 				((noted != null) ? OffsetRanges.union(List.of(listed, noted)) : listed).between(commit.offset(), end));
 	}
 
-	/**
-	 * Whether a dead letter is resolved.
-	 * @param offset its offset
-	 * @return {@code true} if it is
-	 */
+	/** Whether the dead letter at an offset is resolved. */
 	public boolean contains(long offset) {
 		return offset < this.watermark || this.above.contains(offset);
 	}
 
 	/**
-	 * Counts unresolved offsets.
-	 * @param start start offset of the partition
-	 * @param end end offset of the partition
-	 * @return the number, at least 0
+	 * Counts the unresolved offsets from {@code start} up to, but not including, {@code
+	 * end}.
 	 */
 	public long unresolved(long start, long end) {
 		long from = Math.max(start, this.watermark);

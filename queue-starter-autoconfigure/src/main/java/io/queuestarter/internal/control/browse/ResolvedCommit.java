@@ -15,11 +15,14 @@ import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
  * The commit that says which dead letters of a partition are resolved, and its format.
+ * Resolved offsets that do not fit into its metadata are in {@link ResolvedNotes notes},
+ * which are records in the dead-letter partition.
  *
- * @param watermark lowest unresolved offset
- * @param listed resolved offsets above it that the commit itself holds
- * @param notes where the {@link ResolvedNotes} with the others are, or {@code null}
- * @param stamp the partition that it was written for
+ * @param watermark lowest unresolved offset, which is the committed offset
+ * @param listed resolved offsets above the watermark that the metadata itself lists
+ * @param notes where the notes are in the partition, or {@code null} without notes
+ * @param stamp identifies the partition that the commit was written for, so that a commit
+ * copied from another topic is recognized
  */
 /*
  * Without notes, the metadata is that of AckedSetCodec, which all releases read. With
@@ -33,9 +36,7 @@ public record ResolvedCommit(long watermark, OffsetRanges listed, @Nullable LogS
 	private static final Pattern WITH_NOTES = Pattern.compile(MARK + "([0-9]{1,18}):".repeat(4) + "(.+)");
 
 	/**
-	 * Reads a commit.
-	 * @param commit the commit
-	 * @return nothing if it is damaged or of a later version
+	 * Parses a commit. Returns nothing if it is damaged, or if a later version wrote it.
 	 */
 	public static Optional<ResolvedCommit> read(OffsetAndMetadata commit) {
 		Matcher parts = WITH_NOTES.matcher(commit.metadata());
@@ -54,10 +55,8 @@ public record ResolvedCommit(long watermark, OffsetRanges listed, @Nullable LogS
 	}
 
 	/**
-	 * Writes the commit.
-	 * @param codec encodes the listed offsets
-	 * @param room maximum length of the metadata
-	 * @return nothing if they do not fit
+	 * Encodes the commit. Returns nothing if the listed offsets do not fit into the
+	 * metadata.
 	 */
 	public Optional<OffsetAndMetadata> write(AckedSetCodec codec, int room) {
 		long base = (this.notes == null || this.listed.isEmpty()) ? this.watermark : this.listed.first(0) - 1;

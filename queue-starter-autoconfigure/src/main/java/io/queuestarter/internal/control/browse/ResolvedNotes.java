@@ -27,17 +27,19 @@ import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Resolved offsets that do not fit into a commit, as records of the dead-letter partition
- * itself.
+ * Creates and reads "notes". A job stores the offsets of resolved dead letters in commit
+ * metadata, which is limited to a few KB. Offsets that do not fit are written as notes:
+ * records in the dead-letter partition itself. The commit then says where its notes are
+ * (ADR 4).
  */
 /*
  * A note comes after the letters that it lists, so it is never deleted before them. It
  * lists only what is already resolved. A note that a crash leaves without a commit is
  * therefore harmless, whether it is read or not.
  *
- * The header has the offset to which the value, a text of AckedSetCodec, is relative. The
- * group header names the group of the commits, so no release takes a note for a letter of
- * its own group.
+ * The value of a note is a text of AckedSetCodec, relative to the offset in HEADER. Its
+ * group header names the group that stores the resolved offsets, and not the queue's
+ * group, so that no release mistakes a note for one of its dead letters.
  */
 public final class ResolvedNotes {
 
@@ -47,7 +49,8 @@ public final class ResolvedNotes {
 	public static final String HEADER = "kafka_queue-resolved";
 
 	/**
-	 * More ranges than one text can hold.
+	 * How many offset ranges are passed to the codec for one note; more than its text can
+	 * hold.
 	 */
 	private static final int RANGES = 13_000;
 
@@ -55,10 +58,9 @@ public final class ResolvedNotes {
 	}
 
 	/**
-	 * Whether a record is a note. A producer may set the header, too, but the dead letter
-	 * of its record has an origin.
-	 * @param record a record of a dead-letter topic
-	 * @return {@code true} for a note of any group
+	 * Whether a record is a note, of any group. The header alone is no proof, because any
+	 * producer can set it on a record that is later dead-lettered. But such a letter
+	 * names its source topic.
 	 */
 	public static boolean isNote(DeadLetter record) {
 		return record.record().headers().lastHeader(HEADER) != null && record.originTopic() == null
@@ -85,7 +87,7 @@ public final class ResolvedNotes {
 				String text = codec.encode(base, new AckedSet(next, base + 1)).text();
 				OffsetRanges held = AckedSetCodec.decode(base, text).orElseThrow().settled();
 				from = held.last(held.size() - 1) + 1;
-				// With a key of its own, compaction keeps it.
+				// Each note has a unique key, so that compaction keeps it.
 				ProducerRecord<byte[], byte[]> note = new ProducerRecord<>(partition.topic(), partition.partition(),
 						bytes(HEADER + "-" + UUID.randomUUID()), bytes(text));
 				note.headers()
@@ -103,11 +105,9 @@ public final class ResolvedNotes {
 
 	/**
 	 * Reads the notes that commits refer to.
-	 * @param source the dead letters
-	 * @param commits readable commits of their partitions
-	 * @param scanner is asked only if there are notes
-	 * @param timeout maximum duration
-	 * @return the offsets in the notes, for each commit that has any
+	 * @param commits readable commits of the dead-letter partitions
+	 * @param scanner called only if there are notes
+	 * @return the resolved offsets in the notes, for each commit that has any
 	 * @throws QueueException if a note is missing, damaged or not read in time
 	 */
 	public static Map<TopicPartition, OffsetRanges> read(LetterSource source,
@@ -142,6 +142,8 @@ public final class ResolvedNotes {
 		Map<TopicPartition, OffsetRanges> offsets = new HashMap<>();
 		ends.forEach((partition, end) -> {
 			Map<Long, OffsetRanges> notes = found.getOrDefault(partition, Map.of());
+			// The last note must be there, unless it was deleted together with all its
+			// letters.
 			if (end > starts.getOrDefault(partition, 0L) && !notes.containsKey(end - 1)) {
 				throw unreadable(source, partition, end - 1);
 			}

@@ -12,14 +12,19 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Lends scanners, at most four at once. One idle scanner per cluster is kept, because
- * Kafka's client logs dozens of lines for each new consumer. <em>Thread-safe.</em>
+ * A pool of {@link LetterScanner}s, each of which has a Kafka consumer. At most four are
+ * in use at once, which limits the memory of searches. One idle scanner is kept for each
+ * cluster and isolation level, because Kafka's client logs dozens of lines for each new
+ * consumer. <em>Thread-safe.</em>
  */
 final class Scanners implements AutoCloseable {
 
 	private static final int MOST_AT_ONCE = 4;
 
-	/** Each keeps a thread of the application's web server. */
+	/**
+	 * More callers are refused, because each waiting caller blocks a thread of the
+	 * application's web server.
+	 */
 	private static final int MOST_WAITING = 32;
 
 	private final Function<ReadAccess, LetterScanner> opener;
@@ -46,9 +51,7 @@ final class Scanners implements AutoCloseable {
 		this.nanoTime = nanoTime;
 	}
 
-	/**
-	 * The end of a request that begins now.
-	 */
+	/** The deadline of a request that begins now. */
 	Deadline deadline() {
 		return new Deadline(this.timeout, this.nanoTime);
 	}
@@ -113,6 +116,10 @@ final class Scanners implements AutoCloseable {
 			.forEach((kept) -> kept.scanner().close());
 	}
 
+	/**
+	 * An idle scanner. It is not reused if the cluster's generation has changed, which
+	 * means that its clients were replaced.
+	 */
 	private record Idle(LetterScanner scanner, int generation) {
 	}
 

@@ -18,34 +18,25 @@ import io.queuestarter.QueueException;
  */
 public record SourceOverview(List<TopicOverview> topics, @Nullable QueueException error) {
 
-	/**
-	 * Why the topics could not be read.
-	 * @return the message, or {@code null}
-	 */
+	/** Why the topics could not be read, or {@code null}. */
 	public @Nullable String problem() {
 		return (this.error != null) ? this.error.getMessage() : null;
 	}
 
 	/**
-	 * Whether the figures are partial, and the next overview counts on.
-	 * @return {@code false} also after an error
+	 * Whether the count is still incomplete, so that the next overview continues it.
+	 * After an error, this is {@code false}.
 	 */
 	public boolean isCounting() {
 		return !this.topics.stream().allMatch(TopicOverview::complete);
 	}
 
-	/**
-	 * Unresolved dead letters in all topics.
-	 * @return the number counted so far
-	 */
+	/** Number of unresolved dead letters in all topics, as far as they are counted. */
 	public long depth() {
 		return this.topics.stream().mapToLong(TopicOverview::depth).sum();
 	}
 
-	/**
-	 * Time of the oldest of them.
-	 * @return nothing if there is none
-	 */
+	/** Timestamp of the oldest unresolved dead letter, if there is any. */
 	public Optional<Instant> oldest() {
 		return this.topics.stream()
 			.flatMap((topic) -> Stream.ofNullable(topic.oldest()))

@@ -7,7 +7,7 @@ import java.util.Locale;
  */
 public enum StoppedBy {
 
-	/** The page is full. */
+	/** The visitor stopped the scan, usually because the page is full. */
 	LIMIT,
 
 	/** The timeout was reached. */
@@ -19,10 +19,7 @@ public enum StoppedBy {
 	/** All records up to the end offsets were read. */
 	END;
 
-	/**
-	 * The reason as shown in responses.
-	 * @return lower case with hyphens
-	 */
+	/** The reason as shown in responses. */
 	public String tag() {
 		return name().toLowerCase(Locale.ROOT).replace('_', '-');
 	}

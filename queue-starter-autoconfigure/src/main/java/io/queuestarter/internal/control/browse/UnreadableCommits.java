@@ -14,8 +14,10 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.cluster.UnreadableException;
 
 /**
- * Commits for a dead-letter topic that do not tell this version which letters are
- * resolved. A job would run merged and purged letters again, and overwrite these commits.
+ * Commits that should say which letters of a dead-letter topic are resolved, but that
+ * this version cannot use. They are damaged, were copied from another topic, or were
+ * written by a later version. Searches and jobs are then refused. Otherwise a job would
+ * run merged and purged letters again, and overwrite these commits.
  *
  * @param topic the dead-letter topic
  * @param partitions partitions with such a commit
@@ -53,11 +55,8 @@ public record UnreadableCommits(String topic, List<Integer> partitions, boolean 
 	}
 
 	/**
-	 * Requires readable commits.
-	 * @param source the dead letters of a queue
-	 * @param topics their topics
-	 * @param commits commits of the group for resolved letters
-	 * @throws UnreadableException if one is not
+	 * Checks the commits of the group that stores the resolved letters.
+	 * @throws UnreadableException if any commit for these topics is unreadable
 	 */
 	public static void refuse(LetterSource source, Collection<TopicState> topics,
 			Map<TopicPartition, OffsetAndMetadata> commits) {
@@ -69,10 +68,8 @@ public record UnreadableCommits(String topic, List<Integer> partitions, boolean 
 	}
 
 	/**
-	 * Consequence, cause and fix.
+	 * The message for operators, with consequence, cause and fix.
 	 * @param group consumer group of the queue
-	 * @param scripts commands for its cluster
-	 * @return the text
 	 */
 	public String text(String group, KafkaScripts scripts) {
 		String start = "dead letters in '" + this.topic + "' cannot be counted, browsed, merged or purged: group '"
