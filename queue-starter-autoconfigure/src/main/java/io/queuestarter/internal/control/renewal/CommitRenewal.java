@@ -15,14 +15,18 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Keeps everything that queues store in commits from expiring: their offsets, the
- * commands of operators, and the resolved dead letters. <em>Thread-safe.</em>
+ * Prevents Kafka from deleting the commits of queues after {@code
+ * offsets.retention.minutes}. A queue stores three things in commits. Its offsets and the
+ * commands of operators are committed again regularly. The list of resolved dead letters
+ * is kept by a {@link ResolvedGroupMember}, an idle member of the group that stores the
+ * list. <em>Thread-safe.</em>
  */
 public final class CommitRenewal implements AutoCloseable {
 
 	/**
-	 * A third of the shortest {@code offsets.retention.minutes}. Reading the actual value
-	 * would need a permission for the whole cluster.
+	 * Time between two renewals: a third of one minute, which is the shortest possible
+	 * {@code offsets.retention.minutes}. Reading the actual value would need a permission
+	 * for the whole cluster.
 	 */
 	public static final Duration INTERVAL = Duration.ofSeconds(20);
 
@@ -40,17 +44,17 @@ public final class CommitRenewal implements AutoCloseable {
 		this.instance = instance;
 	}
 
-	/** Returns what renews the commits of a queue once. That waits for the broker. */
+	/**
+	 * Registers a queue, and returns a task that renews its commits once. The task waits
+	 * for the broker.
+	 */
 	public Runnable add(Queue queue) {
 		ResolvedGroupMember keeper = this.keepers.computeIfAbsent(queue,
 				(added) -> new ResolvedGroupMember(queue, this.instance));
 		return () -> renew(queue, keeper);
 	}
 
-	/**
-	 * Ends the renewals of a removed queue.
-	 * @param queue the queue
-	 */
+	/** Ends the renewals of a removed queue. */
 	public void remove(Queue queue) {
 		ResolvedGroupMember keeper = this.keepers.remove(queue);
 		if (keeper != null) {
@@ -73,6 +77,11 @@ public final class CommitRenewal implements AutoCloseable {
 		}
 	}
 
+	/**
+	 * Runs a renewal, and returns its error if that should be reported. An error is
+	 * ignored if the queue is not started, or if it is a denial and a finding already
+	 * reports missing permissions.
+	 */
 	private static @Nullable RuntimeException failureOf(Queue queue, Runnable renewal) {
 		try {
 			renewal.run();

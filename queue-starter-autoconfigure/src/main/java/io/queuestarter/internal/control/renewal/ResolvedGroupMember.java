@@ -26,8 +26,10 @@ import io.queuestarter.internal.control.jobs.lock.OldestJobAssignor;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * A member of the group that stores a queue's resolved dead letters. It reads nothing,
- * and yields its partitions to every job. <em>Thread-safe.</em>
+ * An idle member of the consumer group whose commits store which dead letters of a queue
+ * are resolved. Its only purpose is to keep these commits from expiring. It reads
+ * nothing, and loses its partitions to any job that joins the group.
+ * <em>Thread-safe.</em>
  * <p>
  * Committing again would not keep these offsets. Once a job has joined the group, Kafka
  * counts their retention from when its last member left. While a member subscribes to
@@ -49,7 +51,7 @@ public final class ResolvedGroupMember {
 	@GuardedBy("this")
 	private boolean isClosed;
 
-	/** For the thread that keeps. */
+	/** Only the thread that calls {@link #keep()} uses it. */
 	private boolean hadNoCommits;
 
 	ResolvedGroupMember(Queue queue, String instance) {
@@ -59,7 +61,8 @@ public final class ResolvedGroupMember {
 
 	/**
 	 * Joins the group if it has offsets and no member. Waits for the broker.
-	 * @throws KafkaException if the last member has failed; the next call starts another
+	 * @throws KafkaException if the previous member has failed; the next call starts a
+	 * new member
 	 */
 	void keep() {
 		if (this.hadNoCommits && QueueControl.of(this.queue).idle().skips("keeper")) {
@@ -77,8 +80,9 @@ public final class ResolvedGroupMember {
 	}
 
 	/**
-	 * With a member in the group, old offsets of a topic that it lacks expire at once,
-	 * and operators cannot delete damaged ones.
+	 * Whether a member would do harm, because a dead-letter topic may not be read or a
+	 * commit is damaged. While a group has a member, the old offsets of topics to which
+	 * no member subscribes expire at once, and operators cannot delete damaged offsets.
 	 */
 	private boolean mustStayOut(KafkaCluster cluster, Map<TopicPartition, OffsetAndMetadata> commits) {
 		TopicAdmin admin = cluster.topics().quietly();
@@ -92,7 +96,10 @@ public final class ResolvedGroupMember {
 				|| !UnreadableCommits.find(committed, commits).stream().allMatch(UnreadableCommits::isNewer);
 	}
 
-	/** Ends a member that has failed or is out of date. */
+	/**
+	 * Whether this instance has a running member with this cluster and these topics.
+	 * Otherwise it stops the current member, and throws that member's error, if any.
+	 */
 	private synchronized boolean isMember(KafkaCluster cluster, Set<String> topics) {
 		Member current = this.member;
 		if (current == null) {
