@@ -8,18 +8,20 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Command of an operator to a queue.
+ * A command of an operator to a queue, on all its instances. Pauses and limits stay in
+ * force until they expire or are ended; all other commands are carried out once. A new
+ * command replaces an earlier command with the same target.
  *
- * @param action the action
+ * @param action what to do
  * @param target name of a lane, a partition such as {@code trips-0}, a record such as
  * {@code trips-0@1042}, or an empty text for the whole queue; targets of limits and jobs
  * contain a slash
  * @param since when it was given
- * @param until when it ends by itself, or {@code null} for never
+ * @param until when it expires, or {@code null} for never
  * @param by who gave it
- * @param reason why
- * @param value the new value of a limit, the end offsets of {@link RetryAll}, or
- * {@code null}
+ * @param reason the reason that the operator gave
+ * @param value the new value of a limit, the end offsets of {@link RetryAll}, or {@code
+ * null}
  */
 public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason,
 		@Nullable String value) {
@@ -30,28 +32,20 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	/** The target of {@link Action#RETRY_ALL}. */
 	public static final String RETRY_DELAYS = "/retry-delays";
 
-	/**
-	 * Creates a command without a value.
-	 * @param action the action
-	 * @param target what it applies to
-	 * @param since when it was given
-	 * @param until when it ends by itself, or {@code null} for never
-	 * @param by who gave it
-	 * @param reason why
-	 */
+	/** Creates a command without a value. */
 	public Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason) {
 		this(action, target, since, until, by, reason, null);
 	}
 
-	/**
-	 * Names the command in reports.
-	 * @return a text that no other command has
-	 */
+	/** Identifies the command in reports. */
 	public String id() {
 		return this.since + " " + this.target;
 	}
 
-	/** Whether another one differs at most by a shortened author or reason. */
+	/**
+	 * Whether both are the same command. Author and reason are not compared, because they
+	 * may have been shortened for storage.
+	 */
 	boolean isSame(Command other) {
 		return id().equals(other.id());
 	}
@@ -68,9 +62,8 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	}
 
 	/**
-	 * Partition of a target.
-	 * @param target name of a partition or record, or something else
-	 * @return the partition, or {@code null} if the target is something else
+	 * The partition that a target such as {@code trips-0} or {@code trips-0@1042} names,
+	 * or {@code null} if the target has another form.
 	 */
 	public static @Nullable TopicPartition partitionOf(String target) {
 		String place = target.replaceFirst("@\\d+$", "");
@@ -79,10 +72,7 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 				? new TopicPartition(place.substring(0, dash), Integer.parseInt(place.substring(dash + 1))) : null;
 	}
 
-	/**
-	 * Offset of the target.
-	 * @return the offset; only for a record
-	 */
+	/** The offset of the target, which must be a record. */
 	public long offset() {
 		return Long.parseLong(this.target.substring(this.target.lastIndexOf('@') + 1));
 	}
@@ -142,30 +132,24 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 			this.done = done;
 		}
 
-		/** Whether it holds until it ends, instead of being carried out once. */
+		/** Whether the command stays in force, instead of being carried out once. */
 		boolean lasts() {
 			return this == PAUSE || this == LIMIT;
 		}
 
-		/**
-		 * Whether its target is one record.
-		 * @return {@code true} for retry, dead-letter and skip
-		 */
+		/** Whether its target is one record. */
 		public boolean isForRecord() {
 			return this == RETRY || this == DEAD_LETTER || this == SKIP;
 		}
 
-		/**
-		 * Name in requests.
-		 * @return the name in lower case, with hyphens
-		 */
+		/** Name in requests. */
 		public String id() {
 			return name().toLowerCase(Locale.ROOT).replace('_', '-');
 		}
 
 		/**
-		 * Name of the audit event, after {@code QUEUE_}.
-		 * @return what was done, in upper case
+		 * The end of the audit event's name, such as {@code PAUSED} for {@code
+		 * QUEUE_PAUSED}.
 		 */
 		public String past() {
 			return this.done.toUpperCase(Locale.ROOT).replace('-', '_');

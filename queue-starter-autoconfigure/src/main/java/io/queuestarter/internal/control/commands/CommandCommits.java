@@ -26,21 +26,35 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
- * Reads and writes the commits that store the commands of one queue. Their offsets carry
- * no information. They follow the ends of their partitions, so that they show no lag.
- * <em>Not thread-safe.</em>
+ * Reads and writes the commits whose metadata stores the operators' commands for one
+ * queue. They belong to a consumer group that nobody joins, and are on partitions of the
+ * queue's side or source topics.
+ * <p>
+ * The committed offsets say nothing about the commands. They are moved to the ends of
+ * their partitions, so that lag monitors show no lag for the group. Since format version
+ * 3, the metadata starts with a heading: a line that names the queue and the latest
+ * changes. <em>Not thread-safe.</em>
  */
 final class CommandCommits {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CommandCommits.class);
 
-	/** Longer than a request may take, and than any instance needs to see a change. */
+	/**
+	 * Metadata that is unchanged for this long counts as stable. It is longer than a
+	 * request may take, and than any instance needs to see a change.
+	 */
 	static final Duration SETTLED = Duration.ofSeconds(15);
 
-	/** To which authors and reasons are cut, until the broker accepts a commit. */
+	/**
+	 * Authors and reasons are cut to each of these lengths in turn, until the broker
+	 * accepts the commit.
+	 */
 	private static final List<Integer> TEXT_LENGTHS = List.of(AckedSetCodec.MAX_LENGTH, 400, 200, 100, 50, 25);
 
-	/** A command must also work while a partition has no leader. */
+	/**
+	 * The wait for end offsets is short, because a command must also work while a
+	 * partition has no leader.
+	 */
 	private static final Duration END_TIMEOUT = Duration.ofSeconds(2);
 
 	private final String group;
@@ -49,7 +63,7 @@ final class CommandCommits {
 
 	private final TimeSource time;
 
-	/** As last read or written. */
+	/** The commits as they were last read or written. */
 	private final Map<TopicPartition, Stored> stored = new HashMap<>();
 
 	CommandCommits(String group, CommandPartitions places, TimeSource time) {
@@ -62,7 +76,11 @@ final class CommandCommits {
 		return this.places.cluster().get();
 	}
 
-	/** Returns the sheets of the queue. */
+	/**
+	 * Reads the commits of the group, and returns the metadata that belongs to this
+	 * queue.
+	 * @param isQuiet whether to leave out a request that was denied recently
+	 */
 	Map<TopicPartition, CommandMetadata> read(boolean isQuiet) {
 		GroupAdmin groups = cluster().groups();
 		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>();
@@ -83,16 +101,19 @@ final class CommandCommits {
 		this.stored.put(place, new Stored(commit, sheet, since));
 	}
 
-	/** Whether this instance has seen a sheet unchanged for some time. */
+	/**
+	 * Whether this instance has seen the metadata of a partition unchanged for at least
+	 * the given time.
+	 */
 	boolean isUnchangedFor(TopicPartition place, Duration time) {
 		Stored last = this.stored.get(place);
 		return last != null && this.time.nanoTime() - last.sinceNanos() >= time.toNanos();
 	}
 
 	/**
-	 * Whether an unreadable line may be a pause. Only format version 2 has no heading; it
-	 * commits offset 0 of a source. If another commit has lost its heading, it may have
-	 * lost anything.
+	 * Whether an unreadable line of a commit may be a pause. Only format version 2 writes
+	 * no heading, and it commits offset 0 of a source topic. Any other unreadable commit
+	 * without a heading may have lost anything, including a pause.
 	 */
 	boolean mayHidePause(TopicPartition place) {
 		Stored last = this.stored.get(place);
@@ -101,8 +122,8 @@ final class CommandCommits {
 	}
 
 	/**
-	 * Whether a commit shows that a topic has had records. Earlier versions say so with
-	 * an empty one.
+	 * Whether a commit shows that a topic has had records: by an offset above 0 or, in
+	 * earlier versions, by empty metadata.
 	 */
 	boolean showsRecords(String topic) {
 		return this.stored.entrySet()
@@ -120,16 +141,18 @@ final class CommandCommits {
 					.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
 	}
 
-	/** The same for some of the partitions that have a commit. */
+	/** Reads the ends of the partitions that have a commit and match the filter. */
 	Map<TopicPartition, Long> ends(Predicate<TopicPartition> which) {
 		return ends(this.stored.keySet().stream().filter(which).toList());
 	}
 
 	/**
-	 * Writes a sheet. The broker's limit cannot be read without a permission for the
-	 * cluster, so shorter and shorter forms are tried.
-	 * @param reservesPause whether room for a pause of the whole queue must be left
-	 * @return the form that was stored, or nothing if none fits
+	 * Commits metadata. The broker's size limit cannot be read without a permission for
+	 * the cluster, so authors and reasons are shortened step by step until the commit is
+	 * accepted.
+	 * @param reservesPause whether space must remain for a pause of the whole queue
+	 * @return the metadata as it was stored, or nothing if even the shortest form is too
+	 * large
 	 */
 	Optional<CommandMetadata> write(TopicPartition place, CommandMetadata sheet, boolean reservesPause) {
 		Stored last = this.stored.get(place);
@@ -158,14 +181,18 @@ final class CommandCommits {
 	}
 
 	/**
-	 * Moves offsets up to the ends of their partitions. A higher one waits for the
-	 * renewal: an instance of format version 9 would restore it at once.
+	 * Raises committed offsets to the ends of their partitions. An offset beyond the end
+	 * is lowered only by {@link #renew}, because an instance of format version 9 would
+	 * restore it at once.
 	 */
 	void advance(Map<TopicPartition, Long> ends) {
 		recommit(ends, (last, end) -> last.commit().offset() < end);
 	}
 
-	/** Corrects all offsets, and keeps the sheets with content from expiring. */
+	/**
+	 * Sets the offsets to the ends of their partitions, and commits all non-empty
+	 * metadata again so that it does not expire.
+	 */
 	void renew(Map<TopicPartition, Long> ends) {
 		recommit(ends, (last, end) -> last.commit().offset() != end || !last.sheet().isEmpty(this.time.brokerNow()));
 	}
@@ -181,8 +208,8 @@ final class CommandCommits {
 				due.put(place, new OffsetAndMetadata(offset, last.commit().metadata()));
 			}
 			else if (isUnchangedFor(place, SETTLED)) {
-				// Nobody repairs a change that a commit without a heading has
-				// overwritten.
+				// An empty commit gets a heading here. It might overwrite a concurrent
+				// change, and that is repaired only if the commit has a heading.
 				due.put(place, new OffsetAndMetadata(offset, CommandMetadata.emptyOf(this.places.queue()).text(false)));
 			}
 		});
@@ -214,9 +241,15 @@ final class CommandCommits {
 		return this.group;
 	}
 
+	/**
+	 * A commit, its parsed metadata, and since when this instance has seen that metadata.
+	 */
 	private record Stored(OffsetAndMetadata commit, CommandMetadata sheet, long sinceNanos) {
 
-		/** Whether its format is unknown, so that its offset may mean something. */
+		/**
+		 * Whether the commit has an unknown format. Its offset may then have a meaning,
+		 * and must not be changed.
+		 */
 		boolean isUnknown() {
 			return this.sheet.queue() == null && !this.sheet.unreadable().isEmpty();
 		}

@@ -22,25 +22,33 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that one commit stores, and their format.
+ * The metadata of one commit that stores commands of operators, and its text format.
+ * <p>
+ * Kafka has no conditional commit, so instances can overwrite each other's changes. To
+ * detect that, each change has a revision, a rising number, and the metadata lists the
+ * last revision of each writer. If instance A wrote revision 7 and later reads {@code
+ * A=5, B=8}, then B has overwritten A's change without knowing of it.
  *
  * @param queue id of the queue that wrote the commit, or {@code null} in format version 2
+ * or an unknown format
  * @param source the source topic that the commands are for, or {@code null} before format
  * version 11
- * @param writers for each instance that changed the commit lately, the revision of its
+ * @param writers for each instance that changed the commit recently, the revision of its
  * last change
- * @param commands the commands, also those that are over
- * @param unreadable other lines, which are written again as they are
+ * @param commands the commands, including expired ones
+ * @param unreadable lines that this version cannot parse, which are written again
+ * unchanged
  */
 /*
  * Each line has six URL-encoded fields: action, target, start, end, author and reason.
  * The first line is a heading, with the format version as its target, the queue as its
- * author and the writers as its reason. It has the shape of a command that ended in 1970,
- * so readers of version 2 skip it and follow the others. The second line has the same
- * shape, with the source topic as its author and that topic's identity as its reason.
+ * author and the writers as its reason. It looks like a command that ended in 1970, so
+ * readers of version 2 skip it and apply the other lines. The second line looks alike,
+ * with the source topic as its author and that topic's identity as its reason.
  *
- * Version 2 erases lines with an action that it does not know. So a later action has the
- * shape of a RETRY of no record, with action, value and target in the second field.
+ * Version 2 erases lines with an action that it does not know. So newer actions are
+ * "wrapped": they are written as a RETRY whose target names no record, but holds the real
+ * action, value and target.
  */
 record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<String, Long> writers,
 		List<Command> commands, List<String> unreadable) {
@@ -57,22 +65,30 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 
 	private static final int FIELDS = 6;
 
-	/** Bounds the heading. */
+	/** The heading lists only this many writers, those with the latest changes. */
 	private static final int MOST_WRITERS = 12;
 
-	/** Length of a writer in the heading. */
+	/** Characters that one writer takes in the heading. */
 	private static final int WRITER_LENGTH = 17;
 
-	/** Length of a pause of the whole queue, with the shortest texts. */
+	/**
+	 * Characters that a pause of the whole queue takes, with author and reason cut to
+	 * their minimum.
+	 */
 	private static final int PAUSE_LENGTH = 140;
 
 	private static final String CUT = "...";
 
-	/** Actions that are stored as the cancellation of a job, by their target. */
+	/**
+	 * Actions that format version 9 does not know, by their target. They are stored as
+	 * {@code CANCEL_JOB}, which that version ignores for an unknown job.
+	 */
 	private static final Map<String, Command.Action> DISGUISED = Map.of(Command.SEARCH, Command.Action.END_SEARCH,
 			Command.RETRY_DELAYS, Command.Action.RETRY_ALL);
 
-	/** A sheet with only a heading, which is older than any other. */
+	/**
+	 * Metadata with only a heading. Its revision is 0, so it is older than any change.
+	 */
 	static CommandMetadata emptyOf(String queue) {
 		return new CommandMetadata(queue, null, Map.of(), List.of(), List.of());
 	}
@@ -149,7 +165,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	/**
-	 * Writes the sheet.
+	 * Formats the metadata for a commit.
 	 * @param reservesPause whether to pad it, so that a broker that accepts this text
 	 * also accepts it with a pause of the whole queue
 	 */
@@ -232,15 +248,15 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	/**
-	 * Whether an unreadable line may be a pause. The heading of a later version is such a
-	 * line.
+	 * Whether an unreadable line may be a pause. That is always so for the metadata of a
+	 * later version, because its heading looks like a pause.
 	 */
 	boolean mayHidePause() {
 		return this.unreadable.stream()
 			.anyMatch((line) -> line.toUpperCase(Locale.ROOT).contains(Command.Action.PAUSE.name()));
 	}
 
-	/** Replaces the commands for a target, and drops those that are over. */
+	/** Replaces the commands for a target, and drops expired commands. */
 	CommandMetadata with(String target, List<Command> added, Instant now) {
 		Stream<Command> others = inForce(now).stream().filter((other) -> !other.target().equals(target));
 		return with(Stream.concat(others, added.stream()).toList());
@@ -252,8 +268,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	/**
-	 * Sets the source. If that was created again, its offsets name other records, so the
-	 * commands for them are dropped.
+	 * Sets the source topic. If the topic was deleted and created again, its offsets now
+	 * belong to other records, so commands for single records of it are dropped.
 	 */
 	CommandMetadata forSource(Source current) {
 		boolean isSame = this.source == null || this.source.equals(current);
@@ -267,12 +283,12 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		return partition != null && this.source != null && partition.topic().equals(this.source.topic());
 	}
 
-	/** That of the last change, or 0 in format version 2. */
+	/** The revision of the last change, or 0 in format version 2. */
 	long revision() {
 		return this.writers.values().stream().max(Comparator.naturalOrder()).orElse(0L);
 	}
 
-	/** Sets the queue, and notes a change. */
+	/** Returns a copy whose heading names the queue, and lists a change by a writer. */
 	CommandMetadata signed(String owner, String writer, long revision) {
 		Map<String, Long> all = new HashMap<>(this.writers);
 		all.put(writer, revision);
@@ -282,14 +298,21 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		return new CommandMetadata(owner, this.source, all, this.commands, this.unreadable);
 	}
 
-	/** Whether the commit was written with knowledge of a change. */
+	/**
+	 * Whether this metadata was written with knowledge of a writer's change. If the list
+	 * of writers is full, a change that is no newer than all listed changes counts as
+	 * known.
+	 */
 	boolean follows(String writer, long revision) {
 		Long last = this.writers.get(writer);
 		return (last != null) ? last >= revision
 				: this.writers.size() >= MOST_WRITERS && revision <= Collections.min(this.writers.values());
 	}
 
-	/** Whether another commit has nothing that this one does not know. */
+	/**
+	 * Whether this metadata includes all changes and unreadable lines of the other
+	 * metadata.
+	 */
 	boolean covers(CommandMetadata other) {
 		return this.unreadable.containsAll(other.unreadable)
 				&& other.writers.entrySet().stream().allMatch((writer) -> follows(writer.getKey(), writer.getValue()));
@@ -299,7 +322,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	 * A source topic.
 	 *
 	 * @param topic its name
-	 * @param identity what tells it from an earlier topic with that name
+	 * @param identity distinguishes it from an earlier topic with the same name
 	 */
 	record Source(String topic, String identity) {
 	}

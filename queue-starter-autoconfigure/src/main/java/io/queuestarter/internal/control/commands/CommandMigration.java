@@ -16,19 +16,26 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 
 /**
- * Moves commands from the commits of source topics to those of side topics, and deletes
- * the empty commits. <em>Not thread-safe.</em>
+ * Moves stored pauses and limits from commits on source topics to commits on side topics,
+ * and deletes the commits that are then empty. Commands of operators are stored as commit
+ * metadata, and a commit on a source topic shows a growing lag while no instance runs. A
+ * commit on a side topic does not, because only the queue writes there. <em>Not
+ * thread-safe.</em>
  */
 /*
- * A command is copied, then removed, and then its commit is deleted. Each step waits
- * until the last one has stood for a while, because another instance may overwrite it. So
- * any instance can continue, and a crash loses nothing. All versions read both places.
+ * There are three steps: copy the command, remove the original, and delete the empty
+ * commit. Each step waits until the result of the previous step has been unchanged for a
+ * while, because another instance may overwrite it. So any instance can continue, and a
+ * crash loses nothing. All versions read the commits on both topics.
  */
 final class CommandMigration {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CommandMigration.class);
 
-	/** Each denied request adds a line to the brokers' audit log. */
+	/**
+	 * A denied deletion is repeated only after this time, because each denied request
+	 * adds a line to the brokers' audit log.
+	 */
 	private static final Duration AFTER_DENIAL = Duration.ofMinutes(10);
 
 	private final CommandStore store;
@@ -64,6 +71,7 @@ final class CommandMigration {
 		}
 	}
 
+	/** The metadata on source partitions that has not changed for the given time. */
 	private Map<TopicPartition, CommandMetadata> onSources(Duration unchanged) {
 		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>(this.store.sheets());
 		sheets.entrySet()
@@ -72,6 +80,10 @@ final class CommandMigration {
 		return sheets;
 	}
 
+	/**
+	 * Copies a command to a side partition, or removes the original if its copy has
+	 * become stable.
+	 */
 	private void move(TopicPartition from, Command command) {
 		List<TopicPartition> side = this.places.candidates(command.target())
 			.stream()
@@ -100,8 +112,8 @@ final class CommandMigration {
 	}
 
 	/**
-	 * An earlier version may have ended the command meanwhile, without knowing of the
-	 * copy.
+	 * Removes a new copy again if the original is gone. An instance of an earlier version
+	 * may have ended the command meanwhile, without knowing of the copy.
 	 */
 	private void undoIfEnded(TopicPartition from, TopicPartition to, Command command) {
 		this.store.read();

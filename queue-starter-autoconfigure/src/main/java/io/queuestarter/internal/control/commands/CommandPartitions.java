@@ -20,26 +20,27 @@ import io.queuestarter.internal.control.commands.CommandMetadata.Source;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * Decides which partition's commit stores a command. Lag monitors compare each commit
- * with the end of its partition. So the side topic comes first: only the queue writes to
- * it.
+ * Decides on which partition a command of an operator is stored, as commit metadata. Lag
+ * monitors compare each commit with the end of its partition. So the side topic is
+ * preferred to the source topic, because it does not grow while the queue is stopped.
  *
  * @param queue id of the queue
  * @param consumes whether a topic is a source of the queue
- * @param sideTopics its side topics
- * @param subjects the partition of a target; for other targets any source partition, or
- * {@code null} if none is known
- * @param cluster its cluster
+ * @param sideTopics side topics of the queue
+ * @param subjects returns the partition that the target of a command names; for a target
+ * such as a lane, any source partition, or {@code null} if none is known
+ * @param cluster cluster of the queue
  */
 record CommandPartitions(String queue, Predicate<String> consumes, SideTopics sideTopics,
 		Function<String, @Nullable TopicPartition> subjects, Supplier<KafkaCluster> cluster) {
 
-	/** Partitions of each topic that are tried if commits are full. */
+	/** How many partitions of each topic are tried if their commit metadata is full. */
 	private static final int MOST_PARTITIONS = 8;
 
 	/**
-	 * Queues of one group share no source. A queue keeps its commands if either its id or
-	 * its topics change.
+	 * Whether stored metadata belongs to this queue, and not to another queue of the
+	 * group. Either the id or the source topic must match, so a queue keeps its commands
+	 * if one of the two changes. Queues of one group never share a source.
 	 */
 	boolean owns(TopicPartition place, CommandMetadata sheet) {
 		Source source = sheet.source();
@@ -47,7 +48,7 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 				|| this.consumes.test((source != null) ? source.topic() : sourceOf(place.topic()));
 	}
 
-	/** Whether a commit is on a topic that other applications write to. */
+	/** Whether a commit is on a source topic, and not on a side topic. */
 	boolean isOnSource(TopicPartition place, CommandMetadata sheet) {
 		Source source = sheet.source();
 		return place.topic().equals((source != null) ? source.topic() : sourceOf(place.topic()));
@@ -57,15 +58,19 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 		return this.sideTopics.role(topic).source();
 	}
 
-	/** The source of a topic of the queue, as it is now. Waits for the broker. */
+	/**
+	 * The name and current identity of the source topic to which a topic of the queue
+	 * belongs. Waits for the broker.
+	 */
 	Source source(String topic) {
 		String name = sourceOf(topic);
 		return new Source(name, this.cluster.get().topics().quietly().state(name).identity());
 	}
 
 	/**
-	 * Where a command may be stored, the best place first; never empty. Waits for the
-	 * broker.
+	 * The partitions on which a command may be stored, in order of preference; never
+	 * empty. For the target {@code trips-2}, these are partitions 2, 3 and so on of the
+	 * side topic, and then those of {@code trips}. Waits for the broker.
 	 */
 	List<TopicPartition> candidates(String target) {
 		TopicPartition subject = this.subjects.apply(target);

@@ -26,10 +26,13 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**
- * Commands of operators to a queue: pauses, limits, and {@link OneTimeCommands}.
+ * Stores the commands of operators for one queue, and applies them on this instance:
+ * pauses, limits, and {@link OneTimeCommands}.
  * <p>
- * All instances follow within seconds. No record starts before the stored commands are
- * read. <em>Thread-safe.</em>
+ * The instance that receives a command writes it to the {@link CommandStore}, which keeps
+ * it as commit metadata in Kafka. All instances read the store every few seconds. No
+ * record starts before the stored commands are read, because they may contain a pause.
+ * <em>Thread-safe.</em>
  */
 public final class Commands {
 
@@ -44,7 +47,10 @@ public final class Commands {
 
 	private final TimeSource time;
 
-	/** Its own lock, which is held during requests and taken before this object's. */
+	/**
+	 * Also serves as a lock, which is held during requests to the broker. Take it before
+	 * the lock of this object.
+	 */
 	private final CommandStore store;
 
 	/** Used under the lock of the store. */
@@ -55,27 +61,31 @@ public final class Commands {
 
 	private final BooleanSupplier isIdle;
 
-	/** Volatile; the last known commands. Some may be over. */
+	/** Volatile; the last known commands. Some may have expired. */
 	private volatile List<Command> known = List.of();
 
 	/** Whether a command that cannot be read may be a pause. */
 	@GuardedBy("this")
 	private boolean mayHidePause;
 
-	/** The queue's request for directives when the last successful read began. */
+	/**
+	 * The queue raises a request number whenever it needs the commands to be read again,
+	 * and starts no new record until it gets that number back. This was the number when
+	 * the last successful read began.
+	 */
 	@GuardedBy("this")
 	private int answered;
 
-	/** Volatile; whether the last look has read the commands. */
+	/** Volatile; whether the last {@link #look()} could read the commands. */
 	private volatile boolean isReadable;
 
-	/** Pauses and limits in force at the last look. */
+	/** The pauses and limits that were last passed to the queue. */
 	@GuardedBy("this")
 	private List<Command> followed = List.of();
 
 	private final OneTimeCommands oneTimeCommands;
 
-	/** Volatile; called after other commands were found. */
+	/** Volatile; called after the stored commands have changed. */
 	private volatile Runnable listener = () -> {
 	};
 
@@ -96,18 +106,12 @@ public final class Commands {
 		return this.isReadable;
 	}
 
-	/**
-	 * Pauses of the queue, its lanes and partitions.
-	 * @return the pauses that are in force
-	 */
+	/** The pauses in force, for the queue, its lanes and its partitions. */
 	public List<Command> pauses() {
 		return inForce(Command.Action.PAUSE);
 	}
 
-	/**
-	 * Changes of {@link LiveSetting settings}.
-	 * @return the changes that are in force
-	 */
+	/** The changes of {@link LiveSetting settings} that are in force. */
 	public List<Command> limits() {
 		return inForce(Command.Action.LIMIT);
 	}
@@ -117,33 +121,26 @@ public final class Commands {
 		return this.known.stream().filter((command) -> command.action() == action && !command.isOver(now)).toList();
 	}
 
-	/**
-	 * Pauses and limits that the lanes of this instance follow.
-	 * @return the commands
-	 */
+	/** The pauses and limits that this instance has applied to its lanes. */
 	public synchronized List<Command> followed() {
 		return this.followed;
 	}
 
-	/**
-	 * Commands that apply once.
-	 * @return their results
-	 */
 	public OneTimeCommands oneTimeCommands() {
 		return this.oneTimeCommands;
 	}
 
 	/**
-	 * Sets who is told that this instance has followed new commands.
-	 * @param changed must not block
+	 * Sets the listener that is called after this instance has applied changed commands.
+	 * The listener must not block.
 	 */
 	public void onChange(Runnable changed) {
 		this.listener = changed;
 	}
 
 	/**
-	 * Gives a command to all instances. It replaces an earlier one with the same target.
-	 * @param command the command
+	 * Gives a command to all instances. It replaces an earlier command with the same
+	 * target.
 	 * @throws QueueException if the broker did not accept or confirm it
 	 */
 	public void give(Command command) {
@@ -152,7 +149,6 @@ public final class Commands {
 
 	/**
 	 * Ends a pause or another command on all instances.
-	 * @param target target of the command
 	 * @throws QueueException if the broker did not accept or confirm the change
 	 */
 	public void resume(String target) {
@@ -160,8 +156,9 @@ public final class Commands {
 	}
 
 	/**
-	 * Returns once the change has stood for a moment. If a slower instance overwrites it
-	 * later, the next look repairs that.
+	 * Stores a change, and reads it back after a moment, because another instance may
+	 * have overwritten it. If a slower instance overwrites it even later, the next
+	 * {@link #look()} repairs that.
 	 */
 	private void change(String target, List<Command> added) {
 		synchronized (this.store) {
@@ -183,7 +180,7 @@ public final class Commands {
 	}
 
 	private boolean isConfirmed(String target, List<Command> added) {
-		// At random, so that two instances do not repair at the same time.
+		// The wait is random, so that two instances do not repair at the same time.
 		this.time.sleep(this.queue.randomness().millisBetween(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS));
 		if (Thread.currentThread().isInterrupted()) {
 			throw new UnconfirmedException("The command was stored, but the wait for other instances was interrupted",
@@ -213,7 +210,8 @@ public final class Commands {
 	}
 
 	/**
-	 * Follows commands that other instances received. Waits for the broker.
+	 * Reads the stored commands, applies them, and writes overwritten changes again.
+	 * Waits for the broker.
 	 */
 	public void look() {
 		synchronized (this.store) {
@@ -239,8 +237,8 @@ public final class Commands {
 								ex);
 					return;
 				}
-				// A queue must run with the permissions of a plain listener. TopicSurvey
-				// reports the missing one.
+				// The queue runs without commands, because the permissions of a plain
+				// listener must be enough. TopicSurvey reports the missing permission.
 				answer(asked);
 			}
 			this.queue.findings().report("commands", List.of());
@@ -254,7 +252,11 @@ public final class Commands {
 		}
 	}
 
-	/** Between renewals, only the owner of a partition moves the offset of its commit. */
+	/**
+	 * The end offsets of this instance's partitions that store commands. Their commits
+	 * are moved there, so that they show no lag. Between renewals, only the owner of a
+	 * partition does that.
+	 */
 	private Map<TopicPartition, Long> ownEnds() {
 		return (this.isIdle.getAsBoolean() || !this.isReadable) ? Map.of() : this.store.commits()
 			.ends((place) -> this.queue.records().stream().anyMatch((records) -> records.partition().equals(place)));
@@ -279,7 +281,10 @@ public final class Commands {
 		}
 	}
 
-	/** The partition of a target, or any source partition. */
+	/**
+	 * The partition that a target names. For other targets, such as a lane, it is any
+	 * source partition, or null if none is known.
+	 */
 	private @Nullable TopicPartition subject(String target) {
 		TopicPartition partition = Command.partitionOf(target);
 		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
@@ -302,14 +307,15 @@ public final class Commands {
 	}
 
 	/**
-	 * Tells the queue the pauses and limits in force. Call it regularly, so that they end
-	 * in time.
+	 * Passes the pauses and limits in force to the queue. Call it regularly, so that they
+	 * expire on time.
 	 */
 	public synchronized void apply() {
 		List<Command> pauses = pauses();
 		List<Command> limits = limits();
 		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
 		Set<String> paused = pauses.stream().map(Command::target).collect(Collectors.toCollection(HashSet::new));
+		// The empty target pauses the whole queue.
 		if (this.mayHidePause) {
 			paused.add("");
 		}

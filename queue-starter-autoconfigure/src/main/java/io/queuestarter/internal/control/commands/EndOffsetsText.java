@@ -11,9 +11,13 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * End offsets as the value of a command. Topics and their offsets alternate, as in
- * {@code trips-retry*1z..4}. Offsets have base 36, and 0 is left out. URL encoding
- * changes none of these characters.
+ * Encodes end offsets as the value of a {@link RetryAll} command. The text is compact,
+ * because it must fit into commit metadata.
+ * <p>
+ * Topics and their offsets alternate, separated by {@code *}. The offsets are in
+ * partition order and base 36, and 0 is left out. So {@code trips-retry*1z..4} means that
+ * partitions 0, 1 and 2 of {@code trips-retry} end at 71, 0 and 4. URL encoding changes
+ * none of these characters.
  */
 final class EndOffsetsText {
 
@@ -34,7 +38,7 @@ final class EndOffsetsText {
 		return text.toString();
 	}
 
-	/** Leaves out what is no offset. */
+	/** Parses the text, and ignores empty or malformed offsets. */
 	static Map<TopicPartition, Long> read(String text) {
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		String[] parts = text.split("\\*", -1);

@@ -14,7 +14,9 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * A setting that operators can change for a running consumer group.
+ * A setting that operators can change for a running consumer group. A change is stored as
+ * a {@link Command} whose target is {@code /rate} for the whole queue, for example, or
+ * {@code eu/rate} for the lane {@code eu}.
  */
 public enum LiveSetting {
 
@@ -37,7 +39,7 @@ public enum LiveSetting {
 
 	private final String id;
 
-	/** Start of its keys. */
+	/** Prefix of the configuration properties that set it. */
 	private final String key;
 
 	private final String allowed;
@@ -48,37 +50,24 @@ public enum LiveSetting {
 		this.allowed = allowed;
 	}
 
-	/**
-	 * The settings that a queue allows.
-	 * @param settings its configuration
-	 * @return all, or all but {@link #FRESH_FIRST}
-	 */
+	/** The settings that can be changed for a queue with this configuration. */
 	public static List<LiveSetting> of(QueueSettings settings) {
 		return Stream.of(values())
 			.filter((setting) -> setting != FRESH_FIRST || settings.properties().allowsFreshFirst())
 			.toList();
 	}
 
-	/**
-	 * Whether a lane can have a value of its own.
-	 * @return {@code false} if it applies to the whole queue
-	 */
+	/** Whether a lane can have a value of its own. */
 	public boolean isForLanes() {
 		return this != FRESH_FIRST;
 	}
 
-	/**
-	 * Name in requests.
-	 * @return the name
-	 */
+	/** Name in requests. */
 	public String id() {
 		return this.id;
 	}
 
-	/**
-	 * Valid values.
-	 * @return a description for operators
-	 */
+	/** Describes the valid values to operators. */
 	public String allowed() {
 		return this.allowed;
 	}
@@ -86,16 +75,14 @@ public enum LiveSetting {
 	/**
 	 * Target of the command that changes the setting.
 	 * @param lane name of a lane; empty for the queue
-	 * @return the target
 	 */
 	public String target(String lane) {
 		return lane + "/" + this.id;
 	}
 
 	/**
-	 * Checks a stored value.
-	 * @param value a number, or a duration in the format of ISO 8601
-	 * @return whether it is within the limits of the setting
+	 * Whether a value is valid for this setting.
+	 * @param value a number, a duration in the format of ISO 8601, or {@link #OFF}
 	 */
 	public boolean accepts(String value) {
 		return switch (this) {
@@ -117,9 +104,8 @@ public enum LiveSetting {
 	}
 
 	/**
-	 * Reads the setting.
-	 * @param limits limits of a queue or lane
-	 * @return the value as it is stored, or {@code null} for no limit
+	 * The value of this setting in the given limits, as a command stores it, or {@code
+	 * null} for no limit.
 	 */
 	public @Nullable String of(Limits limits) {
 		return switch (this) {
@@ -138,8 +124,9 @@ public enum LiveSetting {
 	}
 
 	/**
-	 * The limits of a lane. It inherits a change for the queue unless it has a value of
-	 * its own.
+	 * The limits of a lane after the operators' changes. A change for the whole queue
+	 * applies to the lane, unless a command or the configuration gives the lane a value
+	 * of its own.
 	 */
 	static Limits limitsOf(LaneEngine engine, List<Command> changes) {
 		QueueSettings settings = engine.settings();

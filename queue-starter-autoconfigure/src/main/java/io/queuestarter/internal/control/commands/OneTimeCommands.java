@@ -20,8 +20,10 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
 
 /**
- * Carries out the commands that apply once, and keeps what came of them.
- * <em>Thread-safe.</em>
+ * Carries out the commands of operators that apply once, such as skipping a record or
+ * cancelling a job. Such a command stays stored for a while, and every instance reads it
+ * repeatedly. So its result is remembered, both to report it and to avoid carrying out
+ * the command twice. <em>Thread-safe.</em>
  */
 public final class OneTimeCommands {
 
@@ -43,7 +45,7 @@ public final class OneTimeCommands {
 	}
 
 	/**
-	 * Sets who carries out commands for jobs.
+	 * Sets the handler of commands for jobs.
 	 * @param handler returns 1 if it did, 0 if the job refused, or {@code null} if this
 	 * instance does not have the job
 	 */
@@ -52,13 +54,14 @@ public final class OneTimeCommands {
 	}
 
 	/**
-	 * What this instance has done.
-	 * @return the number of records or jobs that were affected, by {@link Command#id()}
+	 * For each command that this instance has carried out, the number of affected records
+	 * or jobs, by {@link Command#id()}.
 	 */
 	public Map<String, Integer> results() {
 		return OrderedCopy.of(this.results);
 	}
 
+	/** Carries out those stored commands that have no result yet. */
 	void follow(List<Command> commands) {
 		this.results.keySet().retainAll(commands.stream().map(Command::id).toList());
 		for (Command command : commands) {
@@ -78,7 +81,10 @@ public final class OneTimeCommands {
 		this.retryAll.followed();
 	}
 
-	/** Returns null if this instance cannot carry it out now. */
+	/**
+	 * Returns the number of affected records or jobs, or null if this instance cannot
+	 * carry out the command now.
+	 */
 	private @Nullable Integer carryOut(Command command) {
 		return switch (command.action()) {
 			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
@@ -91,8 +97,10 @@ public final class OneTimeCommands {
 	}
 
 	/**
-	 * A new owner may not have polled the record yet, and a record that is being written
-	 * cannot be taken.
+	 * Carries out a command for one record.
+	 * @return 1 if it was carried out, 0 if the record is already settled, or {@code
+	 * null} to try again later: a new owner may not have polled the record yet, and a
+	 * record cannot be changed while its copy is being written
 	 */
 	private @Nullable Integer onRecord(Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
@@ -116,7 +124,7 @@ public final class OneTimeCommands {
 	}
 
 	/**
-	 * Does with a record what an operator wants. Returns false if the record was settled
+	 * Retries, dead-letters or skips a record. Returns false if the record was settled
 	 * meanwhile, or cannot be dead-lettered.
 	 */
 	private boolean actOn(Command command, Delivery delivery) {

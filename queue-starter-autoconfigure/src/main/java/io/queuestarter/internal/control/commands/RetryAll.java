@@ -20,26 +20,36 @@ import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Ends the retry delays of a queue. The command holds the end offsets of the side and
- * schedule topics. So all instances agree on its records, and the next owner of a
- * partition continues it. <em>Not thread-safe.</em>
+ * Carries out the command that ends the retry delays of all records of a queue, in memory
+ * and in the side and schedule topics.
+ * <p>
+ * The command holds the end offsets of these topics at the time it was given, the
+ * "cut-offs". With a cut-off of 500, the copies up to offset 499 are retried now, and
+ * later copies keep their delay. So all instances agree on the affected records, and the
+ * next owner of a partition can continue the command. <em>Not thread-safe.</em>
  */
 public final class RetryAll {
 
 	/**
-	 * Time for which the command is stored after its latest copy. It takes room from
-	 * other commands.
+	 * The command expires this long after it was given, or after the timestamp of its
+	 * latest copy if that is later. It must expire because all commands share the limited
+	 * commit metadata.
 	 */
 	private static final Duration LIFE = Duration.ofHours(1);
 
-	/** After this time, a delay in memory may well have begun after the command. */
+	/**
+	 * A command that may be older than this does not affect records that this instance
+	 * has already attempted, because their delay may have begun after the command.
+	 */
 	private static final Duration FRESH = Duration.ofSeconds(15);
 
 	private static final Duration MOST_CLOCK_SKEW = Duration.ofMinutes(1);
 
 	/**
-	 * Time in which each instance with waiting records reads the command. Before that, it
-	 * would move them behind the cut-off, to make room for those from the schedule topic.
+	 * Time in which every instance with waiting records reads the command. Schedule
+	 * partitions wait this long. Otherwise an instance that does not know the command yet
+	 * could move its waiting records beyond the cut-off, to free memory for the records
+	 * that arrive from the schedule topic.
 	 */
 	private static final Duration SPREAD = Duration.ofSeconds(3);
 
@@ -47,7 +57,7 @@ public final class RetryAll {
 
 	private long startedNanos;
 
-	/** When this instance last followed the commands, or null. */
+	/** When this instance last applied the stored commands, or null if it never has. */
 	private @Nullable Long followedNanos;
 
 	RetryAll(Queue queue) {
@@ -74,12 +84,18 @@ public final class RetryAll {
 				ends.isEmpty() ? null : EndOffsetsText.write(ends));
 	}
 
-	/** This instance has followed all commands that were stored a moment ago. */
+	/**
+	 * Notes that this instance has just applied all stored commands. A command that
+	 * appears at the next read cannot be much older than this moment.
+	 */
 	void followed() {
 		this.followedNanos = this.queue.time().nanoTime();
 	}
 
-	/** Returns the number of records in memory whose wait has ended. */
+	/**
+	 * Begins to carry out a new command. Returns the number of records in memory whose
+	 * delay it has ended.
+	 */
 	int start(Command command) {
 		this.startedNanos = this.queue.time().nanoTime();
 		long latest = Objects.requireNonNullElse(command.until(), command.since())
@@ -103,7 +119,8 @@ public final class RetryAll {
 			if (cutOff.end() > 0
 					&& (hasSpread || !this.queue.topics().sideTopics().keepsTime(records.partition().topic()))) {
 				records.endStoredRetryDelays(cutOff);
-				// A copy may have been between the rules and its wait at the start.
+				// When the command started, a copy may have passed admission without
+				// waiting yet.
 				endDelays(records, false);
 			}
 		}

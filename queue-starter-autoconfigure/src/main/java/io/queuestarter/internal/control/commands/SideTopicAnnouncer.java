@@ -15,9 +15,11 @@ import io.queuestarter.internal.engine.queue.QueueTopics;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * Tells the other instances that a side or schedule topic is in use, by a commit of its
- * end beside the commands. They read those every two seconds anyway. Without it, they
- * would find the first scheduled records only with their next survey. <em>Not
+ * Informs the other instances that a side or schedule topic has got records, because they
+ * read such a topic only once they know that. The announcement is a commit of the topic's
+ * end offset in the group that stores the commands, which all instances read every few
+ * seconds anyway. Without it, they would find the first scheduled records only at their
+ * next check of the topics (the survey), about 30 seconds later. <em>Not
  * thread-safe.</em>
  */
 final class SideTopicAnnouncer {
@@ -28,7 +30,10 @@ final class SideTopicAnnouncer {
 
 	private final CommandPartitions places;
 
-	/** Each is tried once, because the survey makes up for a failure. */
+	/**
+	 * Each topic is announced only once. If that fails, the others still find the records
+	 * in their survey.
+	 */
 	private final Set<String> announced = new HashSet<>();
 
 	SideTopicAnnouncer(QueueTopics topics, CommandPartitions places) {
@@ -36,7 +41,11 @@ final class SideTopicAnnouncer {
 		this.topics = topics;
 	}
 
-	/** Call it after the store was read. Waits for the broker. */
+	/**
+	 * Starts reading the topics that other instances have announced, and announces those
+	 * that only this instance knows to hold records. Call it after the store was read.
+	 * Waits for the broker.
+	 */
 	void exchange(CommandStore store) {
 		SideTopics side = this.topics.sideTopics();
 		for (String topic : this.topics.sources().stream().flatMap(side::allFor).toList()) {

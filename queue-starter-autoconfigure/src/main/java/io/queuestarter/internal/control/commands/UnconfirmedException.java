@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueException;
 
 /**
- * Thrown when a command was stored and followed, but may not hold.
+ * Thrown when a command was stored and applied on this instance, but reading it back did
+ * not confirm it. Another instance may have overwritten the command.
  */
 public final class UnconfirmedException extends QueueException {
 

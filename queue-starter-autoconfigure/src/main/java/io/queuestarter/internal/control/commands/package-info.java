@@ -1,5 +1,6 @@
 /**
- * Stores the commands of operators, and turns them into directives.
+ * Stores the commands of operators in commit metadata, and applies them to the queue on
+ * each instance.
  */
 @NullMarked
 package io.queuestarter.internal.control.commands;
