@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances of one queue.
+ * One queue across its consumer group: the latest status report of each instance.
  *
  * @param reports the last report of each; that of this instance is the first
  * @param problem why reports may be missing, or {@code null}
@@ -20,17 +20,16 @@ import org.jspecify.annotations.Nullable;
 public record Group(List<Report> reports, @Nullable String problem) {
 
 	/**
-	 * The instances that still report.
-	 * @return their reports
+	 * The reports of the instances that still report, which means in the last ten
+	 * seconds.
 	 */
 	public List<Report> fresh() {
 		return this.reports.stream().filter(Report::isFresh).toList();
 	}
 
 	/**
-	 * Name of an instance.
-	 * @param report its report
-	 * @return the name, with the id if another instance has the same
+	 * The name of a report's instance. Its id is appended if another instance has the
+	 * same name.
 	 */
 	public String nameOf(Report report) {
 		String name = report.status().instance();
@@ -40,8 +39,8 @@ public record Group(List<Report> reports, @Nullable String problem) {
 	}
 
 	/**
-	 * All reported partitions. After a rebalance, the younger report counts.
-	 * @return each with its owner, by name
+	 * All reported partitions with their owners, by name. If two instances report a
+	 * partition, as after a rebalance, the newer report counts.
 	 */
 	public Map<String, Owned> partitions() {
 		Map<String, Owned> all = new HashMap<>();
@@ -65,10 +64,7 @@ public record Group(List<Report> reports, @Nullable String problem) {
 			.toList();
 	}
 
-	/**
-	 * Source partitions on which no instance reports now.
-	 * @return their names
-	 */
+	/** Names of the source partitions on which no instance reports now. */
 	public List<String> unreported() {
 		Set<String> reported = fresh().stream()
 			.flatMap((report) -> report.status().partitions().stream())
@@ -79,7 +75,8 @@ public record Group(List<Report> reports, @Nullable String problem) {
 
 	/**
 	 * Whether the reports cover the whole queue.
-	 * @return {@code false} if a partition has none, or no partition is known
+	 * @return {@code false} if no instance reports on some source partition, or no
+	 * partition is known
 	 */
 	public boolean isComplete() {
 		return !sources().isEmpty() && unreported().isEmpty();

@@ -20,23 +20,21 @@ import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * A queue on all instances, in detail.
+ * The detailed view of a queue for operators, combined from the reports of all its
+ * instances.
  *
- * @param instances the instances, also silent ones whose partitions nobody has taken over
+ * @param instances the instances, including those that have stopped reporting until
+ * others take over their partitions
  * @param partitions the source partitions
  * @param problems findings and errors; each once, with the instances that have it
- * @param waiting polled records that wait, by reason
- * @param toGiveUp records that wait for the end of an outage and can be dead-lettered
+ * @param waiting number of polled records that wait, by reason
+ * @param toGiveUp number of records that wait for the end of an outage and can be
+ * dead-lettered
  * @param lanes sums for each lane; empty if the queue has none
  */
 public record GroupDetail(List<Instance> instances, List<Partition> partitions, List<Notice> problems,
 		Map<WaitReason, Integer> waiting, int toGiveUp, List<Status.Lane> lanes) {
 
-	/**
-	 * Describes a queue.
-	 * @param group its instances
-	 * @return the details
-	 */
 	public static GroupDetail of(Group group) {
 		Map<String, Group.Owned> owned = group.partitions();
 		Map<String, List<PartitionStatus>> sides = owned.values()
@@ -140,6 +138,9 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	public record Progress(String name, boolean paused, long committed, long unfinished, long scheduled,
 			int outstanding, int finished, String stuck, @Nullable Instant delayedUntil, @Nullable RecordDetail head) {
 
+		/**
+		 * The first unsettled record is the head only if no unread gap comes before it.
+		 */
 		static Progress of(PartitionStatus status) {
 			return new Progress(status.name(), status.isPaused(), status.committed(), status.unfinished(),
 					status.scheduled(), status.outstanding(), status.finished(), status.stuck().toString(),
@@ -158,7 +159,8 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	 * A finding or error.
 	 *
 	 * @param kind kind of the finding, or {@code null} for an error
-	 * @param text its place and description
+	 * @param text the topic, partition or record that it concerns, if any, and its
+	 * description
 	 * @param since when it started, or {@code null} if unknown
 	 * @param instances the instances that have it
 	 */

@@ -16,7 +16,9 @@ import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
- * The jobs of all instances.
+ * The dead-letter jobs of all instances: those of this instance, and those that others
+ * have reported. If an active job has not been reported for 30 seconds although reports
+ * can be read, it is shown as failed, because its instance has probably died.
  *
  * @param jobs active jobs and the last 100 that ended, the latest first
  * @param age age of the oldest report on an active job
@@ -28,7 +30,10 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 
 	private static final String SILENT = "Its instance has stopped reporting, and has probably died. What it resolved stays resolved; start the job again for the rest.";
 
-	/** An active job is reported every second. */
+	/**
+	 * After this time without a report, a job counts as failed. An active job is reported
+	 * every second.
+	 */
 	private static final Duration DEAD = Duration.ofSeconds(30);
 
 	static GroupJobs of(List<JobView> own, List<ReceivedReports.Dated<JobView>> reported, @Nullable String problem,
@@ -54,20 +59,13 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 	}
 
 	/**
-	 * Whether a job may still run.
-	 * @param job one of the jobs
-	 * @return {@code true} also if it only counts as failed because its instance is
-	 * silent
+	 * Whether a job may still run. That includes a job that is shown as failed only
+	 * because its instance has stopped reporting.
 	 */
 	public static boolean mayRun(JobView job) {
 		return !job.status().isEnded() || SILENT.equals(job.lastError());
 	}
 
-	/**
-	 * Finds a job.
-	 * @param id its id
-	 * @return the job, if it is known
-	 */
 	public Optional<JobView> find(String id) {
 		return this.jobs.stream().filter((job) -> job.id().equals(id)).findAny();
 	}

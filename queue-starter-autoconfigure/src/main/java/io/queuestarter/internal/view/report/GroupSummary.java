@@ -9,26 +9,20 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.commands.Command;
 
 /**
- * A queue on all instances that report.
+ * The summary of a queue for operators, over all instances that still report.
  *
- * @param verdict whether it is well
+ * @param verdict whether the queue is well
  * @param instances number of these instances
- * @param complete whether they have all source partitions
+ * @param complete whether their reports cover all source partitions
  * @param age age of the oldest report
- * @param load the sums of their records
+ * @param load the sums of their record counts
  * @param deadLetters unresolved dead letters by the latest count of any instance, or
- * {@code null} without one
+ * {@code null} without a count
  * @param problem why reports may be missing, or {@code null}
  */
 public record GroupSummary(Verdict verdict, int instances, boolean complete, String age, Status.Load load,
 		@Nullable Long deadLetters, @Nullable String problem) {
 
-	/**
-	 * Sums up a queue.
-	 * @param group its instances
-	 * @param pauses pauses by operators
-	 * @return the summary
-	 */
 	public static GroupSummary of(Group group, List<Command> pauses) {
 		List<Report> fresh = group.fresh();
 		Status.Load load = fresh.stream()

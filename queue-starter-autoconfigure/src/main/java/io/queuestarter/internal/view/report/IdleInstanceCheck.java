@@ -10,17 +10,18 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * Finds queues whose records wait for a slot, while there are more instances than
- * partitions. It reads reports only for queues that are short of slots. <em>Confined to
- * its task.</em>
+ * Reports the finding {@code TOO_FEW_PARTITIONS} if records of a queue wait for a slot
+ * while some instances are idle, because there are more instances than partitions. It
+ * counts the instances by their reports, which it reads only for queues that are short of
+ * slots. <em>Confined to its task.</em>
  */
 public final class IdleInstanceCheck {
 
 	private final Reports reports;
 
 	/**
-	 * The queues that had idle instances at the last check. One check may have met a
-	 * burst or a deployment.
+	 * The queues that had idle instances at the last check. A finding needs two checks in
+	 * a row, because a single check may fall into a burst or a deployment.
 	 */
 	private Set<Queue> before = Set.of();
 
@@ -53,7 +54,8 @@ public final class IdleInstanceCheck {
 	}
 
 	/**
-	 * With more instances than partitions, no consumer has several partitions of a topic.
+	 * A first test that needs no reports: with more instances than partitions, no
+	 * consumer has several partitions of a topic.
 	 */
 	private static boolean hasFewPartitions(Queue queue) {
 		Set<String> sources = queue.sourcePartitions().keySet();

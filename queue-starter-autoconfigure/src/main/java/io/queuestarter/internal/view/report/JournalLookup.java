@@ -31,20 +31,33 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 
 /**
- * Finds the events of some records in the journals of all instances, past and present.
- * <em>Not thread-safe.</em>
+ * Finds out what has happened to some records, such as processed, skipped or merged. Each
+ * instance notes such events in a journal, and writes it in "pages" to the report topic
+ * (ADR 12). This class searches the pages of all instances, past and present.
+ * <p>
+ * Pages with actions of operators are rare, and are all read. The other pages are read
+ * from the timestamp of the oldest record on, until each record's outcome is known.
+ * Earlier pages are read only if an outcome is still missing, because a producer's clock
+ * may have been ahead. <em>Not thread-safe.</em>
  */
 public final class JournalLookup {
 
 	/**
-	 * By how much the clock of a producer may be ahead, before older pages must be read.
+	 * The search starts this long before the timestamp of the oldest record, in case the
+	 * clock of its producer was ahead.
 	 */
 	private static final Duration EARLY = Duration.ofMinutes(1);
 
-	/** Time to look for further events once each record has one. */
+	/**
+	 * For this long, only a success of every record ends the search. Afterwards, any
+	 * outcome is enough.
+	 */
 	private static final Duration FURTHER = Duration.ofSeconds(1);
 
-	/** Of this many records, only the last version of each page is parsed. */
+	/**
+	 * Pages are parsed after this many records. A page is written again whenever it
+	 * grows, so only its last version among them needs parsing.
+	 */
 	private static final int CHUNK = 500;
 
 	private static final int MOST_UNPARSED = 50;
@@ -52,7 +65,7 @@ public final class JournalLookup {
 	private static final Set<RecordEvent.Kind> SUCCESSES = Set.of(RecordEvent.Kind.PROCESSED,
 			RecordEvent.Kind.ACKNOWLEDGED);
 
-	/** These do not end a record. */
+	/** Events that are not the outcome of a record. */
 	private static final Set<RecordEvent.Kind> STEPS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.BATCH_FAILED,
 			RecordEvent.Kind.MERGE_BEGUN, RecordEvent.Kind.LATE);
 
@@ -62,6 +75,7 @@ public final class JournalLookup {
 
 	private final Map<Origin, Set<RecordEvent>> events = new HashMap<>();
 
+	/** The last version of each page that was read but not parsed, by its key. */
 	private final Map<ByteBuffer, byte[]> unparsed = new HashMap<>();
 
 	private Map<TopicPartition, LogSpan> read = Map.of();
@@ -140,7 +154,10 @@ public final class JournalLookup {
 		return !STEPS.contains(event.kind());
 	}
 
-	/** Returns whether it has read all of the span. */
+	/**
+	 * Reads the pages in a span until {@code isEnough} is true. Returns whether it has
+	 * read the whole span.
+	 */
 	private boolean scan(LetterScanner scanner, TopicPartition partition, LogSpan span, Deadline deadline,
 			BooleanSupplier isEnough) {
 		if (isEnough.getAsBoolean()) {
@@ -167,7 +184,8 @@ public final class JournalLookup {
 	}
 
 	/**
-	 * Pages of the group's other queues count, too, because the id of a queue may change.
+	 * Parses the buffered pages that name a topic of the records. Pages of the group's
+	 * other queues count too, because the id of a queue may change.
 	 */
 	private void parse() {
 		Set<String> topics = this.events.keySet().stream().map(Origin::topic).collect(Collectors.toSet());

@@ -10,7 +10,9 @@ import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * A part of an instance's journal, as it is stored in the report topic.
+ * A part of an instance's journal, stored as one record in the report topic. The journal
+ * says what has happened to each record, such as processed or skipped, which a committed
+ * offset does not show (ADR 12).
  *
  * @param entries its entries
  */
@@ -22,12 +24,12 @@ public record JournalPage(List<Entry> entries) {
 	 * @param event the event
 	 * @param partition name of the partition
 	 * @param earliest lowest timestamp of the records
-	 * @param latest highest timestamp; both tell them from records that took their
-	 * offsets after a truncation
-	 * @param offsets numbers of offsets to pass over and to include, in turn; so
-	 * {@code 5 2 1 1} is 5, 6 and 8
-	 * @param topicId short id of the topic; without it, only the timestamps tell it from
-	 * another one with that name
+	 * @param latest highest timestamp; the two timestamps distinguish these records from
+	 * others that got the same offsets after a truncation
+	 * @param offsets how many offsets to skip and to include, alternating and starting at
+	 * 0; so {@code 5 2 1 1} is 5, 6 and 8
+	 * @param topicId short id of the topic; without it, only the timestamps distinguish
+	 * the topic from another with the same name
 	 */
 	public record Entry(RecordEvent event, String partition, long earliest, long latest, String offsets,
 			@Nullable String topicId) {
@@ -43,7 +45,10 @@ public record JournalPage(List<Entry> entries) {
 			return text.toString();
 		}
 
-		/** Throws an {@link IllegalArgumentException} if the offsets are damaged. */
+		/**
+		 * Whether this entry includes a record.
+		 * @throws IllegalArgumentException if the offsets are damaged
+		 */
 		boolean covers(Origin record) {
 			if (record.timestamp() < this.earliest || record.timestamp() > this.latest
 					|| (this.topicId != null && record.isFromOtherTopicThan(this.topicId))

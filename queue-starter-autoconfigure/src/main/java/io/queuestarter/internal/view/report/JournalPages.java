@@ -17,8 +17,10 @@ import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * The pages of one queue's journal that this instance fills, until the report topic has
- * them. <em>Thread-safe.</em>
+ * Collects the journal of one queue on this instance in pages, and keeps them until they
+ * are written to the report topic. The journal says what has happened to each record, as
+ * ranges of offsets for each event. A page becomes one Kafka record.
+ * <em>Thread-safe.</em>
  */
 /*
  * A page is written again whenever it has grown, under the same key. So compaction keeps
@@ -28,17 +30,26 @@ final class JournalPages {
 
 	private static final Duration LONGEST_OPEN = Duration.ofHours(1);
 
-	/** Ranges of offsets beyond the first of each entry; about 4 KB. */
+	/**
+	 * A page is full with this many offset ranges, about 4 KB. The first range of each
+	 * entry does not count.
+	 */
 	private static final int MOST_RANGES = 1_000;
 
-	/** With this much text in its entries, a page is far below a broker's limit. */
+	/**
+	 * A page is also full with this much text in its entries, which is far below a
+	 * broker's size limit.
+	 */
 	private static final int MOST_CHARACTERS = 300_000;
 
+	/**
+	 * Estimated length of an entry, without its topic name and the details of its event.
+	 */
 	private static final int ENTRY_CHARACTERS = 210;
 
 	/**
-	 * Of all pages in memory, which take up to four bytes for each. The oldest are
-	 * dropped first.
+	 * Limit for all pages in memory; a character takes up to four bytes there. Beyond it,
+	 * the oldest pages are dropped, although they are not written yet.
 	 */
 	private static final int MOST_KEPT_CHARACTERS = 4_000_000;
 
@@ -81,6 +92,9 @@ final class JournalPages {
 		return pages;
 	}
 
+	/**
+	 * Notes that the broker has stored a page, as {@link #unwritten()} last returned it.
+	 */
 	synchronized void written(long number) {
 		this.drafts.stream().filter((draft) -> draft.number == number).forEach((draft) -> draft.written = draft.sent);
 	}
@@ -89,6 +103,10 @@ final class JournalPages {
 		return this.drafts.stream().map(Draft::page).toList();
 	}
 
+	/**
+	 * A page in memory. Its version rises with each change, so that a page which grows
+	 * during a write is written again.
+	 */
 	private static final class Draft {
 
 		private final long number;
@@ -146,6 +164,10 @@ final class JournalPages {
 
 	}
 
+	/**
+	 * What the records of one entry have in common. {@code assignment} differs after the
+	 * topic was created again or truncated.
+	 */
 	private record Subject(RecordEvent event, TopicPartition source, String topicId, int assignment) {
 
 		int characters() {

@@ -8,24 +8,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last hour of a queue, over all instances.
+ * The chart data of a queue for the last hour, summed over all instances.
  *
  * @param samples one for every ten seconds in which all partitions were reported, the
  * oldest first
- * @param catchUp time until the backlog is gone at the pace of the last minute, or
- * {@code null} if it does not shrink or is not fully known
+ * @param catchUp time until the backlog is gone at the rate of the last minute, or {@code
+ * null} if it does not shrink or is not fully known
  * @param problem why other instances may be missing, or {@code null}
  */
 public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullable String problem) {
 
+	/** Six steps of ten seconds are the last minute. */
 	private static final int RECENT = 6;
 
-	/** Allows for rounding. */
+	/**
+	 * A sample is complete above this share of the partitions. It is below 1 to allow for
+	 * rounding.
+	 */
 	private static final double WHOLE = 0.9999;
 
 	/**
-	 * A sample that lacks an instance would show a backlog that is not gone. It is used
-	 * only if there is no better one.
+	 * Leaves out samples that lack an instance, because their backlog is too low. They
+	 * are kept only if no sample is complete, or if there is a problem with the reports.
 	 */
 	static LastHour of(List<Sample> all, @Nullable String problem) {
 		List<Sample> whole = all.stream().filter((sample) -> sample.share() > WHOLE).toList();
@@ -39,8 +43,9 @@ public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullab
 	}
 
 	/**
-	 * Counts from the highest backlog, so that a burst before it does not hide the
-	 * progress.
+	 * Estimates when the backlog is gone. It measures from the highest recent backlog, so
+	 * that a burst does not hide the progress. A fall from 900 to 600 in 30 seconds gives
+	 * 60 seconds.
 	 */
 	private static @Nullable Duration catchUp(List<Sample> recent) {
 		Sample last = recent.get(recent.size() - 1);

@@ -5,8 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The last report under each name. Beyond a number or size, those that arrived first are
- * dropped. <em>Not thread-safe.</em>
+ * Keeps the latest report for each name, such as the id of an instance or job, in limited
+ * memory. If there are too many reports or bytes, the reports that were updated longest
+ * ago are dropped. <em>Not thread-safe.</em>
  *
  * @param <T> the type of report
  */

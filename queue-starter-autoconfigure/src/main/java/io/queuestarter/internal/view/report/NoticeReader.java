@@ -22,8 +22,11 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.browse.Deadline;
 
 /**
- * Reads the notices of handovers from the report topics of one cluster. It has a consumer
- * only while there are handovers. <em>Thread-safe.</em>
+ * Reads handover notices from the report topics of one cluster. In a handover, a
+ * partition moves to another instance while slow calls continue on its former owner,
+ * whose notices tell the new owner how these calls end (ADR 15). All queues share one
+ * consumer, which is created on demand and closed after a minute without use.
+ * <em>Thread-safe.</em>
  */
 final class NoticeReader {
 
@@ -54,7 +57,7 @@ final class NoticeReader {
 	}
 
 	/**
-	 * Passes on the records from an offset up to the end.
+	 * Passes the records from an offset up to the end of the partition to a receiver.
 	 * @return the offset after them, or -1 if not all could be read
 	 */
 	long read(TopicPartition partition, long from,
@@ -98,7 +101,9 @@ final class NoticeReader {
 	}
 
 	/**
-	 * Keeps earlier partitions and positions, because Kafka's client logs each change.
+	 * Makes the consumer fetch only this partition, from an offset. Other partitions are
+	 * paused instead of unassigned, and needless seeks are avoided, because Kafka's
+	 * client logs each such change.
 	 */
 	private static void moveTo(Consumer<byte[], byte[]> reader, TopicPartition partition, long offset,
 			Deadline deadline) {
@@ -119,7 +124,7 @@ final class NoticeReader {
 		closeIfUnused();
 	}
 
-	/** Call it regularly. */
+	/** Closes the consumer if it is no longer needed. Call it regularly. */
 	void closeIfUnused() {
 		if (this.lock.tryLock()) {
 			try {

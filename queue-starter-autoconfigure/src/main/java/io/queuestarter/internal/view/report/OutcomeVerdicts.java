@@ -13,19 +13,23 @@ import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.observe.RecentOutcomes;
 
 /**
- * What the outcomes of the latest records say about a queue.
+ * The parts of a queue's {@link Verdict} that depend on how its latest records have
+ * ended. A queue can keep up and still be unwell, for example if it dead-letters every
+ * record.
  *
- * @param recent these outcomes, on all instances
- * @param deadLetters unresolved dead letters, or {@code null} without a count
+ * @param recent the latest outcomes, on all instances
+ * @param deadLetters number of unresolved dead letters, or {@code null} without a count
  */
 record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 
-	/** Share of failed records that is worth a look. */
+	/**
+	 * Share of failed records from which the verdict mentions the failures as advice.
+	 */
 	private static final double NOTABLE_SHARE = 0.05;
 
 	/**
-	 * Records are lost, or many fail: in the whole queue, or in one topic, lane or
-	 * instance.
+	 * The verdicts that need action: records are lost, or many fail in the whole queue or
+	 * in one topic, lane or instance.
 	 */
 	Stream<Verdict> bad(Group group) {
 		OutcomeCounts counts = this.recent.counts();
@@ -50,7 +54,10 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 		return found.stream();
 	}
 
-	/** Nobody needs to get up, but work is not done as usual. */
+	/**
+	 * At most one verdict that is not urgent, but says that records are not processed as
+	 * usual.
+	 */
 	Stream<Verdict> advice(Status.Load load) {
 		OutcomeCounts counts = this.recent.counts();
 		if (counts.fails(NOTABLE_SHARE) || counts.failed() > counts.processed()) {
@@ -83,12 +90,13 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 				this.recent.counts().leadingException());
 	}
 
-	/** The verdict if nothing else is to be said. */
+	/** The verdict if no problem was found. */
 	Verdict good(Status.Load load, long delayedRetries) {
 		long later = load.scheduled() + delayedRetries;
 		String text = (load.backlog() > delayedRetries) ? "the queue keeps up." : "no record is due.";
 		OutcomeCounts counts = this.recent.counts();
-		// After a restart, nothing tells a long retry from a schedule.
+		// Retries and scheduled records are counted together, because a long retry looks
+		// like a schedule after a restart.
 		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
 				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "");
 		return new Verdict(Verdict.Level.GOOD, (remarks.isEmpty() && !hasLetters() && !lacksCount())
@@ -96,7 +104,8 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 	}
 
 	/**
-	 * Adds the unresolved dead letters to any verdict, or that their number is unknown.
+	 * Appends the number of unresolved dead letters to a verdict, or a remark that they
+	 * are not counted.
 	 */
 	Verdict withLetters(Verdict verdict) {
 		long count = Objects.requireNonNullElse(this.deadLetters, 0L);

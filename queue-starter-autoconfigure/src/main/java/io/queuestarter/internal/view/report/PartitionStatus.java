@@ -13,24 +13,26 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * What the owner of a partition reports on it.
  *
  * @param name name of the partition
- * @param source the source partition with which it is read; its own name if it is one
+ * @param source the source partition whose owner reads it; for a source partition, its
+ * own name
  * @param isScheduled whether it belongs to a schedule topic
  * @param isPaused whether an operator has paused it
  * @param committed committed offset, -1 if unknown
  * @param next offset after the last polled record
  * @param end end offset, -1 if unknown
- * @param unfinished records that are not settled, polled or not
- * @param scheduled how many of them are not due
- * @param outstanding how many of them are polled
- * @param finished settled records above the watermark
+ * @param unfinished number of records that are not settled, polled or not
+ * @param scheduled how many of the unfinished records are not due
+ * @param outstanding how many of the unfinished records are polled
+ * @param finished number of settled records above the watermark
  * @param stuck time for which a fault has held the watermark
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
- * @param cells for each cell from the committed offset on, the ordinal of its state
+ * @param cells a picture of the offsets from {@code committed} to {@code next}, divided
+ * into equal cells; each digit is the ordinal of a cell's state, such as running
  * @param records the first unsettled records
  * @param spans all unsettled records below {@code listedTo}
  * @param listedTo offset up to which the spans are complete
- * @param gaps offsets below {@code next} that are not polled yet, because new records go
- * first
+ * @param gaps offsets below {@code next} that are not polled yet, because {@code
+ * fresh-first} has jumped over them
  */
 public record PartitionStatus(String name, String source, boolean isScheduled, boolean isPaused, long committed,
 		long next, long end, long unfinished, long scheduled, int outstanding, int finished, Duration stuck,
@@ -41,20 +43,13 @@ public record PartitionStatus(String name, String source, boolean isScheduled, b
 		return this.name.equals(this.source);
 	}
 
-	/**
-	 * The partition as a row of cells.
-	 * @return the state of each
-	 */
+	/** Decodes {@link #cells()} into the state of each cell. */
 	public List<OpenRecords.Cell> row() {
 		OpenRecords.Cell[] states = OpenRecords.Cell.values();
 		return this.cells.chars().mapToObj((digit) -> states[Math.floorMod(digit - '0', states.length)]).toList();
 	}
 
-	/**
-	 * Whether an offset was reached.
-	 * @param offset the offset
-	 * @return {@code false} if it is in a gap, or beyond the last polled record
-	 */
+	/** Whether the record at an offset was polled. */
 	public boolean isPolled(long offset) {
 		return offset < this.next
 				&& this.gaps.stream().noneMatch((gap) -> gap.first() <= offset && offset <= gap.last());

@@ -29,8 +29,10 @@ import io.queuestarter.internal.view.report.PartitionStatus.Gap;
 import io.queuestarter.internal.view.report.PartitionStatus.Span;
 
 /**
- * Describes the partitions of one queue for a report of limited size. <em>Not
- * thread-safe.</em>
+ * Builds the {@link PartitionStatus} of each partition of one queue, for one report. To
+ * keep the report small, all partitions share a budget of record details, stack traces
+ * and spans (runs of unsettled records in the same state). The partitions that have been
+ * stuck longest use the budget first. <em>Not thread-safe.</em>
  */
 final class PartitionStatuses {
 
@@ -44,7 +46,10 @@ final class PartitionStatuses {
 
 	private static final int FRAMES = 40;
 
-	/** A stack stops its thread for a moment, and says little about a quick handler. */
+	/**
+	 * Only a handler that has run this long gets a stack trace. Taking one stops the
+	 * thread for a moment, and says little about a quick handler.
+	 */
 	private static final Duration SLOW = Duration.ofSeconds(1);
 
 	private final Queue queue;
@@ -64,8 +69,8 @@ final class PartitionStatuses {
 	private int stacksLeft = 20;
 
 	/**
-	 * Create it before the views are read: with an older view, a new ledger would look
-	 * finished.
+	 * Call this before reading the views for {@link #describe(List)}. If a ledger were
+	 * newer than its view, the records that it does not hold yet would look finished.
 	 */
 	PartitionStatuses(Queue queue) {
 		this.queue = queue;
@@ -74,7 +79,7 @@ final class PartitionStatuses {
 		queue.records().forEach((records) -> this.ledgers.put(records.partition(), records));
 	}
 
-	/** Call once. The partitions that are stuck longest get the most detail. */
+	/** Describes the partitions. Call it only once, because it uses up the budget. */
 	List<PartitionStatus> describe(List<PartitionView> views) {
 
 		List<PartitionStatus> all = new ArrayList<>();
@@ -139,8 +144,9 @@ final class PartitionStatuses {
 	}
 
 	/**
-	 * Also counts the records that wait. Returns the first offset that is left out or
-	 * that a rebalance has taken away, or the largest number.
+	 * Adds the unsettled records to the spans, and counts those that wait.
+	 * @return the first offset that is missing from the spans, because there are too many
+	 * or a rebalance has released its record; otherwise {@code Long.MAX_VALUE}
 	 */
 	private long list(OpenRecords open, List<Span> spans) {
 		AtomicLong taken = new AtomicLong(Long.MAX_VALUE);

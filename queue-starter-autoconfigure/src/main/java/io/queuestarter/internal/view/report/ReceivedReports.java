@@ -17,22 +17,32 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
- * What this instance knows of one queue, from its own reports and from those of the
- * others. <em>Thread-safe.</em>
+ * Keeps the reports on one queue in limited memory: the latest status of each other
+ * instance, the reported jobs, and an hour of chart samples, including those of this
+ * instance. An instance is identified by its "run", an id that changes with each restart.
+ * <em>Thread-safe.</em>
  */
 final class ReceivedReports {
 
-	/** By then the group has given the partitions of a dead instance to others. */
+	/**
+	 * An older status is dropped. By then the group has given the partitions of a dead
+	 * instance to others.
+	 */
 	private static final Duration FORGET = Duration.ofMinutes(1);
 
-	/** Time in which all instances write a sample. */
+	/**
+	 * Time in which all instances write their sample for a step. It is also how far the
+	 * time of a status may lie in the future.
+	 */
 	private static final Duration LATE = Duration.ofSeconds(5);
 
 	private static final int MOST_JOBS = 200;
 
 	private static final int MOST_INSTANCES = 1_000;
 
-	/** An hour of 250 instances. With more, the history is shorter. */
+	/**
+	 * Enough for an hour with 250 instances. With more instances, the history is shorter.
+	 */
 	private static final int MOST_SAMPLES = 90_000;
 
 	/** By how much the clock of another instance may be ahead. */
@@ -61,11 +71,12 @@ final class ReceivedReports {
 
 	/**
 	 * Notes a record of the report topic.
+	 * @param value the report, or {@code null} if its instance has left
 	 * @param timestamp when it was written, by {@link TimeSource#brokerNow()}
 	 * @throws IllegalArgumentException if it cannot be read
 	 */
 	synchronized void add(ReportKey key, byte @Nullable [] value, Instant timestamp) {
-		// Otherwise it would never age.
+		// A report with a timestamp in the future would not age.
 		Instant written = Collections.min(List.of(timestamp, this.time.brokerNow()));
 		if (value == null) {
 			this.statuses.remove(key.run());
@@ -113,8 +124,9 @@ final class ReceivedReports {
 	}
 
 	/**
-	 * The samples of all instances together, the oldest first.
-	 * @param isAlone whether no other instance may still add one
+	 * The samples, summed over all instances, the oldest first.
+	 * @param isAlone whether this is the only instance; otherwise the last few seconds
+	 * are left out, because samples of others may still arrive
 	 */
 	synchronized List<Sample> history(boolean isAlone) {
 		return this.samples.headMap(this.time.brokerNow().minus(isAlone ? Duration.ZERO : LATE))
@@ -125,7 +137,8 @@ final class ReceivedReports {
 	}
 
 	/**
-	 * Dated by the clock of this host, because jobs of all clusters are listed together.
+	 * The latest report on each job. Its time is converted from the brokers' clock to
+	 * this host's, because jobs of all clusters are listed together.
 	 */
 	synchronized List<Dated<JobView>> jobs() {
 		Duration skew = this.time.skew();

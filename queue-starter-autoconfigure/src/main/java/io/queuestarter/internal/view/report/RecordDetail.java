@@ -28,10 +28,8 @@ public record RecordDetail(long offset, String lane, String age, String state, @
 		@Nullable String decision) {
 
 	/**
-	 * Describes a record.
-	 * @param open the record
+	 * Describes a record, without its key and payload.
 	 * @param frames maximum length of its stack
-	 * @return the description, without key and payload
 	 */
 	public static RecordDetail of(OpenRecord open, int frames) {
 		return new RecordDetail(open.offset(), open.lane(), open.age().toString(), open.state(),

@@ -3,7 +3,7 @@ package io.queuestarter.internal.view.report;
 import java.time.Duration;
 
 /**
- * The last status of an instance.
+ * The latest status that an instance has reported on a queue, and its age.
  *
  * @param run id of the instance; a restart changes it
  * @param age time since it wrote the status
@@ -11,7 +11,10 @@ import java.time.Duration;
  */
 public record Report(String run, Duration age, Status status) {
 
-	/** Two reports are missing by then. */
+	/**
+	 * From this age, the instance counts as silent. Even an idle instance reports every
+	 * four seconds, so two reports are missing by then.
+	 */
 	static final Duration SILENCE = Duration.ofSeconds(10);
 
 	/**

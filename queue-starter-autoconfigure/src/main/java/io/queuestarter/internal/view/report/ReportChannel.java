@@ -35,8 +35,11 @@ import io.queuestarter.internal.engine.deadletter.WriterLabel;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 
 /**
- * Writes and reads the reports of all queues of one cluster. <em>Thread-safe</em>; one
- * thread calls {@link #write}.
+ * Writes and reads the report topics of one cluster, with Kafka clients that all its
+ * queues share. Each queue has a {@link Reporter}, which makes the reports to write and
+ * keeps those of other instances. The topics also carry handover notices, with which the
+ * former owner of a partition tells the new owner how its running calls end.
+ * <em>Thread-safe</em>; one thread calls {@link #write}.
  */
 final class ReportChannel {
 
@@ -56,7 +59,10 @@ final class ReportChannel {
 	/** The reporters, by group and id of their queue. */
 	private final Map<List<String>, Reporter> known = new ConcurrentHashMap<>();
 
-	/** Writes without an answer, by topic. While there are any, no others follow. */
+	/**
+	 * Number of writes in flight, by topic. While there are any, no new reports are made
+	 * for that topic.
+	 */
 	private final Map<String, AtomicInteger> unanswered = new ConcurrentHashMap<>();
 
 	/** Topics whose last write has failed. */
@@ -133,7 +139,8 @@ final class ReportChannel {
 				sends.add(() -> send(reporter, key, value));
 			});
 		}
-		// Made first and sent together, so that they share a request.
+		// All reports are made first and then sent together, so that they share a
+		// request.
 		sends.forEach(Runnable::run);
 	}
 
@@ -161,8 +168,9 @@ final class ReportChannel {
 	}
 
 	/**
-	 * Returns the offset of a handover notice, or -1 if the write fails. The reports tell
-	 * operators of such failures.
+	 * Writes a handover notice. The result is its offset, or -1 if the write fails. No
+	 * warning is logged, because the regular reports to the same topic already warn of
+	 * such failures.
 	 */
 	CompletableFuture<Long> sendNotice(Reporter reporter, ReportKey key, byte[] value) {
 		String topic = Objects.requireNonNull(reporter.topic());
@@ -179,7 +187,7 @@ final class ReportChannel {
 		return offset;
 	}
 
-	/** The answer has either the place of the record or an error. */
+	/** Sends a record. The callback gets either its metadata or an error. */
 	private void append(String topic, ReportKey key, byte @Nullable [] value,
 			BiConsumer<@Nullable RecordMetadata, @Nullable Exception> answer) {
 		try {
@@ -202,6 +210,7 @@ final class ReportChannel {
 			topic.written(sentNanos, written.timestamp());
 			reporter.written(key);
 			reporter.queue().rates().reported();
+			// A topic that was created again has lost the reports on ended jobs.
 			if (written.partition() == Kind.STATUS.partition && topic.beganAgain(written.offset())) {
 				this.known.values().forEach(Reporter::failed);
 			}
@@ -223,8 +232,9 @@ final class ReportChannel {
 	}
 
 	/**
-	 * Brings the boards of queues up to date.
-	 * @return why they may be incomplete, or null
+	 * Reads the new reports of one kind, and passes them to the reporters of their
+	 * queues.
+	 * @return why the reports may be incomplete, or null
 	 */
 	@Nullable String read(List<Reporter> wanted, Kind kind) {
 		wanted.forEach(this::know);
@@ -240,7 +250,10 @@ final class ReportChannel {
 		return (usableTopicOf(reporter) != null) ? null : problem(reporter);
 	}
 
-	/** Why a queue's reports are not exchanged, or null. */
+	/**
+	 * Why a queue's reports are not exchanged, or null. Unlike {@link #topicProblem},
+	 * this includes reports that this version cannot read.
+	 */
 	@Nullable String problem(Reporter reporter) {
 		ReportTopic topic = topicOf(reporter);
 		if (topic == null) {

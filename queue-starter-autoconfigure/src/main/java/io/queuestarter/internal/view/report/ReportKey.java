@@ -13,17 +13,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Key of a record in the report topic. Groups may share a topic.
+ * Key of a record in the report topic, such as {@code qr1 SAMPLE billing trips 3fa9c01b
+ * 17}. A report replaces earlier reports with the same key. The key names the group,
+ * because groups may share a topic.
  *
  * @param kind kind of report
  * @param group consumer group of the queue
  * @param queue id of the queue
  * @param run id of the instance that wrote it; empty for a job
- * @param item what tells its reports of this kind apart
+ * @param item distinguishes several reports of one kind, such as the id of a job or the
+ * number of a sample; empty for a status
  */
 record ReportKey(Kind kind, String group, String queue, String run, String item) {
 
-	/** Rises if readers of this version would misread a report. They skip it then. */
+	/**
+	 * Raise it if readers of this version would misread a report. They skip reports with
+	 * another version.
+	 */
 	private static final String VERSION = "qr1";
 
 	private static final int FIELDS = 6;
@@ -31,8 +37,9 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 	private static final int LONGEST_RUN = 64;
 
 	/**
-	 * Stands for the queue in the key of a {@link JournalPage}. No queue has this id, so
-	 * readers of reports skip it.
+	 * Takes the place of the queue id in the key of a {@link JournalPage}, which lists
+	 * what has happened to records. No queue has this id, so readers of reports skip the
+	 * pages.
 	 */
 	private static final String JOURNAL = "";
 
@@ -40,7 +47,10 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 		return new ReportKey(kind, group, JOURNAL, writer, Long.toString(number));
 	}
 
-	/** Tells the keys of a group's pages, without parsing them. */
+	/**
+	 * Returns a test for the keys of a group's journal pages, which need not parse the
+	 * keys.
+	 */
 	static Predicate<byte[]> pagesOf(String group) {
 		Pattern start = Pattern.compile(VERSION + " [A-Z]+ "
 				+ Pattern.quote(URLEncoder.encode(group, StandardCharsets.UTF_8) + " " + JOURNAL + " "));
@@ -59,7 +69,8 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 	}
 
 	/**
-	 * Throws an {@link IllegalArgumentException} if the bytes are no key of this version.
+	 * Parses a key.
+	 * @throws IllegalArgumentException if the bytes are not a key of this version
 	 */
 	static ReportKey of(byte @Nullable [] bytes) {
 		List<String> fields = Stream
@@ -80,10 +91,13 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 		/** A {@link Status}. */
 		STATUS(0, Duration.ofSeconds(15)),
 
-		/** A {@link Sample}, or a page with the usual events. */
+		/** A {@link Sample}, or a journal page with ordinary events. */
 		SAMPLE(1, Sample.HISTORY),
 
-		/** A job, or a page with what operators have done, and what came of it. */
+		/**
+		 * A job, a handover notice, or a journal page with actions of operators and their
+		 * results.
+		 */
 		JOB(2, ReportTopic.RETENTION);
 
 		final int partition;

@@ -31,8 +31,9 @@ import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 
 /**
- * Reads the report topics of one cluster, on the thread that needs the reports. While
- * nobody does, it sends no request. <em>Thread-safe.</em>
+ * Reads the report topics of one cluster on demand, on the thread that needs the reports.
+ * While nobody needs them, it sends no request. Each read continues where the previous
+ * read ended, but skips reports that are too old to be useful. <em>Thread-safe.</em>
  */
 final class ReportReader implements AutoCloseable {
 
@@ -40,7 +41,10 @@ final class ReportReader implements AutoCloseable {
 
 	private static final Duration POLL = Duration.ofMillis(50);
 
-	/** Requests within this time share one read. */
+	/**
+	 * A partition that was read this recently is not read again, so that close requests
+	 * share one read.
+	 */
 	private static final Duration VALID = Duration.ofMillis(200);
 
 	private final ReentrantLock lock = new ReentrantLock();
@@ -56,6 +60,10 @@ final class ReportReader implements AutoCloseable {
 	@GuardedBy("lock")
 	private final Map<TopicPartition, Instant> read = new HashMap<>();
 
+	/**
+	 * The cluster's generation at the last read. If it changes, the cluster's clients
+	 * were replaced, and the consumer must not be used again.
+	 */
 	@GuardedBy("lock")
 	private int generation;
 
@@ -107,6 +115,7 @@ final class ReportReader implements AutoCloseable {
 		return "The reports of other instances could not be read within " + LIMIT.toSeconds() + " seconds.";
 	}
 
+	/** Reads up to the current end offsets. Returns false if the deadline came first. */
 	@GuardedBy("lock")
 	private boolean read(Collection<ReportTopic> topics, Kind kind, Deadline deadline) {
 		Instant now = this.cluster.time().brokerNow();
@@ -152,7 +161,10 @@ final class ReportReader implements AutoCloseable {
 		return this.read.getOrDefault(partition, Instant.MIN).isAfter(time);
 	}
 
-	/** A report replaces those with the same key. */
+	/**
+	 * The last record for each key, because a report replaces earlier reports with its
+	 * key.
+	 */
 	private static Collection<ConsumerRecord<byte[], byte[]>> latest(ConsumerRecords<byte[], byte[]> records) {
 		Map<List<Object>, ConsumerRecord<byte[], byte[]>> byKey = new LinkedHashMap<>();
 		records.forEach((record) -> byKey.put(
@@ -161,7 +173,8 @@ final class ReportReader implements AutoCloseable {
 	}
 
 	/**
-	 * Keeps earlier partitions and positions, because Kafka's client logs each change.
+	 * Adds partitions to the consumer's assignment. Earlier partitions stay assigned and
+	 * keep their positions, because Kafka's client logs each change.
 	 */
 	@GuardedBy("lock")
 	private Consumer<byte[], byte[]> assign(Set<TopicPartition> partitions) {
@@ -175,7 +188,11 @@ final class ReportReader implements AutoCloseable {
 		return reader;
 	}
 
-	/** Also starts again in a topic that was deleted and created again. */
+	/**
+	 * Seeks to the given time in partitions that were not read since then. It also does
+	 * so if the position is beyond the end, because the topic was then deleted and
+	 * created again.
+	 */
 	@GuardedBy("lock")
 	private void skipOld(Consumer<byte[], byte[]> reader, Map<TopicPartition, ReportTopic> wanted,
 			Map<TopicPartition, Long> ends, Instant from, Deadline deadline) {

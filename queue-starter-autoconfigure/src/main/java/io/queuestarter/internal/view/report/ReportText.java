@@ -29,12 +29,14 @@ import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Writes a Java record as properties, and reads it again. Unknown properties are ignored,
- * and missing ones are zero, empty or {@code null}. So versions can add components.
+ * The format of reports: writes a Java record as {@link Properties} text, and reads it
+ * again. Unknown properties are ignored, and a missing primitive, collection or nullable
+ * component is read as zero, empty or {@code null}. So versions can add such components.
  */
 /*
- * An application without a web server may have no JSON library. A property is named by
- * its path, such as partitions.0.topic. The property of a list or map is its size.
+ * The format is not JSON, because an application without a web server may have no JSON
+ * library. A property is named by its path, such as partitions.0.name. The property of a
+ * list or map itself is its size, such as partitions=3.
  */
 final class ReportText {
 
@@ -43,9 +45,10 @@ final class ReportText {
 			Long::valueOf, Long.class, Long::valueOf, boolean.class, Boolean::valueOf, double.class, Double::valueOf,
 			Double.class, Double::valueOf);
 
-	/** Reflection is slow. */
+	/** A cache, because reflection is slow. */
 	private static final Map<Class<?>, Shape> SHAPES = new ConcurrentHashMap<>();
 
+	/** Primitives with these values are not written. */
 	private static final Set<Object> ZEROS = Set.of(0, 0L, 0.0, false);
 
 	private final Properties properties = new Properties();
@@ -66,7 +69,10 @@ final class ReportText {
 		return writer.toString().getBytes(StandardCharsets.UTF_8);
 	}
 
-	/** Throws an {@link IllegalArgumentException} if the bytes are no such record. */
+	/**
+	 * Parses a report.
+	 * @throws IllegalArgumentException if the bytes are not a record of this type
+	 */
 	static <T extends Record> T read(byte[] bytes, Class<T> type) {
 		ReportText text = new ReportText();
 		try {
@@ -148,7 +154,10 @@ final class ReportText {
 		return plain.isEnum() ? ReportedConstants.read(this.properties, path, plain) : parse(text, plain);
 	}
 
-	/** Several constants of a later version may be read as the same key. */
+	/**
+	 * Merges two values with the same map key. That happens if several enum constants of
+	 * a later version are read as the same fallback.
+	 */
 	private static Object sum(Object first, Object second) {
 		return (first instanceof Integer one && second instanceof Integer other) ? one + other : first;
 	}

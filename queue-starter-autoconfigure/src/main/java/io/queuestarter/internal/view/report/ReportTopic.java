@@ -22,8 +22,10 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * The report topic of a group: whether it can be used, and what is missing otherwise.
- * <em>Thread-safe</em>; one thread runs the checks.
+ * The topic through which the instances of a group exchange reports. This class creates
+ * the topic, knows whether it can be used, and otherwise tells operators what is missing.
+ * It also converts between the topic's timestamps and this instance's estimate of the
+ * brokers' time. <em>Thread-safe</em>; one thread runs the checks.
  */
 final class ReportTopic {
 
@@ -40,8 +42,9 @@ final class ReportTopic {
 	private static final String DELETE = TopicConfig.CLEANUP_POLICY_DELETE;
 
 	/**
-	 * With the broker's timestamps, the age of a report does not depend on the clock of
-	 * its writer.
+	 * The settings of a new topic, each with fallbacks for brokers that refuse it. With
+	 * {@code LogAppendTime}, the age of a report does not depend on the clock of its
+	 * writer.
 	 */
 	private static final TopicChoices SETTINGS = TopicChoices.NONE
 		.then(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "LogAppendTime", TopicChoices.DEFAULT)
@@ -54,12 +57,14 @@ final class ReportTopic {
 	/** Volatile; null while the topic can be used. */
 	private volatile @Nullable String problem;
 
-	/** Volatile; whether a request has failed since the last check. */
+	/**
+	 * Volatile; set until a check finds the topic usable, and again when a request fails.
+	 */
 	private volatile boolean isDoubted = true;
 
 	/**
-	 * Volatile; the topic's clock minus {@link TimeSource#brokerNow()}, which is less
-	 * exact.
+	 * Volatile; how far the topic's timestamps are ahead of
+	 * {@link TimeSource#brokerNow()}, which is only a rough estimate.
 	 */
 	private volatile Duration skew = Duration.ZERO;
 
@@ -87,7 +92,6 @@ final class ReportTopic {
 		return this.problem;
 	}
 
-	/** Asks for another check. */
 	void doubt() {
 		this.isDoubted = true;
 	}
@@ -98,7 +102,11 @@ final class ReportTopic {
 		doubt();
 	}
 
-	/** Notes the timestamp that a record got which was written just now. */
+	/**
+	 * Measures the skew from the timestamp of a record that was just written. The skew is
+	 * zero if the timestamp lies between sending and now, and otherwise its distance from
+	 * that interval.
+	 */
 	void written(long sentNanos, long timestamp) {
 		long now = this.time.brokerNow().toEpochMilli();
 		long sent = now - TimeUnit.NANOSECONDS.toMillis(this.time.nanoTime() - sentNanos) - 1;
@@ -106,8 +114,8 @@ final class ReportTopic {
 	}
 
 	/**
-	 * Notes the offset of a status. Returns whether the topic was created again since the
-	 * last one.
+	 * Notes the offset of a written status. Returns whether it is below that of the
+	 * previous status, which means that the topic was created again.
 	 */
 	boolean beganAgain(long written) {
 		return this.offset.getAndSet(written) > written;
@@ -122,7 +130,8 @@ final class ReportTopic {
 	}
 
 	/**
-	 * Creates the topic if necessary. Waits for the broker.
+	 * Checks the topic if that is needed, at most every ten seconds, and creates it if it
+	 * is missing. Waits for the broker.
 	 * @param queue one of the queues that report to it
 	 * @throws ClusterException if the broker does not answer
 	 */
@@ -148,6 +157,7 @@ final class ReportTopic {
 	private void found(@Nullable String current) {
 		this.problem = current;
 		this.isDoubted = current != null;
+		// Logs only when the topic becomes unusable, or usable again.
 		if (this.isLogged == (current == null)) {
 			this.isLogged = !this.isLogged;
 			LOGGER.info(this.isLogged
@@ -156,6 +166,7 @@ final class ReportTopic {
 		}
 	}
 
+	/** Returns why the topic cannot be used, or null if it can. */
 	private @Nullable String examine(Queue queue, KafkaCluster cluster) {
 		if (queue.topics().consumes(this.name) || queue.topics().deadLetters().contains(this.name)
 				|| queue.topics().waiting().contains(this.name)) {

@@ -11,13 +11,16 @@ import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 
 /**
- * Lets instances of different versions read each other's enum constants.
+ * Writes and reads the enum constants in reports, so that instances of different versions
+ * understand each other. A newer constant is written twice, as in {@code kind=BROKER} and
+ * {@code kind.exact=CUT_OFF}. A reader takes the exact name if it knows it, otherwise the
+ * substitute, and otherwise a fallback for the type.
  */
 final class ReportedConstants {
 
 	/**
-	 * For each constant that the release 3520198 lacks, the closest one that it has. That
-	 * release skips a whole report if it meets an unknown name.
+	 * For each constant that the release of commit 3520198 lacks, the closest constant
+	 * that it has. That release skips a whole report if it meets an unknown name.
 	 */
 	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.ofEntries(
 			Map.entry(WaitReason.UNKNOWN, WaitReason.SLOT), Map.entry(WaitReason.TENANT, WaitReason.SLOT),
@@ -42,7 +45,8 @@ final class ReportedConstants {
 			LimitReason.MAX_IN_FLIGHT, RecordEvent.Kind.UNKNOWN);
 
 	/**
-	 * Ends the path of a constant's own name, if its property has that of a substitute.
+	 * Suffix of the property with a constant's real name, if the plain property holds a
+	 * substitute.
 	 */
 	private static final String EXACT = ".exact";
 

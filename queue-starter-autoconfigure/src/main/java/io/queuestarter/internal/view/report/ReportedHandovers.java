@@ -23,8 +23,10 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * Carries the handover notices of one queue in its report topic. They share the partition
- * of the jobs, which has the least traffic.
+ * Writes and reads the handover notices of one queue in its report topic. In a handover,
+ * a partition moves to another instance while slow calls continue on its former owner,
+ * whose notices tell the new owner how these calls end (ADR 15). The notices share the
+ * partition of the job reports, which has the least traffic.
  *
  * @param reporter returns the queue's reporter
  * @param channel returns the channel of its cluster, which may change when the queue
@@ -37,6 +39,11 @@ record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> ch
 	private static final Set<QueueState> CONSUMING = EnumSet.of(QueueState.STARTING, QueueState.RUNNING,
 			QueueState.PAUSED);
 
+	/**
+	 * A handover needs a working report topic, and all other consuming instances must
+	 * have a version that waits for the calls. An instance that leaves the group also
+	 * needs another instance to take over.
+	 */
 	@Override
 	public boolean isUsable(boolean isLeaving) {
 		Reporter own = this.reporter.get();
@@ -61,8 +68,8 @@ record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> ch
 	}
 
 	/**
-	 * The key names no queue that exists, so readers of reports skip it. It ends with the
-	 * id.
+	 * The key of a notice. It names no existing queue, so readers of reports skip it. The
+	 * notice's id comes last, so the keys of one queue share a prefix.
 	 */
 	private static ReportKey keyOf(Queue queue, String id) {
 		return new ReportKey(ReportKey.Kind.JOB, queue.group(), "handover of " + queue.id(), "", id);

@@ -36,8 +36,11 @@ import io.queuestarter.internal.view.report.ReportKey.Kind;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * Makes the reports of one queue on this instance, and keeps those of the others.
- * <em>Thread-safe</em>; one thread takes samples, and one takes what is to be written.
+ * Makes the reports of one queue on this instance, and keeps those of the other
+ * instances. It reports the queue's {@link Status}, a {@link Sample} for the charts every
+ * ten seconds, its jobs, and the pages of its journal, which say what has happened to
+ * each record. {@link ReportChannel} sends them. <em>Thread-safe</em>; one thread takes
+ * samples, and one, the writer, takes the reports to write.
  */
 final class Reporter {
 
@@ -53,12 +56,16 @@ final class Reporter {
 
 	private final OutcomeWatch outcomes;
 
-	/** Tells its pages from those of other queues and instances. */
+	/**
+	 * A random id in the keys of the journal pages, which distinguishes them from those
+	 * of other queues and instances.
+	 */
 	private final String pageWriter;
 
 	/**
-	 * Operators may act days after a record, so their pages are apart, and are read
-	 * whole.
+	 * Actions of operators have their own pages, in the partition of the jobs. They may
+	 * come days after a record, so a search cannot find them by the record's time, and
+	 * reads that whole partition.
 	 */
 	private final Map<Kind, JournalPages> pages = new EnumMap<>(
 			Map.of(Kind.SAMPLE, new JournalPages(), Kind.JOB, new JournalPages()));
@@ -70,13 +77,15 @@ final class Reporter {
 	/** Ids of ended jobs whose last report is written, or is on its way. */
 	private final Set<String> ended = ConcurrentHashMap.newKeySet();
 
-	/** Volatile; the result of the last exchange. */
+	/** Volatile; the result of the last {@link #exchangeRates()}. */
 	private volatile Map<String, RateShare.Use> rates = Map.of();
 
-	/** Confined to the writer; the second of the last report. */
+	/** Confined to the writer; the epoch second of the last report. */
 	private long written;
 
-	/** Confined to the writer; changes with the state and the partitions. */
+	/**
+	 * Confined to the writer; a hash of the queue's state and its assigned partitions.
+	 */
 	private int outline;
 
 	Reporter(Queue queue, Instance instance) {
@@ -122,7 +131,7 @@ final class Reporter {
 		return this.pages.values().stream().flatMap((some) -> some.inMemory().stream()).toList();
 	}
 
-	/** The broker has acknowledged a record. */
+	/** Notes that the broker has acknowledged a report. */
 	void written(ReportKey key) {
 		if (key.isOfPage()) {
 			Objects.requireNonNull(this.pages.get(key.kind())).written(Long.parseLong(key.item()));
@@ -139,12 +148,17 @@ final class Reporter {
 		}
 	}
 
-	/** The next look writes a report. */
+	/** Makes the next report due at once. */
 	void hurry() {
 		this.isUrgent.set(true);
 	}
 
-	/** Intervals follow the clock, so that the reports of all queues share a request. */
+	/**
+	 * Whether to write a report now. One is due after a change of state or partitions,
+	 * and otherwise every two seconds. The interval is one second while a job runs or
+	 * rate is lacking or lent, and four seconds while the queue is idle. Intervals are
+	 * aligned to the clock, so that the reports of all queues share a request.
+	 */
 	boolean isDue(Instant now, List<JobView> jobs) {
 		int current = Objects.hash(this.queue.state(),
 				this.queue.partitions().stream().map(PartitionView::partition).toList());
@@ -167,8 +181,8 @@ final class Reporter {
 	}
 
 	/**
-	 * Borrows and lends parts of the group's rates. Call it after the others' reports
-	 * were read.
+	 * Lends the unused part of a group-wide rate limit to other instances, or borrows
+	 * from them. Call it after their reports were read.
 	 */
 	void exchangeRates() {
 		List<Report> others = this.board.reports().stream().filter(Report::isFresh).toList();
@@ -202,7 +216,7 @@ final class Reporter {
 		return reports;
 	}
 
-	/** Reports may be lost, so ended jobs are written again. */
+	/** Notes that reports may have been lost, so that ended jobs are reported again. */
 	void failed() {
 		this.ended.clear();
 	}
@@ -215,7 +229,9 @@ final class Reporter {
 		return new ReportKey(kind, this.queue.group(), this.queue.id(), run, item);
 	}
 
-	/** The reports of all instances; that of this one is the first, and is made now. */
+	/**
+	 * The reports of all instances. The first is that of this instance, and is made now.
+	 */
 	List<Report> reports() {
 		return Stream
 			.concat(Stream.of(new Report(this.instance.run(), Duration.ZERO, status())), this.board.reports().stream())

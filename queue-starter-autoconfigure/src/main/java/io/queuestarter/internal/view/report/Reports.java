@@ -37,8 +37,11 @@ import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 
 /**
- * Exchanges the reports of this instance with the others of each consumer group.
- * Processing never waits for it. <em>Thread-safe.</em>
+ * Exchanges reports with the other instances of each consumer group, through a Kafka
+ * topic. Behind a load balancer, an operator cannot choose the instance that answers, so
+ * each instance must know the status, history and jobs of all (ADR 7). Reports are
+ * written every few seconds, and read on demand. Processing never waits for them.
+ * <em>Thread-safe.</em>
  * <p>
  * Methods that read wait up to two seconds for the broker.
  */
@@ -51,7 +54,10 @@ public final class Reports implements AutoCloseable {
 
 	private static final Duration ANSWER_PAUSE = Duration.ofMillis(200);
 
-	/** An active job is reported every second. */
+	/**
+	 * After this time without a report on an active job, its instance counts as silent.
+	 * Such a job is reported every second.
+	 */
 	private static final Duration SILENT_JOB = Duration.ofSeconds(4);
 
 	private final Queues queues;
@@ -70,14 +76,7 @@ public final class Reports implements AutoCloseable {
 	private volatile BiConsumer<KafkaCluster, RecurringTask> onCluster = (cluster, writer) -> {
 	};
 
-	/**
-	 * Creates the reports; {@link #start()} starts them.
-	 * @param queues the queues
-	 * @param doctor provides the findings
-	 * @param deadLetters provides the counts of dead letters
-	 * @param jobs the jobs of this instance
-	 * @param runtime has the clock, and draws the id of this instance
-	 */
+	/** Creates the reports; {@link #start()} starts them. */
 	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
 			QueueRuntime runtime) {
 		this.queues = queues;
@@ -88,7 +87,9 @@ public final class Reports implements AutoCloseable {
 				deadLetters);
 	}
 
-	/** Starts to follow the queues and their commands. */
+	/**
+	 * Connects the commands of all present and future queues to the jobs and reports.
+	 */
 	public void start() {
 		this.queues.forEach((queue) -> {
 			QueueControl.of(queue).commands().oneTimeCommands().jobs(new JobCommands(this.jobs)::carryOut);
@@ -97,15 +98,19 @@ public final class Reports implements AutoCloseable {
 		this.queues.onRemoval(this::removed);
 	}
 
-	/** Passes on the task that writes the reports of each cluster. Call it once. */
+	/**
+	 * Gives the listener the task that writes the reports of each cluster, now and for
+	 * later clusters. Call it once.
+	 */
 	public void forEachCluster(BiConsumer<KafkaCluster, RecurringTask> listener) {
 		this.onCluster = listener;
 		this.links.forEach((cluster, link) -> listener.accept(cluster, link.writer()));
 	}
 
 	/**
-	 * Passes on the task that exchanges the handover notices of each queue with a report
-	 * topic. Call it once.
+	 * Gives the listener a task for each queue with a report topic. The task exchanges
+	 * handover notices: the results of calls that continue after their partition has
+	 * moved. Call it once.
 	 */
 	public void forEachHandoverTask(Consumer<RecurringTask> listener) {
 		this.queues.forEach((queue) -> {
@@ -131,7 +136,10 @@ public final class Reports implements AutoCloseable {
 		return this.time;
 	}
 
-	/** Its job would use topics that the queue no longer has. */
+	/**
+	 * Writes the last reports of a removed queue. Its job is cancelled, because it would
+	 * use topics that the queue no longer has.
+	 */
 	private void removed(Queue queue) {
 		this.jobs.all()
 			.stream()
@@ -158,6 +166,7 @@ public final class Reports implements AutoCloseable {
 		return untilNextSecond(0);
 	}
 
+	/** The time until 10 ms after the next full second, plus the given delay. */
 	private Duration untilNextSecond(long laterMillis) {
 		return Duration.ofMillis(1010 - this.time.now().toEpochMilli() % 1000 + laterMillis);
 	}
@@ -166,7 +175,10 @@ public final class Reports implements AutoCloseable {
 		return this.reporters.computeIfAbsent(queue, (added) -> new Reporter(queue, this.instance));
 	}
 
-	/** Also queues that were not started here show the other instances. */
+	/**
+	 * The queues of a cluster that exchange reports. That includes a queue that was not
+	 * started here but was asked for, so that it can show the other instances.
+	 */
 	private List<Queue> queuesOf(KafkaCluster cluster) {
 		return this.queues.all()
 			.stream()
@@ -198,39 +210,27 @@ public final class Reports implements AutoCloseable {
 		}
 	}
 
-	/**
-	 * Writes the next report of a queue now. Never blocks.
-	 * @param queue the queue
-	 */
+	/** Writes the next report of a queue now. Never blocks. */
 	public void hurry(Queue queue) {
 		reporter(queue).hurry();
 		link(queue.cluster()).writer().wake();
 	}
 
-	/**
-	 * Reads the reports on one queue.
-	 * @param queue the queue
-	 * @return its instances
-	 */
+	/** Reads the status of one queue on all instances. */
 	public Group of(Queue queue) {
 		return of(List.of(queue)).get(0);
 	}
 
-	/**
-	 * Reads the reports on several queues at once.
-	 * @param wanted the queues
-	 * @return the instances of each, in the same order
-	 */
+	/** Reads the status of several queues at once. The results have the same order. */
 	public List<Group> of(List<Queue> wanted) {
 		Map<Queue, String> problems = read(wanted, Kind.STATUS);
 		return wanted.stream().map((queue) -> new Group(reporter(queue).reports(), problems.get(queue))).toList();
 	}
 
 	/**
-	 * Waits some seconds for the instances to report something.
-	 * @param queue the queue
-	 * @param isReported whether they have
-	 * @return the last reports; at once if the others' cannot be read
+	 * Waits up to ten seconds until the reports meet a condition, and returns the last
+	 * reports even if they do not. It returns at once if the reports of others cannot be
+	 * read.
 	 */
 	public Group await(Queue queue, Predicate<Group> isReported) {
 		Deadline deadline = new Deadline(ANSWER, this.time::nanoTime);
@@ -243,11 +243,7 @@ public final class Reports implements AutoCloseable {
 		return group;
 	}
 
-	/**
-	 * Reads the last hour of a queue.
-	 * @param queue the queue
-	 * @return the sums over all instances
-	 */
+	/** Reads the last hour of a queue, summed over all instances. */
 	public LastHour history(Queue queue) {
 		String problem = read(List.of(queue), Kind.SAMPLE).get(queue);
 		ReceivedReports board = reporter(queue).board();
@@ -255,8 +251,8 @@ public final class Reports implements AutoCloseable {
 	}
 
 	/**
-	 * Reads the jobs of all queues.
-	 * @return the jobs of all instances, also of those that have stopped
+	 * Reads the jobs of all queues on all instances, including instances that have
+	 * stopped.
 	 */
 	public GroupJobs jobs() {
 		List<Queue> all = this.queues.all().stream().filter((queue) -> queue.topics().writesDeadLetters()).toList();
@@ -273,8 +269,8 @@ public final class Reports implements AutoCloseable {
 	}
 
 	/**
-	 * Reads the merges and replays of a queue whose instance has stopped reporting before
-	 * their end.
+	 * Reads the unfinished merges and replays of a queue that ran on an instance which
+	 * has stopped reporting.
 	 */
 	public List<JobView> silentMerges(Queue queue) {
 		read(List.of(queue), Kind.JOB);
@@ -294,7 +290,9 @@ public final class Reports implements AutoCloseable {
 		return new JournalLookup(reporter, () -> link(queue.cluster()).channel().topicProblem(reporter), records);
 	}
 
-	/** Returns why reports may be missing, by queue. */
+	/**
+	 * Reads the new reports of one kind. Returns why reports may be missing, by queue.
+	 */
 	private Map<Queue, String> read(List<Queue> wanted, Kind kind) {
 		Map<Queue, String> problems = new HashMap<>();
 		wanted.stream()

@@ -28,11 +28,17 @@ public record Sample(Instant time, double processed, double failed, double deadL
 				Math.max(this.waitingSeconds, other.waitingSeconds), this.share + other.share);
 	}
 
+	/**
+	 * Whether the time is a multiple of ten seconds, as that of every valid sample is.
+	 */
 	boolean isAtStep() {
 		return this.time.getNano() == 0 && this.time.getEpochSecond() % STEP.toSeconds() == 0;
 	}
 
-	/** Samples an hour apart have the same slot, so compaction keeps one hour. */
+	/**
+	 * The number of this sample within its hour, from 0 to 359. It is part of the record
+	 * key, so compaction keeps one hour of samples.
+	 */
 	long slot() {
 		return this.time.getEpochSecond() % HISTORY.toSeconds() / STEP.toSeconds();
 	}

@@ -15,8 +15,10 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * Takes the samples of one queue on this instance. <em>For one thread</em>, except
- * {@link #perSecond()}.
+ * Takes a {@link Sample} of one queue on this instance every ten seconds, for the charts.
+ * The rates come from the growth of the queue's counters since the previous sample. The
+ * steps are aligned to the brokers' clock, so that the samples of all instances can be
+ * added. <em>For one thread</em>, except {@link #perSecond()}.
  */
 final class Sampler {
 
@@ -24,7 +26,10 @@ final class Sampler {
 
 	private Counts last;
 
-	/** Volatile; the throughput of the last sample, or since the start. */
+	/**
+	 * Volatile; records processed per second in the last sample or, before the first
+	 * sample, since the start.
+	 */
 	private volatile double perSecond;
 
 	private boolean hasSampled;
@@ -38,7 +43,10 @@ final class Sampler {
 		return this.perSecond;
 	}
 
-	/** Returns a sample once in each step. */
+	/**
+	 * Returns a sample at the first call in each new step of ten seconds, and otherwise
+	 * null.
+	 */
 	@Nullable Sample sampleIfDue(Instant now) {
 		Counts before = this.last;
 		long step = now.getEpochSecond() / Sample.STEP.toSeconds();
@@ -63,6 +71,10 @@ final class Sampler {
 						waitingSeconds(views, now), this.queue.partOfGroup());
 	}
 
+	/**
+	 * The age of the oldest record that is due and waits for its start, including records
+	 * that wait for a pause to end.
+	 */
 	private double waitingSeconds(List<PartitionView> views, Instant now) {
 		LongAccumulator oldest = new LongAccumulator(Math::min, now.toEpochMilli());
 		views.stream()

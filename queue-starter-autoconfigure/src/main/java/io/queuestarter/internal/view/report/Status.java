@@ -15,28 +15,30 @@ import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.RecentOutcomes;
 
 /**
- * What one instance reports on a queue. It holds no keys and no payloads.
+ * What one instance reports on a queue to the other instances. It holds no keys and no
+ * payloads.
  *
  * @param instance name of the instance
  * @param state state of the queue
- * @param load its records, over all partitions
+ * @param load its record counts, over all its partitions
  * @param limitReason why no more records may be in flight
- * @param waiting polled records that wait, by reason
+ * @param waiting number of polled records that wait, by reason
  * @param findings its findings
  * @param errors why it stopped, or cannot poll, commit or write dead letters
  * @param outages names of the open circuit breakers
- * @param sources number of partitions of each source topic, on all instances
- * @param partitions its partitions
+ * @param sources total number of partitions of each source topic
+ * @param partitions the partitions that it owns
  * @param lanes its lanes; empty if the queue has none
- * @param commands what it has made of operators' commands
- * @param rates its part in the rates of the group, by the lane that has one to itself
+ * @param commands which commands of operators it has applied
+ * @param rates its use of each rate limit that the group shares, by the lane that the
+ * limit belongs to; the empty name is the queue
  * @param deadLetters unresolved dead letters of the group, or {@code null} without a
  * count
  * @param deadLettersAge age of that count
- * @param tenants its tenants with most slots
+ * @param tenants the tenants that use most of its slots
  * @param recent how its latest records have ended
- * @param awaitsCalls whether it waits for the calls that a former owner has kept; false
- * before format version 14
+ * @param awaitsCalls whether, when it gets a partition, it waits for calls that still run
+ * on the former owner; false before format version 14
  */
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
@@ -87,11 +89,12 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 	}
 
 	/**
-	 * What an instance has made of commands. Each is named by its id.
+	 * The commands that an instance has applied, each named by its id.
 	 *
-	 * @param inForce the pauses and limits that it follows
+	 * @param inForce the pauses and limits that are in force there
 	 * @param results for other commands, the number of records or jobs that were affected
-	 * @param toGiveUp number of records that a give-up would dead-letter
+	 * @param toGiveUp number of records that wait for the end of an outage, and that the
+	 * command {@code give-up} would dead-letter
 	 */
 	public record Followed(List<String> inForce, Map<String, Integer> results, int toGiveUp) {
 	}

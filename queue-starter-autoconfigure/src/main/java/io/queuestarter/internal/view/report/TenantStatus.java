@@ -19,7 +19,10 @@ import io.queuestarter.internal.engine.queue.Queue;
  */
 public record TenantStatus(String id, String lane, int inFlight) {
 
-	/** More than the page shows, so that their sums are nearly complete. */
+	/**
+	 * Each instance reports more tenants than the web page shows, so that the sums over
+	 * all instances are nearly complete.
+	 */
 	private static final int REPORTED = 10;
 
 	private static final int ID_LENGTH = 8;
@@ -40,10 +43,7 @@ public record TenantStatus(String id, String lane, int inFlight) {
 	}
 
 	/**
-	 * The id of a tenant, which is the same on all instances.
-	 * @param queue its queue
-	 * @param name its name
-	 * @return eight hexadecimal digits
+	 * The id of a tenant: eight hexadecimal digits, which are the same on all instances.
 	 */
 	public static String idOf(Queue queue, String name) {
 		String text = String.join("\n", queue.group(), queue.id(), name);

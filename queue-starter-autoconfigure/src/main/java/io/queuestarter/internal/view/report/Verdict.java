@@ -23,8 +23,10 @@ import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.observe.RecentOutcomes;
 
 /**
- * Whether a queue is well. The most serious fact decides, and unresolved dead letters are
- * added.
+ * A short text for operators on whether a queue is well, derived from the reports of all
+ * instances. Lost or failing records are named first. Then comes the most serious fact
+ * about the current state, such as an error, an outage, a stuck partition, a pause or a
+ * backlog. The number of unresolved dead letters is appended.
  *
  * @param level how serious it is
  * @param text the sentence
@@ -33,8 +35,13 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  */
 public record Verdict(Level level, String text, @Nullable String partition, @Nullable String exception) {
 
+	/**
+	 * A partition that is stuck this long is mentioned, and so is a backlog that takes
+	 * longer to process.
+	 */
 	private static final Duration SLOW = Duration.ofSeconds(10);
 
+	/** A partition that is stuck this long makes the verdict bad. */
 	private static final Duration STUCK = Duration.ofMinutes(1);
 
 	/** Findings that stop or endanger records. */
@@ -68,7 +75,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.orElseGet(() -> outcomes.good(load, delayedRetries(all))));
 	}
 
-	/** Failures can stay for an hour, so they must not hide what holds the queue now. */
+	/**
+	 * Appends the current state to a verdict on failures. Failures can be shown for an
+	 * hour, so they must not hide what blocks the queue now.
+	 */
 	private Verdict followedBy(Verdict state) {
 		return new Verdict(this.level, this.text + " " + state.text, state.partition, this.exception);
 	}
@@ -77,7 +87,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		return String.format(Locale.ROOT, "%,d %s%s", number, noun, (number != 1) ? "s" : "");
 	}
 
-	/** Commits fail in any rebalance. If that lasts, there is a finding. */
+	/**
+	 * The errors of the instances, except failed commits. Commits can fail in any
+	 * rebalance, and a finding reports it if they keep failing.
+	 */
 	private static Stream<Verdict> errors(Group group) {
 		return group.fresh()
 			.stream()
@@ -109,7 +122,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 					"A service has failed; the next record will show whether it is back.", null));
 	}
 
-	/** A changed field in all records looks the same, so the exception is named. */
+	/**
+	 * The verdict for an outage. It names the exception, because a changed field that
+	 * makes all records fail also looks like an outage.
+	 */
 	private static Verdict failing(RecentOutcomes recent) {
 		String cause = recent.outageCause();
 		return new Verdict(Level.BAD,
@@ -167,7 +183,8 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		boolean isLimited = all.stream().anyMatch((status) -> status.waiting().containsKey(WaitReason.RATE));
 
 		long later = delayedRetries(all);
-		// More than the slots hold, and more than the queue finishes in a short time.
+		// The queue is behind if more records are due than are in flight, and more than
+		// it processes in ten seconds.
 		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
 		String records = count(load.backlog(), "record");
 		return isBehind ? Stream.of(new Verdict(Level.WAITING,

@@ -1,6 +1,6 @@
 /**
- * Reports that the instances of a group write for each other, so that each answers for
- * all.
+ * Reports that the instances of a consumer group exchange through a topic, so that any
+ * instance can show the state of all.
  */
 @NullMarked
 package io.queuestarter.internal.view.report;
