@@ -203,9 +203,9 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	}
 
 	/**
-	 * Throws if the key or value could not be deserialized. The queue may pass the
-	 * exception instead of that part, because Spring Kafka only reads an exception header
-	 * that its own deserializer has just added.
+	 * Throws if the key or value could not be deserialized. A header that came with the
+	 * record does not count, because Spring Kafka only reads an exception header that its
+	 * own deserializer has just added.
 	 */
 	private void requireDecoded(ConsumerRecord<?, ?> record, @Nullable Object part, String header) {
 		if (part instanceof DeserializationException error) {
