@@ -308,8 +308,9 @@ public final class PartitionRanges {
 	}
 
 	/**
-	 * Sets the stamp that later commits carry in their metadata, by which the next owner
-	 * can detect a recreated topic.
+	 * Sets the stamp that later commits carry. It shows for which partition their
+	 * metadata was written, because MirrorMaker copies metadata to topics with other
+	 * offsets.
 	 */
 	public void stamp(PartitionStamp current) {
 		this.stamp = current;
