@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind type of the topic
  * @param topic name of the topic
- * @param partition partition of a side topic, otherwise {@code null}
- * @param dueNanos for a schedule topic, when the record is due. The partition depends on
- * the time that is left, so it is chosen only at the write, which may be much later.
+ * @param partition partition of a side topic, otherwise {@code null}. The partition of a
+ * schedule topic depends on the time that is left, so it is chosen only at the write,
+ * which may be much later
+ * @param dueNanos for a schedule topic, when the record is due
  */
 public record Destination(Kind kind, String topic, @Nullable Integer partition, long dueNanos) {
 
