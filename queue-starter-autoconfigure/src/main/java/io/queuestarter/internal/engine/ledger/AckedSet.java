@@ -3,11 +3,12 @@ package io.queuestarter.internal.engine.ledger;
 import java.util.List;
 
 /**
- * Progress of a partition above its watermark, as read from the commit metadata.
+ * The progress of a partition above its watermark, as the commit metadata stores it. The
+ * next owner uses it to skip the records that are settled already.
  *
  * @param settled settled offsets at or above the watermark
- * @param begun end of the offsets for which a handler was called, exclusive, up to the
- * first gap; unsettled records below it run again
+ * @param begun offset after the highest record for which a handler was called, up to the
+ * first gap; an unsettled record below it counts as redelivered
  * @param gapEnds offset after each gap, ascending. A gap is a part of the log that is not
  * read yet, although later records are.
  */
@@ -16,20 +17,12 @@ public record AckedSet(OffsetRanges settled, long begun, List<Long> gapEnds) {
 	/** No progress is known. */
 	public static final AckedSet EMPTY = new AckedSet(OffsetRanges.EMPTY, 0);
 
-	/**
-	 * Creates progress without a gap.
-	 * @param settled settled offsets at or above the watermark
-	 * @param begun end of the started offsets
-	 */
+	/** Creates progress without a gap. */
 	public AckedSet(OffsetRanges settled, long begun) {
 		this(settled, begun, List.of());
 	}
 
-	/**
-	 * Returns the progress below an offset.
-	 * @param offset the limit, exclusive
-	 * @return the progress without offsets at or above the limit
-	 */
+	/** Returns this progress without the offsets at or above the given offset. */
 	public AckedSet below(long offset) {
 		return new AckedSet(this.settled.below(offset), Math.min(this.begun, offset),
 				this.gapEnds.stream().filter((end) -> end < offset).toList());

@@ -8,38 +8,45 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes the settled offsets above a watermark as Kafka commit metadata, and decodes
- * them. <em>Not thread-safe</em>, except {@link #decode}.
+ * Encodes the settled offsets above a watermark as Kafka commit metadata, so that the
+ * next owner of the partition can skip them. <em>Not thread-safe</em>, except
+ * {@link #decode}.
  * <p>
- * The text consists of the format version, one letter for the encoding, and a Base64url
- * body without padding. The body contains a checksum, the end of the started offsets, and
- * the settled offsets.
+ * The text consists of the prefix {@code qs2}, one letter for the encoding, and a
+ * Base64url body without padding. The body contains a checksum, the end of the offsets
+ * for which a handler was called, and the settled offsets. All offsets are relative to
+ * the watermark, and numbers are variable-length integers (varints).
  * <p>
- * A {@link CrashMark} follows the end of the started offsets, and the letter is then in
- * upper case. Format versions before 6 ignore such a text. {@link CrashMark#START} is
- * written at every start, so it has a form that they read: one more byte, of value 0, in
- * the number before.
- * <p>
- * The checksum includes the watermark, because all offsets are relative to it. Tools that
- * translate offsets between clusters may copy the text next to another offset; the
- * checksum then fails. If the offset stays the same, the {@link PartitionStamp} reveals
- * the copy.
- * <p>
- * There are two encodings, and the shorter one is used:
+ * There are two encodings, and the shorter one is used. For the watermark 42 and the
+ * settled offsets 43, 44 and 46, they are:
  * <ul>
- * <li>Run lengths: alternating lengths of unsettled and settled ranges, as
- * variable-length integers.</li>
- * <li>Bitmap: one bit per offset.</li>
+ * <li>Run lengths, which alternate between unsettled and settled offsets: 1, 2, 1,
+ * 1.</li>
+ * <li>A bitmap, with one bit per offset: 0, 1, 1, 0, 1.</li>
  * </ul>
  * <p>
- * The end of a gap has the same form: one more byte in the length of the unsettled range
- * before it. Format versions before 9 read such a text, without the gaps. A bitmap has no
- * gaps, so it is used for them only if the run lengths do not fit.
+ * A {@link CrashMark}, by which the next owner detects a crash, precedes the settled
+ * offsets. The letter is then in upper case, and format versions before 6 ignore the
+ * text.
  * <p>
- * The text never exceeds the broker's default limit of 4,096 characters
- * ({@code offset.metadata.max.bytes}). To avoid truncation, check {@link #hasRoomFor}
- * before tracking more records. If the offsets still do not fit, the encoding that covers
- * more is used and the highest offsets are dropped. After a rebalance, records at dropped
+ * Two flags are stored by <em>padding</em> a varint with one more byte of value 0.
+ * Earlier versions can read such a text, because the number keeps its value:
+ * <ul>
+ * <li>{@link CrashMark#START}, which is written at every start, pads the end of the
+ * started offsets.</li>
+ * <li>The end of a gap pads the length of the unsettled run before it. Format versions
+ * before 9 miss only the gaps. A bitmap cannot mark gaps, so a partition with gaps uses a
+ * bitmap only if the run lengths do not fit.</li>
+ * </ul>
+ * <p>
+ * Tools that translate offsets between clusters may copy the text next to another offset.
+ * The checksum includes the watermark, so it then fails. If the offset stays the same,
+ * the {@link PartitionStamp}, a hash of topic id and partition, reveals the copy.
+ * <p>
+ * The text never exceeds the broker's default limit of 4,096 characters ({@code
+ * offset.metadata.max.bytes}). To avoid truncation, check {@link #hasRoomFor} before
+ * tracking more records. If the offsets still do not fit, the encoding that covers more
+ * is used and the highest offsets are dropped. After a rebalance, records at dropped
  * offsets run again; none are lost.
  */
 /*
@@ -64,6 +71,7 @@ public final class AckedSetCodec {
 
 	static final int CHECKSUM_BYTES = Integer.BYTES;
 
+	/** Maximum length of the body. Base64 needs four characters for three bytes. */
 	private static final int MAX_BYTES = (MAX_LENGTH - MARK.length() - 1) / 4 * 3;
 
 	/** Maximum length of a variable-length integer. */
@@ -75,6 +83,7 @@ public final class AckedSetCodec {
 	 */
 	private static final int RANGE_BYTES = 4;
 
+	/** Space that the estimates of the text's length leave free. */
 	private static final int RESERVE_BYTES = 2 * NUMBER_BYTES;
 
 	/**
@@ -107,36 +116,30 @@ public final class AckedSetCodec {
 
 	/**
 	 * Whether the text can hold all settled offsets of a ledger, in whatever order its
-	 * records are settled.
+	 * records are settled. If not, no more records should be tracked.
 	 * <p>
 	 * A bitmap needs one bit per offset. Run lengths need at most one range per unsettled
 	 * record. Progress restored from an earlier assignment always fits.
-	 * @param ledger the ledger
-	 * @param open number of its unsettled records
-	 * @return {@code false} if no more records should be tracked
 	 */
 	public boolean hasRoomFor(PartitionLedger<?> ledger, int open) {
 		return ledger.rangesAhead() > 0 || ledger.span() <= 8L * room() || (long) RANGE_BYTES * open <= room();
 	}
 
+	/** Bytes that the estimates assume to be available for the settled offsets. */
 	private int room() {
 		return Math.max(this.maxBytes - CHECKSUM_BYTES - RESERVE_BYTES, MIN_ROOM);
 	}
 
 	/**
-	 * Used share of the available text length.
-	 * @param ledger the ledger
-	 * @param open number of its unsettled records
-	 * @return the share; above 1, no more records should be tracked
+	 * Share of the available text length that a ledger may need. Above 1, no more records
+	 * should be tracked.
 	 */
 	public double load(PartitionLedger<?> ledger, int open) {
 		return Math.min(bitmapLoad(ledger.span()), (double) RANGE_BYTES * open / room());
 	}
 
 	/**
-	 * Share of the text that a bitmap takes.
-	 * @param span number of its offsets
-	 * @return the share
+	 * Share of the available text length that a bitmap of {@code span} offsets takes.
 	 */
 	public double bitmapLoad(long span) {
 		return span / (8.0 * room());
@@ -145,34 +148,22 @@ public final class AckedSetCodec {
 	/**
 	 * Share of the text that the run lengths of a ledger take at most, in whatever order
 	 * its records are settled.
-	 * @param ledger one of the ledgers of a partition
-	 * @param open number of its unsettled records
-	 * @return the share
 	 */
 	public double runsLoad(PartitionLedger<?> ledger, int open) {
 		long count = Math.min(open, (ledger.span() + 1) / 2) + ledger.rangesAhead();
-		// A length takes one byte up to 127.
+		// A length up to 127 takes one byte, so count the lengths that may need more.
 		long longer = Math.min(2 * count, (ledger.reach() - ledger.watermark()) / 128);
 		return (2.0 * count + longer + NUMBER_BYTES) / room();
 	}
 
-	/**
-	 * Encodes the settled offsets of a ledger above its watermark.
-	 * @param ledger the ledger
-	 * @param begun end of the offsets for which a handler was called, exclusive
-	 * @return the encoded offsets, with an empty text if there are none
-	 */
+	/** Encodes the settled offsets of a ledger above its watermark. */
 	public Encoded encode(PartitionLedger<?> ledger, long begun) {
 		return encode(ledger, begun, PartitionStamp.NONE, CrashMark.NONE);
 	}
 
 	/**
-	 * The same with a mark, and with a stamp if the text is about single records.
-	 * @param ledger the ledger
-	 * @param begun end of the started offsets
-	 * @param stamp stamp of its partition
-	 * @param mark what the owner is doing
-	 * @return the text
+	 * Encodes the settled offsets of a ledger together with a crash mark. The stamp is
+	 * included only if the text names an offset, either as settled or in the mark.
 	 */
 	public Encoded encode(PartitionLedger<?> ledger, long begun, PartitionStamp stamp, CrashMark mark) {
 		this.ranges.clear();
@@ -181,21 +172,15 @@ public final class AckedSetCodec {
 	}
 
 	/**
-	 * Encodes progress above a watermark.
-	 * @param watermark the offset that is committed with the text
-	 * @param set the progress
-	 * @return the encoded offsets, with an empty text if there are none
+	 * Encodes the progress above a watermark. The text is empty if there is no such
+	 * progress.
 	 */
 	public Encoded encode(long watermark, AckedSet set) {
 		return encode(watermark, set, PartitionStamp.NONE);
 	}
 
 	/**
-	 * The same with a stamp.
-	 * @param watermark the committed offset
-	 * @param set progress above it
-	 * @param stamp stamp of the partition
-	 * @return the text
+	 * Encodes the progress above a watermark together with the stamp of its partition.
 	 */
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp) {
 		this.ranges.clear();
@@ -204,12 +189,8 @@ public final class AckedSetCodec {
 	}
 
 	/**
-	 * The same with a mark, and with a stamp if the text is about single records.
-	 * @param watermark the committed offset
-	 * @param set progress above it
-	 * @param stamp stamp of the partition
-	 * @param mark what the owner is doing
-	 * @return the text
+	 * Encodes the progress above a watermark together with a crash mark. The stamp is
+	 * included only if the text names an offset, either as settled or in the mark.
 	 */
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		this.ranges.clear();
@@ -240,7 +221,11 @@ public final class AckedSetCodec {
 		return new Encoded(text(letter, best), count > 0 && best.upTo < this.ranges.last(count - 1));
 	}
 
-	/** Run lengths need at least two bytes per range. */
+	/**
+	 * Writes the shorter encoding, or the one that covers more if neither fits. Run
+	 * lengths need at least 16 bits per range, so they are not tried if a bitmap is
+	 * usable and needs no more than that.
+	 */
 	private Encoding choose(long watermark, Head head, List<Long> gapEnds) {
 		int count = this.ranges.size();
 		long span = (count > 0) ? this.ranges.last(count - 1) - watermark + 1 : 0;
@@ -348,9 +333,19 @@ public final class AckedSetCodec {
 
 	}
 
-	/** What the body has before the settled offsets. */
+	/**
+	 * The part of the body between the checksum and the settled offsets.
+	 *
+	 * @param begun the number of started offsets, combined with the stamp
+	 * @param mark the crash mark
+	 * @param watermark the offset to which the offset of the mark is relative
+	 */
 	private record Head(long begun, CrashMark mark, long watermark) {
 
+		/**
+		 * Whether the mark is written as three numbers, instead of by padding or not at
+		 * all.
+		 */
 		boolean isLong() {
 			return !this.mark.equals(CrashMark.NONE) && !this.mark.equals(CrashMark.START);
 		}
@@ -389,7 +384,9 @@ public final class AckedSetCodec {
 			}
 		}
 
-		/** Adds a byte to the last number, which keeps its value. */
+		/**
+		 * Pads the last varint with a byte of value 0, which does not change the number.
+		 */
 		void pad() {
 			this.content[this.length - 1] |= (byte) 0x80;
 			this.content[this.length++] = 0;

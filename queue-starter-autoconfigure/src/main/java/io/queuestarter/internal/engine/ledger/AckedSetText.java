@@ -8,30 +8,28 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Commit metadata that {@link AckedSetCodec} wrote, after it was read.
+ * The decoded content of commit metadata, and the parser for it. {@link AckedSetCodec}
+ * writes the text: a prefix, a letter for the encoding, and a Base64url body. The body
+ * has a checksum, the end of the started offsets, a crash mark if the letter is in upper
+ * case, and the settled offsets as run lengths or as a bitmap.
  *
  * @param set the progress above the watermark
- * @param stamp the partition that it was written for
- * @param mark what its owner was doing
+ * @param stamp identifies the partition that the metadata was written for
+ * @param mark the step of the search for a crashing record that the owner had reached
  */
 public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 
 	private static final Pattern NEWER = Pattern.compile("qs([3-9]|[1-9][0-9])");
 
-	/**
-	 * Whether metadata has the prefix of a later version.
-	 * @param metadata the text
-	 * @return {@code true} if so
-	 */
+	/** Whether metadata has the prefix of a later version. */
 	public static boolean isNewer(String metadata) {
 		return NEWER.matcher(metadata).lookingAt();
 	}
 
 	/**
-	 * Reads commit metadata.
-	 * @param watermark the committed offset
-	 * @param metadata the text
-	 * @return nothing if the text is foreign, damaged or belongs to another watermark
+	 * Reads the metadata that was committed with a watermark.
+	 * @return nothing if the text has another format, is damaged or belongs to another
+	 * watermark
 	 */
 	public static Optional<AckedSetText> read(long watermark, String metadata) {
 		if (metadata.isEmpty()) {
@@ -70,6 +68,10 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 				PartitionStamp.in(first), mark));
 	}
 
+	/**
+	 * The offset is stored as its distance from the watermark plus one, or as 0 if the
+	 * mark has none.
+	 */
 	private static CrashMark readMark(long watermark, Reader reader) {
 		CrashMark.Step[] steps = CrashMark.Step.values();
 		long step = reader.number();
@@ -81,6 +83,10 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		return new CrashMark(steps[(int) step], crashes, (place > 0) ? Math.addExact(watermark, place - 1) : -1);
 	}
 
+	/**
+	 * Reads alternating lengths of unsettled and settled runs. A padded unsettled length
+	 * marks the end of a gap.
+	 */
 	private static OffsetRanges readRuns(long watermark, Reader reader, List<Long> gapEnds) {
 		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
 		long position = watermark;
@@ -124,7 +130,10 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 			return this.index < this.content.length;
 		}
 
-		/** Whether the last number, which began at an index, had a byte too many. */
+		/**
+		 * Whether the varint that was just read from {@code start} ends with a needless
+		 * byte of value 0. The format uses this padding as a flag.
+		 */
 		boolean wasPadded(int start) {
 			return this.index - start > 1 && this.content[this.index - 1] == 0;
 		}

@@ -1,8 +1,10 @@
 package io.queuestarter.internal.engine.ledger;
 
 /**
- * What the owner of a partition was doing. It is part of the commit metadata, and tells
- * the next owner that there was a crash: an owner that hands over removes it.
+ * A note in the commit metadata that serves the search for a record that crashes the
+ * process. An owner commits a mark before it runs records, and takes it back when they
+ * have passed or the partition is revoked. So a mark that is left over tells the next
+ * owner of a crash, and that owner runs the records one {@link Step} more carefully.
  *
  * @param step how carefully records were run
  * @param crashes number of crashes that may have had the same cause
@@ -10,29 +12,23 @@ package io.queuestarter.internal.engine.ledger;
  */
 public record CrashMark(Step step, int crashes, long offset) {
 
-	/**
-	 * The partition was not watched.
-	 */
+	/** No search was in progress, so no crash is known. */
 	public static final CrashMark NONE = new CrashMark(Step.NONE, 0);
 
 	/**
-	 * The first records of an owner. A crash before them would have left no mark, so it
-	 * counts one.
+	 * The owner runs its first records. This mark assumes one earlier crash, because a
+	 * first crash usually leaves no mark.
 	 */
 	public static final CrashMark START = new CrashMark(Step.START, 1);
 
-	/**
-	 * Creates a mark that names no record.
-	 * @param step how carefully records are run
-	 * @param crashes number of crashes so far
-	 */
+	/** Creates a mark that names no record. */
 	public CrashMark(Step step, int crashes) {
 		this(step, crashes, -1);
 	}
 
 	/**
-	 * What the next owner does.
-	 * @return its mark
+	 * The mark with which an owner continues if it finds this mark in the commit. In the
+	 * last two steps, a crash counts only if the mark names a record.
 	 */
 	public CrashMark next() {
 		return switch (this.step) {
@@ -44,23 +40,33 @@ public record CrashMark(Step step, int crashes, long offset) {
 	}
 
 	/**
-	 * How carefully records are run. The order is stored.
+	 * How carefully records are run. Commits store the ordinal, so the order must not
+	 * change.
 	 */
 	public enum Step {
 
-		/** As usual. */
+		/** Records run as usual. */
 		NONE,
 
-		/** As usual, but with more commits, so that the place of a crash is known. */
+		/**
+		 * Records run as usual, but commits are more frequent, to narrow down the offsets
+		 * of a crash.
+		 */
 		START,
 
-		/** The same, for the records at the place of a crash. */
+		/**
+		 * The records of the last crash run again in portions, with a commit after each
+		 * portion.
+		 */
 		REPEAT,
 
-		/** One record of the partition at a time. */
+		/** The records of the partition run one at a time. */
 		SINGLE,
 
-		/** One record, while no other suspect of the process runs. */
+		/**
+		 * The record of the last crash runs while no other suspected record of the
+		 * process runs.
+		 */
 		ALONE
 
 	}

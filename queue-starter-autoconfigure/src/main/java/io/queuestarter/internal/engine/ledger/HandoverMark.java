@@ -3,11 +3,12 @@ package io.queuestarter.internal.engine.ledger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the next owner of a partition that a former owner may still run some of its
- * records.
+ * A note in the last commit before a partition moves. It tells the next owner that a
+ * former owner may still run some of the records. The former owner publishes the results
+ * of these calls as notices in the report topic.
  *
- * @param position where the notices about these calls begin
- * @param lastOffset the highest offset of these records
+ * @param position offset in the report topic at which the notices begin
+ * @param lastOffset highest offset of the records that may still run
  */
 /*
  * It is stored in the fields of a CrashMark with the step NONE. Format versions 6 to 13
@@ -25,7 +26,7 @@ public record HandoverMark(int position, long lastOffset) {
 		return new CrashMark(CrashMark.Step.NONE, this.position, this.lastOffset);
 	}
 
-	/** A mark that covers the calls of both. */
+	/** Returns a mark that covers the calls of this mark and of the other. */
 	public HandoverMark and(HandoverMark other) {
 		return new HandoverMark(Math.min(this.position, other.position), Math.max(this.lastOffset, other.lastOffset));
 	}

@@ -13,6 +13,7 @@ public final class OffsetRanges {
 	 */
 	public static final OffsetRanges EMPTY = new OffsetRanges(new long[0], 0);
 
+	/** The first and the last offset of each range, in pairs. */
 	private final long[] bounds;
 
 	private final int ranges;
@@ -22,44 +23,26 @@ public final class OffsetRanges {
 		this.ranges = ranges;
 	}
 
-	/**
-	 * Number of ranges.
-	 * @return the number of ranges
-	 */
+	/** Number of ranges, not of offsets. */
 	public int size() {
 		return this.ranges;
 	}
 
-	/**
-	 * Whether the set is empty.
-	 * @return {@code true} if empty
-	 */
 	public boolean isEmpty() {
 		return this.ranges == 0;
 	}
 
-	/**
-	 * First offset of a range.
-	 * @param range index of the range, from 0
-	 * @return the offset
-	 */
+	/** First offset of the range with this index. */
 	public long first(int range) {
 		return this.bounds[2 * range];
 	}
 
-	/**
-	 * Last offset of a range.
-	 * @param range index of the range, from 0
-	 * @return the offset, inclusive
-	 */
+	/** Last offset, inclusive, of the range with this index. */
 	public long last(int range) {
 		return this.bounds[2 * range + 1];
 	}
 
-	/**
-	 * Number of offsets in the set.
-	 * @return the number of offsets
-	 */
+	/** Number of offsets in the set. */
 	public long count() {
 		long count = 0;
 		for (int range = 0; range < this.ranges; range++) {
@@ -68,11 +51,6 @@ public final class OffsetRanges {
 		return count;
 	}
 
-	/**
-	 * Whether the set contains an offset.
-	 * @param offset an offset
-	 * @return {@code true} if it does
-	 */
 	public boolean contains(long offset) {
 		int range = rangeFrom(offset);
 		return range < this.ranges && first(range) <= offset;
@@ -99,11 +77,7 @@ public final class OffsetRanges {
 		return low;
 	}
 
-	/**
-	 * Returns the offsets below a limit.
-	 * @param offset the limit, exclusive
-	 * @return the offsets below it
-	 */
+	/** Returns the offsets below a limit. */
 	public OffsetRanges below(long offset) {
 		Builder below = new Builder();
 		for (int range = 0; range < this.ranges && first(range) < offset; range++) {
@@ -113,10 +87,8 @@ public final class OffsetRanges {
 	}
 
 	/**
-	 * The offsets within limits.
-	 * @param from lowest offset
-	 * @param end offset after the highest
-	 * @return these offsets
+	 * Returns the offsets of the set from {@code from}, inclusive, to {@code end},
+	 * exclusive.
 	 */
 	public OffsetRanges between(long from, long end) {
 		Builder between = new Builder();
@@ -126,21 +98,15 @@ public final class OffsetRanges {
 		return between.build();
 	}
 
-	/**
-	 * Finds a missing offset.
-	 * @param offset where to start
-	 * @return the lowest offset from there on that is not contained
-	 */
+	/** Returns the lowest offset at or above the given offset that is not in the set. */
 	public long nextMissing(long offset) {
 		int range = rangeFrom(offset);
 		return (range < this.ranges && first(range) <= offset) ? last(range) + 1 : offset;
 	}
 
 	/**
-	 * The offsets within limits that are not in the set.
-	 * @param from lowest offset
-	 * @param end offset after the highest
-	 * @return these offsets
+	 * Returns the offsets that the set lacks from {@code from}, inclusive, to {@code
+	 * end}, exclusive.
 	 */
 	public OffsetRanges missing(long from, long end) {
 		Builder missing = new Builder();
@@ -157,19 +123,12 @@ public final class OffsetRanges {
 		return missing.build();
 	}
 
-	/**
-	 * End of the set.
-	 * @return the offset after the highest one, or 0 if the set is empty
-	 */
+	/** The offset after the highest offset, or 0 if the set is empty. */
 	public long end() {
 		return isEmpty() ? 0 : last(this.ranges - 1) + 1;
 	}
 
-	/**
-	 * Unites sets.
-	 * @param sets the sets, which may overlap
-	 * @return the offsets of all
-	 */
+	/** Returns the union of sets, which may overlap. */
 	public static OffsetRanges union(List<OffsetRanges> sets) {
 		if (sets.size() <= 1) {
 			return sets.isEmpty() ? EMPTY : sets.get(0);
@@ -227,11 +186,7 @@ public final class OffsetRanges {
 
 		private int ranges;
 
-		/**
-		 * Adds a range above all others.
-		 * @param first first offset
-		 * @param last last offset, inclusive
-		 */
+		/** Adds a range above all others. Both offsets are inclusive. */
 		public void add(long first, long last) {
 			if (last < first || (this.ranges > 0 && first <= this.bounds[2 * this.ranges - 1])) {
 				throw new IllegalArgumentException("Range " + first + "-" + last + " is empty or not ascending");
@@ -248,20 +203,14 @@ public final class OffsetRanges {
 			this.ranges++;
 		}
 
-		/**
-		 * Adds the offsets of another set from a lower limit.
-		 * @param other the other set
-		 * @param from lowest offset to add
-		 */
+		/** Adds the offsets of another set that are at or above {@code from}. */
 		public void addAllFrom(OffsetRanges other, long from) {
 			addAll(other, from, Long.MAX_VALUE);
 		}
 
 		/**
-		 * Adds the offsets of another set between two limits.
-		 * @param other the other set
-		 * @param from lowest offset to add
-		 * @param end upper limit, exclusive
+		 * Adds the offsets of another set from {@code from}, inclusive, to {@code end},
+		 * exclusive.
 		 */
 		void addAll(OffsetRanges other, long from, long end) {
 			for (int range = other.rangeFrom(from); range < other.size() && other.first(range) < end; range++) {
@@ -288,10 +237,6 @@ public final class OffsetRanges {
 			return this.bounds[2 * range + 1];
 		}
 
-		/**
-		 * Builds the set.
-		 * @return the set of all added offsets
-		 */
 		public OffsetRanges build() {
 			return (this.ranges == 0) ? EMPTY
 					: new OffsetRanges(Arrays.copyOf(this.bounds, 2 * this.ranges), this.ranges);

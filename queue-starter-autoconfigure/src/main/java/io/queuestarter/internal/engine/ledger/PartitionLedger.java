@@ -7,7 +7,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which records of a partition are settled, for one assignment.
+ * Tracks which records of a partition are settled during one assignment, and derives the
+ * watermark from that. Records finish in any order: if 40 to 44 are tracked, and 40, 41
+ * and 43 are settled, the watermark is 42. <em>Restored</em> offsets were settled in an
+ * earlier assignment, so their records must not run again.
  * <p>
  * <em>Consumer thread only</em>, except {@link #settle(long)}, {@link #isHead(long)},
  * {@link #isFull()} and {@link #forEachOutstanding(Consumer)}, which are thread-safe.
@@ -47,10 +50,13 @@ public final class PartitionLedger<E> {
 
 	private final Ring<E> ring = new Ring<>();
 
+	/** Sequence of the first unsettled record, as of the last {@link #advance()}. */
 	private volatile long head;
 
+	/** Sequence that the next appended record gets. */
 	private volatile long tail;
 
+	/** Lowest offset that may be appended. */
 	private long next;
 
 	/**
@@ -69,19 +75,14 @@ public final class PartitionLedger<E> {
 		this.next = watermark;
 	}
 
-	/**
-	 * Whether the offset was settled in an earlier assignment.
-	 * @param offset an offset
-	 * @return {@code true} if the record must not run again
-	 */
+	/** Whether the offset was settled in an earlier assignment. */
 	public boolean isRestored(long offset) {
 		return this.restored.contains(offset);
 	}
 
 	/**
-	 * Discards restored offsets after the log was truncated. New records use these
-	 * offsets now.
-	 * @param offset lowest offset to discard
+	 * Discards the restored offsets from this offset on. Call it after the log was
+	 * truncated, because new records then reuse these offsets.
 	 */
 	public void forgetRestored(long offset) {
 		this.restored = this.restored.below(offset);
@@ -90,7 +91,6 @@ public final class PartitionLedger<E> {
 	/**
 	 * Whether the maximum number of records is tracked, so that {@link #append} would
 	 * fail. Thread-safe.
-	 * @return {@code true} if the ledger is full
 	 */
 	public boolean isFull() {
 		return this.tail - this.head >= this.capacity;
@@ -165,6 +165,10 @@ public final class PartitionLedger<E> {
 		return watermark();
 	}
 
+	/**
+	 * Returns the first unsettled sequence, or {@code end}. Clears the words and removes
+	 * the segments that it passes.
+	 */
 	private long passSettled(long from, long end) {
 		long position = from;
 		while (position < end) {
@@ -210,10 +214,7 @@ public final class PartitionLedger<E> {
 		return present(sequence).isSettled(Segment.index(sequence));
 	}
 
-	/**
-	 * Lowest unsettled offset, as of the last {@link #advance()}.
-	 * @return the offset to commit
-	 */
+	/** Lowest unsettled offset, as of the last {@link #advance()}. */
 	public long watermark() {
 		return (this.head == this.tail) ? this.next : offset(this.head);
 	}
@@ -237,74 +238,58 @@ public final class PartitionLedger<E> {
 		}
 	}
 
-	/**
-	 * Number of tracked records from the head on, settled or not.
-	 * @return the number of records
-	 */
+	/** Number of tracked records from the head on, settled or not. */
 	public int tracked() {
 		return (int) (this.tail - this.head);
 	}
 
-	/**
-	 * Number of tracked records that are settled.
-	 * @return the number of settled records above the watermark
-	 */
+	/** Number of tracked records that are settled. */
 	public int settled() {
 		int count = -Segment.index(this.head) % WORD;
+		// The count starts below 0, because the head's word still has the bits of the
+		// sequences before the head.
 		for (long first = firstOf(this.head); first < this.tail; first += Segment.SIZE) {
 			count += isFinished(first) ? Segment.SIZE : present(first).settled();
 		}
 		return count;
 	}
 
-	/**
-	 * Maximum number of tracked records.
-	 * @return the maximum
-	 */
+	/** Maximum number of tracked records. */
 	public int capacity() {
 		return this.capacity;
 	}
 
-	/**
-	 * Number of offsets between the watermark and the last appended record.
-	 * @return the number of offsets
-	 */
+	/** Number of offsets between the watermark and the last appended record. */
 	public long span() {
 		return this.next - watermark();
 	}
 
 	/**
-	 * End of what the ledger knows.
-	 * @return {@link #next()}, or the end of the restored offsets if that is higher
+	 * The end of all offsets that the ledger knows: {@link #next()}, or the end of the
+	 * restored offsets if that is higher.
 	 */
 	public long reach() {
 		return Math.max(this.next, this.restored.end());
 	}
 
 	/**
-	 * Offsets that are neither tracked nor restored.
-	 * @param end offset after the highest
-	 * @return these offsets, from {@link #next()} on
+	 * Offsets from {@link #next()} to {@code end}, exclusive, that are not restored and
+	 * so must still be read.
 	 */
 	public OffsetRanges unread(long end) {
 		return this.restored.missing(this.next, end);
 	}
 
 	/**
-	 * Number of restored offsets that the consumer has not reached yet.
-	 * @param start first offset of the log
-	 * @param end end of the log
-	 * @return the number of those that are in the log
+	 * Number of restored offsets that the consumer has not reached yet, between the start
+	 * and the end of the log.
 	 */
 	public long restoredAhead(long start, long end) {
 		long from = Math.max(start, this.next);
 		return (from < end) ? this.restored.between(from, end).count() : 0;
 	}
 
-	/**
-	 * Number of restored ranges that the consumer has not reached yet.
-	 * @return the number of ranges
-	 */
+	/** Number of restored ranges that the consumer has not reached yet. */
 	public int rangesAhead() {
 		return this.restored.rangesFrom(this.next);
 	}
@@ -332,13 +317,12 @@ public final class PartitionLedger<E> {
 	/**
 	 * Visits the entries of unsettled records, lowest offset first. Thread-safe. Records
 	 * that are appended or settled meanwhile may be missed or visited twice.
-	 * @param visitor called for each entry
 	 */
 	public void forEachOutstanding(Consumer<? super E> visitor) {
 		forEachOutstanding(Integer.MAX_VALUE, visitor);
 	}
 
-	/** The same for the first {@code most} of them. */
+	/** Visits the entries of the first {@code maxRecords} unsettled records. */
 	public void forEachOutstanding(int most, Consumer<? super E> visitor) {
 		long end = this.tail;
 		long sequence = this.head;
@@ -382,7 +366,6 @@ public final class PartitionLedger<E> {
 	/**
 	 * Settled offsets at or above the watermark. The result includes offsets without
 	 * records and restored offsets that the consumer has not reached yet.
-	 * @return the settled offsets
 	 */
 	public OffsetRanges settledAboveWatermark() {
 		OffsetRanges.Builder ranges = new OffsetRanges.Builder();

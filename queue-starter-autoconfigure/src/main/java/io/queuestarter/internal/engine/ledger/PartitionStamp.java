@@ -4,8 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * Says for which partition commit metadata was written. MirrorMaker copies the metadata
- * to a topic in which the same offsets hold other records.
+ * A hash of topic id and partition number, which identifies the partition that commit
+ * metadata was written for. MirrorMaker copies the metadata to a topic in which the same
+ * offsets hold other records. Without the stamp, the queue would skip those records as
+ * settled.
  *
  * @param value a hash of 31 bits, or 0 for metadata without a stamp
  */
@@ -17,23 +19,22 @@ import java.util.zip.CRC32C;
  */
 public record PartitionStamp(int value) {
 
-	/**
-	 * Metadata of format versions 1 and 2.
-	 */
+	/** No stamp, as in all metadata of format versions 1 and 2. */
 	public static final PartitionStamp NONE = new PartitionStamp(0);
 
 	private static final long PRESENT = 1L << 61;
 
 	private static final int COUNT_BITS = 30;
 
-	/** Half of the room, because version 1 may lower the number and write it again. */
+	/**
+	 * The count uses only half of its value range, because version 1 may lower the number
+	 * and write it again. The stamp can then still be read.
+	 */
 	private static final long MOST_BEGUN = (1L << (COUNT_BITS - 1)) - 1;
 
 	/**
 	 * The stamp of a partition.
 	 * @param topic id of the topic, or its name if the broker has no ids
-	 * @param partition number of the partition
-	 * @return the stamp
 	 */
 	public static PartitionStamp of(String topic, int partition) {
 		CRC32C hash = new CRC32C();
@@ -42,10 +43,9 @@ public record PartitionStamp(int value) {
 	}
 
 	/**
-	 * Whether metadata with this stamp may be used for a partition.
+	 * Whether metadata with this stamp may be used for a partition. Metadata without a
+	 * stamp always may.
 	 * @param topic id or name of the topic
-	 * @param partition number of the partition
-	 * @return {@code true} also if there is no stamp
 	 */
 	public boolean fits(String topic, int partition) {
 		return equals(NONE) || equals(of(topic, partition));
@@ -56,6 +56,10 @@ public record PartitionStamp(int value) {
 		return equals(NONE) ? begun : PRESENT + ((long) this.value << COUNT_BITS) + Math.min(begun, MOST_BEGUN);
 	}
 
+	/**
+	 * Extracts the stamp from a stored number. It rounds, because version 1 may have
+	 * lowered the count below 0.
+	 */
 	static PartitionStamp in(long number) {
 		return (number < PRESENT) ? NONE
 				: new PartitionStamp((int) ((number - PRESENT + MOST_BEGUN + 1) >>> COUNT_BITS));

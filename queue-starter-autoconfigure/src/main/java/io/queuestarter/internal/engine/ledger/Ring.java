@@ -3,9 +3,13 @@ package io.queuestarter.internal.engine.ledger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the segments of a {@link PartitionLedger} by sequence. Empty entries between head
- * and tail belong to completely settled segments. Only the consumer thread changes the
- * ring. The ledger's volatile tail publishes the changes.
+ * A growing ring buffer with the segments of a {@link PartitionLedger}. The ledger gives
+ * each record a <em>sequence</em>, its number in order of arrival, and stores 256
+ * sequences in each segment. A completely settled segment is removed, so an entry between
+ * the ledger's head and tail may be null.
+ * <p>
+ * Only the consumer thread changes the ring. The ledger's volatile tail publishes the
+ * changes.
  *
  * @param <E> data kept for each unsettled record
  */
@@ -25,6 +29,7 @@ final class Ring<E> {
 		return (Segment<E>[]) new Segment<?>[number];
 	}
 
+	/** The mask works because the length of the array is a power of two. */
 	private static int place(@Nullable Object[] places, long sequence) {
 		return (int) (sequence / Segment.SIZE) & (places.length - 1);
 	}

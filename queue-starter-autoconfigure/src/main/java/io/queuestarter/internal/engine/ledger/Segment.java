@@ -6,8 +6,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fixed number of consecutive sequences of a {@link PartitionLedger}. Each has an
- * offset, an entry and a settled bit.
+ * Stores 256 consecutive records of a {@link PartitionLedger}, by their
+ * <em>sequence</em>, which is their number in order of arrival. Each record has an
+ * offset, an entry, and a bit that says whether it is settled. The bits are kept in words
+ * of 64. Any thread may settle a record; only the consumer thread makes other changes.
  *
  * @param <E> data kept for each unsettled record
  */
@@ -59,8 +61,13 @@ final class Segment<E> {
 	}
 
 	/**
-	 * Adds the settled ranges before each unsettled record. Returns the offset after the
-	 * last unsettled record.
+	 * Adds the settled offsets before each unsettled record to a builder. Offsets without
+	 * a record count as settled.
+	 * @param from offset at which the first settled range may start
+	 * @param begin first index to examine
+	 * @param end index after the last to examine
+	 * @return the offset after the last unsettled record, or {@code from} if there is
+	 * none
 	 */
 	long collectSettled(OffsetRanges.Builder ranges, long from, int begin, int end) {
 		long first = from;
