@@ -7,14 +7,17 @@ import java.util.function.IntSupplier;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * The queue, as the search for a deadly record sees it.
+ * What the search for a record that crashes the process needs from its queue, and the
+ * limits of that search. A <em>suspect</em> is a record that may have caused the crash,
+ * and that starts only when the search chooses it.
  *
- * @param queue its id
+ * @param queue id of the queue
  * @param slots number of records that may be in flight, in all lanes
- * @param commitNanos its commit interval; so much work is unknown after a crash
- * @param suspectLock shared by all queues of the application
- * @param deadLetter dead-letters a record with a text, or returns {@code false} if it has
- * no dead-letter topic
+ * @param commitNanos the commit interval; the work of up to one interval is unknown after
+ * a crash
+ * @param suspectLock lets a suspect run alone; shared by all queues of the application
+ * @param deadLetter dead-letters a record with a reason, or returns {@code false} if the
+ * record has no dead-letter topic
  * @param isOutOfMemory whether the queue is stopping for an {@link OutOfMemoryError}
  * @param ends how often operators have ended the searches
  */
@@ -23,16 +26,24 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 
 	private static final int LEAST_PORTION = 125;
 
+	/** Minimum duration of a search, in commit intervals. */
 	private static final int LEAST_INTERVALS = 40;
 
-	/** Records that may wait for a slot while each portion is committed. */
+	/**
+	 * Number of records that may wait for a slot while the search admits records in
+	 * portions, with a commit after each.
+	 */
 	int portion() {
 		return Math.max(LEAST_PORTION, this.slots / 2);
 	}
 
 	/**
-	 * Whether the suspects of a partition have passed. That takes a least time: quick
-	 * records were ahead of the commit.
+	 * Whether enough suspects have run without a crash to end the search, or none has
+	 * arrived for a long time. The search also has a minimum duration, because many quick
+	 * records may have run after the last commit.
+	 * @param passed number of suspects that have run
+	 * @param nanos duration of the search so far
+	 * @param idleNanos time since a suspect last waited or ran
 	 */
 	boolean isSearched(SearchedPartition partition, long passed, long nanos, long idleNanos) {
 		long least = LEAST_INTERVALS * this.commitNanos;
@@ -41,15 +52,19 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 	}
 
 	/**
-	 * Keeps further records out of the ledger while enough suspects wait. These take no
-	 * room in the buffer, but would fill it many times over when the search ends.
+	 * Keeps further records out of the ledger while enough suspects wait. Parked suspects
+	 * do not count towards the buffer's limit, so they could exceed it many times over
+	 * when the search ends.
 	 */
 	void limitSuspects(SearchedPartition partition) {
 		partition.admit(mostSuspects() - partition.suspects().waiting()
 				- partition.ranges().sum((range) -> range.queues().waiting()));
 	}
 
-	/** Those in flight or waiting at the last commit, and one portion more. */
+	/**
+	 * Number of records that may have caused the crash: those in flight or waiting at the
+	 * last commit, and one more portion.
+	 */
 	private long mostSuspects() {
 		return this.slots + 2L * portion();
 	}

@@ -17,26 +17,41 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * Searches the partitions of one consumer for a record that kills the process.
+ * Searches the partitions of one consumer for a record that kills the process. Such a
+ * record would otherwise crash one owner after the other, because attempts are counted
+ * only in memory.
+ * <p>
+ * A crash leaves nothing but the last commit. So each owner commits a {@link CrashMark}
+ * that says what it is about to do, and an owner that finds a mark is one step more
+ * careful:
+ * <ul>
+ * <li>After up to two crashes, records run as usual, but frequent commits narrow down the
+ * <em>suspects</em>, the records that may be the cause ({@link MarkedRunPhase}). The
+ * first crash may leave no mark.</li>
+ * <li>After three, the suspects run one at a time, and the mark names each before it
+ * starts ({@link OneAtATimePhase}).</li>
+ * <li>After four or five, the named record runs while no other suspect of the process
+ * does.</li>
+ * <li>After six, that record is dead-lettered ({@link DeadLetterPhase}).</li>
+ * </ul>
+ * <p>
+ * If an owner completes its step without a crash, the count of crashes starts again.
  * <em>Consumer thread only.</em>
- */
-/*
- * A crash leaves nothing but the last commit, so each owner commits what it is about to
- * do. The next owner is one step more careful.
- *
- * The first crash may leave no mark. The second has a known place, and the third happens
- * there again (MarkedRunPhase). The fourth names a record, and in two more that record
- * runs alone (OneAtATimePhase). After these, the record is dead-lettered
- * (DeadLetterPhase). An owner that gets through its step starts the count again.
  */
 public final class CrashSearch {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
 
-	/** At least five real ones: the first is only assumed. */
+	/**
+	 * Crashes after which a record is dead-lettered. At least five of them are real,
+	 * because only the first is assumed.
+	 */
 	private static final int MOST_CRASHES = 6;
 
-	/** A look visits all watches, so looks are a millisecond apart for every so many. */
+	/**
+	 * Each check visits all watched partitions, so checks are one millisecond apart for
+	 * every 50 partitions.
+	 */
 	private static final int WATCHES_PER_MILLI = 50;
 
 	/** Null if the consumer belongs to no queue, or the search is off. */
@@ -46,7 +61,10 @@ public final class CrashSearch {
 
 	private long lookedNanos;
 
-	/** Whether the last look came too early, so that each phase has stayed as it was. */
+	/**
+	 * Whether the last check was skipped because it came too early. No phase has changed
+	 * then.
+	 */
 	private boolean isPostponed;
 
 	/**
@@ -58,9 +76,8 @@ public final class CrashSearch {
 	}
 
 	/**
-	 * Starts to watch a partition, before its first record.
-	 * @param partition a partition that was just assigned
-	 * @param nowNanos current time
+	 * Starts to watch a partition that was just assigned. Call it before the first record
+	 * runs.
 	 */
 	public void begin(SearchedPartition partition, long nowNanos) {
 		if (this.host != null) {
@@ -101,8 +118,8 @@ public final class CrashSearch {
 	}
 
 	/**
-	 * Moves the search on. Call it between two polls.
-	 * @param nowNanos current time
+	 * Lets the phase of each watched partition take its next step. Call it between two
+	 * polls.
 	 */
 	public void look(long nowNanos) {
 		this.isPostponed = nowNanos - this.lookedNanos < TimeUnit.MILLISECONDS
@@ -115,7 +132,7 @@ public final class CrashSearch {
 
 	private void advance(long nowNanos) {
 		CrashHost queue = this.host;
-		// A record that was out of memory has ended, but it has not passed.
+		// A record that ran out of memory has ended, but must not count as harmless.
 		if (queue == null || this.watches.isEmpty() || queue.isOutOfMemory().getAsBoolean()) {
 			return;
 		}
@@ -124,7 +141,7 @@ public final class CrashSearch {
 			CrashSearchPhase next = (watch.partition.isClosed() || watch.ends != queue.ends().getAsInt()) ? null
 					: watch.phase.look(nowNanos);
 			if (queue.isOutOfMemory().getAsBoolean()) {
-				// It happened during this look.
+				// Memory ran out during this step, so restore the earlier mark.
 				watch.partition.suspects().mark(mark);
 				return false;
 			}
@@ -161,7 +178,10 @@ public final class CrashSearch {
 		}
 	}
 
-	/** Whether no call of a partition must be watched until its end. */
+	/**
+	 * Whether the partition may be handed over while its calls continue. It may not if
+	 * the process is dying, or if the search needs to see how the calls end.
+	 */
 	public boolean mayEndEarly(PartitionRanges partition) {
 		Watch watch = this.watches.get(partition);
 		List<Delivery> open = new ArrayList<>();
@@ -172,14 +192,15 @@ public final class CrashSearch {
 	}
 
 	/**
-	 * Calls of revoked partitions may still kill the process, so no suspect starts to run
-	 * alone beside them.
+	 * Keeps suspects from starting to run alone while calls of revoked partitions
+	 * continue. Such a call may kill the process, and the crash would count against the
+	 * suspect.
 	 */
 	public void keepSuspectsFrom(KeptCalls calls) {
 		if (this.host != null) {
 			SuspectLock lock = this.host.suspectLock();
 			lock.addRunning(calls);
-			// A job of an hour must not stop the partition of the suspect.
+			// A call that takes an hour must not stop the partition of the suspect.
 			calls.onEndOrAfterAMinute(() -> lock.leave(calls));
 		}
 	}
@@ -189,7 +210,10 @@ public final class CrashSearch {
 		this.watches.keySet().stream().toList().forEach(this::end);
 	}
 
-	/** Whether its handler has called {@code System.exit}, and waits for the shutdown. */
+	/**
+	 * Whether the record's handler has called {@code System.exit}, and waits for the
+	 * shutdown.
+	 */
 	private static boolean isExiting(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
 		return attempt != null && attempt.stack().stream().anyMatch(CrashSearch::isExit);
@@ -200,9 +224,8 @@ public final class CrashSearch {
 	}
 
 	/**
-	 * Longest time between two commits.
-	 * @param nowNanos current time
-	 * @return {@link Long#MAX_VALUE} if the usual interval will do
+	 * The commit interval that the search needs now, or {@link Long#MAX_VALUE} if the
+	 * usual interval will do.
 	 */
 	public long commitNanos(long nowNanos) {
 		if (this.isPostponed) {
@@ -216,8 +239,8 @@ public final class CrashSearch {
 	}
 
 	/**
-	 * Whether records wait for the next look.
-	 * @return {@code true} if the next poll must be short
+	 * Whether records wait for the next step of the search, so that the next poll must be
+	 * short.
 	 */
 	public boolean isWaitedFor() {
 		return !this.watches.isEmpty()
@@ -229,10 +252,15 @@ public final class CrashSearch {
 		return this.host != null && !this.watches.isEmpty() && this.host.suspectLock().isWanted();
 	}
 
+	/** The search in one partition. */
 	private static final class Watch {
 
 		private final SearchedPartition partition;
 
+		/**
+		 * How often operators had ended the searches when this search began. A change
+		 * ends it.
+		 */
 		private final int ends;
 
 		private CrashSearchPhase phase;

@@ -5,20 +5,31 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * One step of the search in one partition. <em>Consumer thread only.</em>
+ * One state of a partition's search for a record that crashes the process. A phase
+ * decides which records may run. It also sets the mark in the commit metadata from which
+ * the next owner continues after a crash. <em>Consumer thread only.</em>
  */
 sealed interface CrashSearchPhase permits MarkedRunPhase, OneAtATimePhase, WideningPhase, DeadLetterPhase {
 
-	/** Returns itself, the next phase, or null if the search is over. */
+	/**
+	 * Takes the next step, between two polls. Returns this phase, the next phase, or null
+	 * if the search is over.
+	 */
 	@Nullable CrashSearchPhase look(long nowNanos);
 
-	/** The mark that lets the next owner go on here, without counting a crash. */
+	/**
+	 * The mark for the last commit of a revoked partition. It lets the next owner repeat
+	 * this step without counting a crash.
+	 */
 	CrashMark revoker();
 
-	/** Longest time between two commits. */
+	/**
+	 * The commit interval that the phase needs now: 0 to commit at once, or
+	 * {@link Long#MAX_VALUE} if the usual interval will do.
+	 */
 	long commitNanos(long nowNanos);
 
-	/** Whether records wait for the next look. */
+	/** Whether records wait for the next step, so that the next poll must be short. */
 	boolean isWaitedFor();
 
 }

@@ -9,14 +9,22 @@ import io.queuestarter.internal.engine.delivery.range.Suspects;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * Dead-letters the deadly record without running it. The mark names it until it is
- * settled. <em>Consumer thread only.</em>
+ * The last phase of the search for a record that crashes the process: it dead-letters
+ * that record without running it. The mark in the commit metadata names the record until
+ * it is settled.
+ * <p>
+ * The other records of the partition wait at first. If the record has no dead-letter
+ * topic, or is not settled within ten seconds, they run once the new count of crashes is
+ * committed. <em>Consumer thread only.</em>
  */
 final class DeadLetterPhase implements CrashSearchPhase {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
 
-	/** Crashes at which the other records of the partition stop, too. */
+	/**
+	 * From this number of crashes on, the other records of the partition do not run
+	 * either.
+	 */
 	private static final int MOST_CRASHES = 9;
 
 	private final CrashHost host;
@@ -25,15 +33,18 @@ final class DeadLetterPhase implements CrashSearchPhase {
 
 	private final Suspects suspects;
 
+	/** Names the crashing record, and counts the last crash. */
 	private final CrashMark verdict;
 
+	/** The mark that the previous owner has left. */
 	private final CrashMark inherited;
 
 	private final long startNanos;
 
+	/** Null until the record is polled and parked. */
 	private @Nullable Delivery guilty;
 
-	/** Whether it is known what becomes of the other records, which wait until then. */
+	/** Whether it has been decided if the other records may run. */
 	private boolean isDecided;
 
 	private boolean isReleased;
@@ -84,11 +95,15 @@ final class DeadLetterPhase implements CrashSearchPhase {
 					+ "use endpoint queues, action retry or skip", this.host.queue(), delivery, why);
 			decideOnOthers();
 		}
-		// Only an operator's command can queue it again.
+		// Only an operator's command can queue the record again, and then it may run.
 		this.suspects.allow(delivery);
 	}
 
-	/** The mark has room for one record, so a second deadly one cannot be found. */
+	/**
+	 * Lets the other records run, unless the process keeps crashing. The partition then
+	 * stops, because the mark can name only one record, so a second crashing record
+	 * cannot be found.
+	 */
 	private void decideOnOthers() {
 		if (this.isDecided) {
 			return;

@@ -15,31 +15,49 @@ import io.queuestarter.internal.engine.ledger.CrashMark.Step;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Records run as usual, but a mark is committed before the first, and stays until the
- * partition is past the place of the last crash. <em>Consumer thread only.</em>
- */
-/*
- * That place is not known: it is up to one commit interval beyond the records that were
- * in flight. So the first records must end, then some time passes, and then the records
- * of that time must end. Meanwhile commits are frequent, so the next owner needs less
- * time. That one commits after each portion of records, which limits the number of
- * suspects.
+ * The first phase of the search for a record that crashes the process. Every partition
+ * passes through it after an ordinary assignment. Records run as usual, but a
+ * {@link CrashMark} is committed before the first record. The mark stays until the
+ * partition is past the records at which the previous owner may have crashed. So if the
+ * process crashes there again, the next owner finds the mark.
+ * <p>
+ * These records are not known exactly: they lie up to one commit interval beyond those
+ * that were in flight at the last commit. So the phase waits until the first records have
+ * ended, lets some time pass, and then waits for the records that started in that time.
+ * <p>
+ * With a commit interval of 500 ms, the step {@code START} lets two seconds pass, and
+ * commits every 50 ms. After a crash in that time, the next owner has the step {@code
+ * REPEAT}, and needs only 300 ms. It commits after each portion of records, which limits
+ * the number of records that may have caused a further crash. <em>Consumer thread
+ * only.</em>
  */
 final class MarkedRunPhase implements CrashSearchPhase {
 
-	/** Commits are this many times as frequent. */
+	/** In this phase, commits are this many times as frequent as usual. */
 	private static final int HURRY = 10;
 
-	/** Frequent commits that cover an interval, also on a cold JVM. */
+	/**
+	 * Number of short commit intervals in which an owner repeats the work of one usual
+	 * interval, even on a cold JVM.
+	 */
 	private static final int START_COMMITS = 4 * HURRY;
 
-	/** Those that cover one of them. */
+	/**
+	 * Number of short commit intervals in which an owner repeats the work of one short
+	 * interval.
+	 */
 	private static final int REPEAT_COMMITS = 6;
 
-	/** A queue whose commits fail still runs. */
+	/**
+	 * Longest wait for the commit of the mark, so that a queue whose commits fail still
+	 * runs.
+	 */
 	private static final long MARK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	/** Longest wait for a suspect of another partition, which may be a long job. */
+	/**
+	 * Longest wait while a suspected record of another partition runs alone, because its
+	 * call may take very long.
+	 */
 	private static final long SOLO_NANOS = TimeUnit.SECONDS.toNanos(30);
 
 	private final CrashHost host;
@@ -48,12 +66,18 @@ final class MarkedRunPhase implements CrashSearchPhase {
 
 	private final CrashMark mark;
 
-	/** In each range, the last owner's records in flight, and as many again. */
+	/**
+	 * The offsets that the previous owner had started, and as many again up to the number
+	 * of slots, in each range of the partition.
+	 */
 	private final OffsetRanges reach;
 
 	private State state = State.IDLE;
 
-	/** End of the state; attempts that start before it may prolong it. */
+	/**
+	 * When the current state ends. An attempt that starts before this time may prolong
+	 * the state.
+	 */
 	private long untilNanos;
 
 	private long lookedNanos;
@@ -63,6 +87,10 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	/** Time in which slots waited for a commit. */
 	private long waitedNanos;
 
+	/**
+	 * Whether polled records are kept out of the ledger, usually until a commit is
+	 * acknowledged.
+	 */
 	private boolean isHeld = true;
 
 	MarkedRunPhase(CrashHost host, SearchedPartition partition, CrashMark mark, long nowNanos) {
@@ -106,6 +134,10 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return this;
 	}
 
+	/**
+	 * Sets how many records may enter the ledger: none before the mark, then all, or one
+	 * portion per commit in the step {@code REPEAT}.
+	 */
 	private void admit(long nowNanos) {
 		boolean isMarked = this.state.compareTo(State.MARKED) >= 0;
 		if (!isMarked || !isRepeat()) {
@@ -117,7 +149,8 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		long waiting = this.partition.ranges().sum((range) -> range.queues().buffered());
 		this.isHeld = this.partition.isAheadOfCommit();
 		this.partition.admit(this.isHeld ? 0 : this.host.portion() - waiting);
-		// The last owner did not wait for its commits.
+		// Time spent waiting for commits prolongs the state, because the previous owner
+		// did not wait for its commits.
 		if (waiting == 0 && this.partition.hasArrivals() && this.state == State.LATER_RECORDS
 				&& this.waitedNanos < stepNanos() * START_COMMITS) {
 			this.waitedNanos += nowNanos - this.admittedNanos;
@@ -135,12 +168,17 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return isRepeat() ? cleared(this.host, this.partition, nowNanos) : null;
 	}
 
-	/** The crashes so far had another cause, so the count starts again. */
+	/**
+	 * Starts over with no crash counted, because the crashes so far had another cause.
+	 */
 	static MarkedRunPhase cleared(CrashHost host, SearchedPartition partition, long nowNanos) {
 		return new MarkedRunPhase(host, partition, new CrashMark(Step.START, 0), nowNanos);
 	}
 
-	/** There may be a deadly record nearby. */
+	/**
+	 * Continues with the step {@code REPEAT}, because a crashing record may still be
+	 * nearby.
+	 */
 	static MarkedRunPhase wary(CrashHost host, SearchedPartition partition, long nowNanos) {
 		return new MarkedRunPhase(host, partition, CrashMark.START.next(), nowNanos);
 	}
@@ -158,6 +196,10 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return this.mark.step() == Step.REPEAT;
 	}
 
+	/**
+	 * Whether the interval has passed since the last check. If so, the next interval
+	 * begins.
+	 */
 	private boolean isDue(long nowNanos, long intervalNanos) {
 		boolean isDue = nowNanos - this.lookedNanos >= intervalNanos;
 		this.lookedNanos = isDue ? nowNanos : this.lookedNanos;
@@ -169,7 +211,11 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return isStarved || this.partition.hasAny(this::isLeft);
 	}
 
-	/** The first record counts while it waits for a slot, like those within reach. */
+	/**
+	 * Whether the current state must wait for a record. That applies to a running attempt
+	 * that started in time. It also applies to a record that waits to start, if no record
+	 * has started yet or the previous owner may have run it.
+	 */
 	private boolean isLeft(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
 		if (attempt != null) {
@@ -200,7 +246,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return switch (this.state) {
 			case IDLE, MARKED -> Long.MAX_VALUE;
 			case MARKING -> this.partition.isStored(this.mark) ? Long.MAX_VALUE : 0;
-			// A long job must not cause frequent commits for long.
+			// A long call must not keep the commits frequent for all its duration.
 			case FIRST_RECORDS, LATER_RECORDS ->
 				(nowNanos - this.untilNanos < stepNanos() * START_COMMITS) ? stepNanos() : Long.MAX_VALUE;
 		};
@@ -211,6 +257,17 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return (this.isHeld || isRepeat()) && this.state != State.IDLE;
 	}
 
+	/**
+	 * The states in their order:
+	 * <ul>
+	 * <li>{@code IDLE}: no record has arrived.</li>
+	 * <li>{@code MARKING}: records wait for the commit of the mark.</li>
+	 * <li>{@code MARKED}: records may start, but none has.</li>
+	 * <li>{@code FIRST_RECORDS}: the first records run.</li>
+	 * <li>{@code LATER_RECORDS}: the records run that the previous owner may have started
+	 * after its last commit.</li>
+	 * </ul>
+	 */
 	private enum State {
 
 		IDLE, MARKING, MARKED, FIRST_RECORDS, LATER_RECORDS

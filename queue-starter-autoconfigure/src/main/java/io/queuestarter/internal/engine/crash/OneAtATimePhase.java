@@ -16,28 +16,50 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.CrashMark.Step;
 
 /**
- * Records run one at a time, and the offset of each is committed before it starts. If the
- * last owner crashed with such a record, only that one runs, with {@link SuspectLock}.
+ * The phase of the crash search that identifies the record that kills the process. All
+ * records of the partition are parked as <em>suspects</em>. The phase <em>names</em> one
+ * suspect by committing its offset in a {@link CrashMark}, and starts it only after that
+ * commit. So if the process dies while offset 42 runs, the next owner finds 42 in the
+ * mark. A suspect has <em>passed</em> once it has run without a crash.
+ * <ul>
+ * <li>In the step {@code SINGLE}, the suspects run one after the other. After ten
+ * seconds, {@link WideningPhase} usually takes over and runs more of them at a time.</li>
+ * <li>In the step {@code ALONE}, only the record of the last crash runs, and
+ * {@link SuspectLock} keeps the suspects of all other partitions waiting.</li>
+ * </ul>
+ * <p>
  * <em>Consumer thread only.</em>
  */
 final class OneAtATimePhase implements CrashSearchPhase {
 
-	/** A record may be gone, or may wait for something else. */
+	/**
+	 * Longest wait for the record of the last crash, because it may have been deleted, or
+	 * may wait for something else.
+	 */
 	static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-	/** The crashes may have had another cause, so {@link WideningPhase} follows. */
+	/**
+	 * Time after which {@link WideningPhase} may follow, because the crashes may have had
+	 * another cause.
+	 */
 	static final long SINGLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/**
-	 * Left by a crash while widening past failing or running records; no other step has
-	 * no crash.
+	 * The mark while the search widens past records that fail or still run. An owner that
+	 * finds it does not try that again. It is recognized by its count, because the step
+	 * {@code SINGLE} otherwise never has 0 crashes.
 	 */
 	static final CrashMark WIDENED = new CrashMark(Step.SINGLE, 0);
 
-	/** Crashes before the first single record. */
+	/**
+	 * Number of crashes that are usually counted when the step {@code SINGLE} begins.
+	 */
 	private static final int USUAL_CRASHES = 3;
 
-	/** With slow handlers, one more crash costs less than hours at this pace. */
+	/**
+	 * Maximum duration of the step {@code SINGLE}. With slow handlers, one more crash
+	 * costs less than hours of single records.
+	 */
 	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(30);
 
 	private final CrashHost host;
@@ -46,6 +68,9 @@ final class OneAtATimePhase implements CrashSearchPhase {
 
 	private final Suspects suspects;
 
+	/**
+	 * The step of this owner, with the crashes so far and any record of the last crash.
+	 */
 	private final CrashMark plan;
 
 	/** The mark while no record is named. */
@@ -59,16 +84,21 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	private int passed;
 
 	/**
-	 * The next owner runs a failed record again, so only settled ones bring it closer.
-	 * They count for their own range.
+	 * Number of settled suspects in each range of the partition. Only these bring the
+	 * next owner closer to the crashing record, because it runs failed records again.
 	 */
 	private final Map<PartitionRange, Integer> settled = new HashMap<>();
 
+	/** The suspect that the current mark names, or null. */
 	private @Nullable Delivery named;
 
-	/** Its attempt at the time when it was named. */
+	/**
+	 * The last attempt of that suspect before it was named. Another attempt shows that it
+	 * has run since.
+	 */
 	private @Nullable Attempt before;
 
+	/** Whether the named suspect has been allowed to start. */
 	private boolean isChosen;
 
 	OneAtATimePhase(CrashHost host, SearchedPartition partition, CrashMark plan, long nowNanos) {
@@ -137,6 +167,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		return isAlone() ? lookForTheOne(nowNanos) : lookForAny(nowNanos);
 	}
 
+	/** Decides what follows if the named suspect is still running after ten seconds. */
 	private CrashSearchPhase afterLongCall(Delivery suspect, long nowNanos) {
 		if (crashedEarly() && WideningPhase.hasRunFor(suspect, 2 * SINGLE_NANOS, nowNanos)) {
 			return withoutTheOne(nowNanos);
@@ -145,13 +176,20 @@ final class OneAtATimePhase implements CrashSearchPhase {
 				: new WideningPhase(this.host, this.partition, this.plan, this.passed, this.startNanos).beside(suspect);
 	}
 
-	/** The record of the last crash is innocent. */
+	/**
+	 * Returns the phase that follows once the record of the last crash has proved
+	 * harmless.
+	 */
 	private CrashSearchPhase withoutTheOne(long nowNanos) {
 		this.host.suspectLock().leave(this.partition);
 		return wasLatestOfSeveral() ? new OneAtATimePhase(this.host, this.partition, WIDENED, nowNanos)
 				: MarkedRunPhase.cleared(this.host, this.partition, nowNanos);
 	}
 
+	/**
+	 * Starts the named suspect once its mark is committed. Returns whether the suspect
+	 * still waits for that commit or runs.
+	 */
 	private boolean isBusy(Delivery delivery) {
 		if (!this.isChosen && this.partition.isStored(this.suspects.mark())) {
 			this.isChosen = true;
@@ -164,12 +202,16 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	static boolean isRunning(Delivery delivery) {
 		DeliveryState state = delivery.state();
 		WaitReason reason = delivery.waitsFor();
-		// The earlier record of its key may be a suspect, which needs the turn first.
+		// A record that waits for its key does not count, because the earlier record of
+		// that key may be a suspect that must be chosen first.
 		return state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED
 				|| (state == DeliveryState.QUEUED && reason != WaitReason.PAUSE && reason != WaitReason.KEY);
 	}
 
-	/** The time of an operator's pause does not count. */
+	/**
+	 * Whether a pause keeps the records from running. That time does not count towards
+	 * the phase.
+	 */
 	private boolean isPaused(long nowNanos) {
 		return nowNanos - this.busyNanos >= this.host.commitNanos() && this.suspects.first((offset) -> true) == null
 				&& this.partition.hasAny((delivery) -> delivery.waitsFor() == WaitReason.PAUSE);
@@ -209,16 +251,16 @@ final class OneAtATimePhase implements CrashSearchPhase {
 			.allMatch((range) -> range.getValue() >= 2 || range.getKey().outstanding() == 0);
 		boolean mayTry = this.passed >= 2 && !this.plan.equals(WIDENED);
 		if ((getsCloser || mayTry) && nowNanos - this.startNanos >= SINGLE_NANOS) {
-			// The next owner would meet the same failing records, so it must not try
-			// again.
+			// Without progress, the next owner would meet the same failing records. The
+			// mark WIDENED keeps it from widening past them again.
 			this.suspects.mark(getsCloser ? this.plan : WIDENED);
 			return new WideningPhase(this.host, this.partition, this.plan, this.passed, this.startNanos);
 		}
 		if (nowNanos - this.startNanos >= LONGEST_NANOS) {
 			return MarkedRunPhase.wary(this.host, this.partition, nowNanos);
 		}
-		// The backlog and new records take turns, because the deadly one may be in
-		// either.
+		// The backlog and new records take turns, because either may contain the
+		// crashing record.
 		long newFrom = this.partition.ranges().last().ledger().watermark();
 		Delivery suspect = this.partition.ranges().isSplit()
 				? this.suspects.first((offset) -> (offset >= newFrom) == (this.passed % 2 == 0)) : null;
@@ -229,6 +271,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		return this;
 	}
 
+	/** Puts a suspect into the mark of the next commit, if the lock lets it run. */
 	private void name(Delivery suspect, long nowNanos) {
 		this.busyNanos = nowNanos;
 		if (this.host.suspectLock().enter(this.partition)) {

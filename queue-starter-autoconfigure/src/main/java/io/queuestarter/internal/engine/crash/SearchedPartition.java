@@ -11,34 +11,29 @@ import io.queuestarter.internal.engine.delivery.range.Suspects;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * A partition, as the search for a deadly record sees it. <em>Consumer thread only.</em>
+ * What the search for a record that crashes the process needs from an assigned partition.
+ * The search limits which records run, and waits until its crash mark, a note for the
+ * next owner, is stored in the commit metadata. <em>Consumer thread only.</em>
  */
 public interface SearchedPartition {
 
 	/**
-	 * Ledgers and suspects of the partition.
-	 * @return its ranges
+	 * The spans of offsets that are being read, each with its own ledger. There are
+	 * several only after a gap.
 	 */
 	PartitionRanges ranges();
 
-	/**
-	 * The partition.
-	 * @return topic and number
-	 */
 	default TopicPartition id() {
 		return ranges().last().partition();
 	}
 
 	/**
-	 * Whether the partition is now read from another position, as another assignment.
-	 * @return {@code true} if this assignment is over
+	 * Whether this assignment is over, for example because the partition was restarted
+	 * from another position.
 	 */
 	boolean isClosed();
 
-	/**
-	 * Whether polled records want to enter the ledger.
-	 * @return {@code false} if there are none, or if they are not due
-	 */
+	/** Whether polled records are due and wait to enter the ledger. */
 	boolean hasArrivals();
 
 	/**
@@ -47,17 +42,10 @@ public interface SearchedPartition {
 	 */
 	boolean isCaughtUp();
 
-	/**
-	 * Whether the broker has a mark.
-	 * @param mark the mark
-	 * @return {@code true} if it was in the last acknowledged commit
-	 */
+	/** Whether the last acknowledged commit contains this mark. */
 	boolean isStored(CrashMark mark);
 
-	/**
-	 * Whether records have entered the ledger since the last acknowledged commit.
-	 * @return {@code true} until the next one is acknowledged
-	 */
+	/** Whether records have entered the ledger since the last acknowledged commit. */
 	boolean isAheadOfCommit();
 
 	/**
@@ -67,18 +55,14 @@ public interface SearchedPartition {
 	void admit(long records);
 
 	/**
-	 * The suspects of the assignment.
-	 * @return the suspects
+	 * The records that may have caused a crash, and that start only when the search
+	 * chooses them.
 	 */
 	default Suspects suspects() {
 		return ranges().suspects();
 	}
 
-	/**
-	 * Looks for an unsettled record.
-	 * @param wanted selects records
-	 * @return whether there is one
-	 */
+	/** Whether any unsettled record matches. */
 	default boolean hasAny(Predicate<Delivery> wanted) {
 		AtomicBoolean found = new AtomicBoolean();
 		ranges().forEachOutstanding((delivery) -> found.set(found.get() || wanted.test(delivery)));

@@ -6,8 +6,12 @@ import java.util.Set;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 /**
- * Lets a suspect run while no other suspect of the application does. A crash ends all
- * queues, and would otherwise count against a record of each. <em>Thread-safe.</em>
+ * Lets a <em>suspect</em>, a record that may have crashed the process, run while no other
+ * suspect of the application does. A crash ends all queues, and would otherwise count
+ * against a record of each.
+ * <p>
+ * It works like a read-write lock that never blocks: suspects of different partitions run
+ * together, until a partition requests exclusive access. <em>Thread-safe.</em>
  */
 public final class SuspectLock {
 
@@ -15,7 +19,7 @@ public final class SuspectLock {
 	@GuardedBy("this")
 	private final Set<Object> wanting = new HashSet<>();
 
-	/** Partitions with a running suspect. */
+	/** Partitions with a running suspect, and calls that continue after a handover. */
 	@GuardedBy("this")
 	private final Set<Object> running = new HashSet<>();
 
@@ -27,7 +31,10 @@ public final class SuspectLock {
 		return !this.wanting.isEmpty();
 	}
 
-	/** Returns whether a suspect of a partition may run now. */
+	/**
+	 * Returns whether a suspect of the partition may run now. If so, the partition holds
+	 * the lock until it leaves.
+	 */
 	synchronized boolean enter(Object partition) {
 		boolean isFree = this.wanting.contains(partition) ? this.running.isEmpty() : this.wanting.isEmpty();
 		if (isFree) {
@@ -36,6 +43,10 @@ public final class SuspectLock {
 		return isFree;
 	}
 
+	/**
+	 * Registers calls of revoked partitions that are still running. No suspect starts to
+	 * run alone until they leave.
+	 */
 	synchronized void addRunning(Object calls) {
 		this.running.add(calls);
 	}

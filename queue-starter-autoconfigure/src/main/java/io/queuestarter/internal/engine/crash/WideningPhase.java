@@ -13,35 +13,44 @@ import io.queuestarter.internal.engine.delivery.range.Suspects;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * Each suspect that passes lets one more run at a time, so that crashes with another
- * cause slow a queue only briefly. A crash names no record and is not counted. The next
- * owner starts with a {@link OneAtATimePhase} again, closer to the record. <em>Consumer
- * thread only.</em>
- */
-/*
- * Long calls would take hours to pass. So once all running suspects are long calls,
- * further ones start beside them, one by one. The commit names the latest, because most
- * deadly records crash at once. If that guess is wrong, nothing has brought the next
- * owner closer, so it lets no call overlap before it has passed.
+ * The phase of the crash search that returns from single records to full concurrency, so
+ * that crashes with another cause slow a queue only briefly. A <em>suspect</em> is a
+ * record that may have crashed the process. Two suspects run at first, and each that ends
+ * lets one more run at a time: after ten have ended, twelve run.
+ * <p>
+ * A crash in this phase usually names no record and is not counted. The next owner starts
+ * with a {@link OneAtATimePhase} again, but closer to the crashing record.
+ * <p>
+ * With long calls, widening would take hours. So once all running suspects have run for
+ * ten seconds, further suspects start beside them, one by one. The mark in the commit
+ * then names the latest, because most crashing records crash at once. If that guess is
+ * wrong, the next owner is no closer, so it waits for each call to end instead.
+ * <em>Consumer thread only.</em>
  */
 final class WideningPhase implements CrashSearchPhase {
 
-	/** Time for which a suspect that starts beside long calls stays the latest. */
+	/**
+	 * Time for which a suspect runs beside long calls before the commit names the next
+	 * suspect.
+	 */
 	private static final long LATEST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
 	private final CrashHost host;
 
 	private final SearchedPartition partition;
 
+	/** The mark with which this owner began its search. */
 	private final CrashMark plan;
 
 	private final long startNanos;
 
-	/** By offset. Workers read it. */
+	/** The suspects that may run, by offset. Workers read this map. */
 	private final Map<Long, Delivery> running = new ConcurrentHashMap<>();
 
+	/** Number of suspects that have run without a crash. */
 	private long passed;
 
+	/** Number of suspects that may run at a time. */
 	private int width = 2;
 
 	/** Last time at which a suspect was waiting or running. */
@@ -64,7 +73,10 @@ final class WideningPhase implements CrashSearchPhase {
 		this.busyNanos = startNanos;
 	}
 
-	/** Takes over a long call of the phase before. */
+	/**
+	 * Takes over a long call from the previous phase, and starts further suspects beside
+	 * it.
+	 */
 	WideningPhase beside(Delivery longCall) {
 		this.running.put(longCall.offset(), longCall);
 		this.width = 1;
@@ -137,7 +149,10 @@ final class WideningPhase implements CrashSearchPhase {
 				(this.latest != null) ? this.latest.offset() : -1));
 	}
 
-	/** Returns false if there are none, or if another suspect must run alone first. */
+	/**
+	 * Lets suspects start. Returns false if the list is empty, or if a suspect of another
+	 * partition must run alone first.
+	 */
 	private boolean release(List<Delivery> next) {
 		boolean mayRun = !next.isEmpty() && this.host.suspectLock().enter(this.partition);
 		if (mayRun) {
@@ -152,7 +167,10 @@ final class WideningPhase implements CrashSearchPhase {
 		return this.plan;
 	}
 
-	/** The next owner must not go through the records that have passed. */
+	/**
+	 * Commits as often as possible, so that the next owner need not search the suspects
+	 * that have passed.
+	 */
 	@Override
 	public long commitNanos(long nowNanos) {
 		return 0;
