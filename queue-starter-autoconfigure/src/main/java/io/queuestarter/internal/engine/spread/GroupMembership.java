@@ -6,7 +6,11 @@ import java.util.Set;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
- * The membership of one queue of this instance in its group. <em>Thread-safe.</em>
+ * What one queue of this instance knows about its consumer group, for spreading many
+ * queues over the instances. The queue's <em>home</em> is the instance that is first to
+ * get a partition that is left over after an even division. {@link SpreadAssignor}
+ * updates this object in each rebalance, and {@link Spread} uses it to move the queue to
+ * another home. <em>Thread-safe.</em>
  */
 public final class GroupMembership {
 
@@ -30,8 +34,8 @@ public final class GroupMembership {
 	private volatile int partitions;
 
 	/**
-	 * Volatile; this instance if it is the home, another one while it hands over, or
-	 * empty.
+	 * Volatile; the id of this instance if it is the home, the id of the new home while
+	 * the queue moves away, and otherwise empty.
 	 */
 	private volatile String home = "";
 
@@ -41,8 +45,8 @@ public final class GroupMembership {
 	}
 
 	/**
-	 * Sets how the queue asks for a rebalance.
-	 * @param action does not block
+	 * Sets how the queue asks for a rebalance when it moves to another home. The action
+	 * must not block.
 	 */
 	public void onHandOver(Runnable action) {
 		this.rebalance = action;
@@ -69,9 +73,10 @@ public final class GroupMembership {
 	}
 
 	/**
-	 * Takes the leader's answer.
+	 * Stores what the group's leader has sent with the assignment.
 	 * @param answer the number of partitions, then the group's instances with the home
-	 * first; empty if another rule has placed the queue
+	 * first; empty if Kafka's assignor has placed the queue, or before the first
+	 * assignment
 	 */
 	void assigned(List<String> answer) {
 		List<String> ranking = answer.stream().skip(1).toList();
@@ -81,8 +86,8 @@ public final class GroupMembership {
 	}
 
 	/**
-	 * Whether the queue may leave so many partitions over after each instance has got the
-	 * same number.
+	 * Whether dividing the queue's partitions among the instances leaves this remainder.
+	 * Also true if the number of partitions is unknown.
 	 */
 	boolean mayLeave(int remainder, int instanceCount) {
 		int known = this.partitions;

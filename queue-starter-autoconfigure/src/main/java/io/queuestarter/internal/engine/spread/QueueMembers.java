@@ -22,16 +22,25 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
- * The members of a group that run the same queue. Several queues may share a group.
+ * The members of a consumer group that run the same queue, and the assignment that the
+ * group's leader computes for them. Several queues may share a group.
+ * <p>
+ * Partitions are divided evenly, and stay with their owner where possible. The remainder
+ * goes first to the queue's <em>home</em>, an instance that differs from queue to queue.
+ * With 7 partitions and 3 instances, the home gets 3 and the others get 2.
  *
  * @param queue id of the queue
- * @param topics its topics
- * @param members its members
- * @param owners number of members of the whole group that still own a partition
+ * @param topics topics of the queue
+ * @param members members that subscribe to these topics
+ * @param owners for each partition, the number of members of the whole group that still
+ * own it
  */
 record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<TopicPartition, Long> owners) {
 
-	/** Returns none if the members do not fall into queues with topics of their own. */
+	/**
+	 * Groups the members by their topics. Returns an empty list if the data of a member
+	 * is unreadable, or if different subscriptions share a topic.
+	 */
 	static List<QueueMembers> of(Map<String, Subscription> group) {
 		Map<TopicPartition, Long> owners = group.values()
 			.stream()
@@ -75,7 +84,8 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 			kept.forEach(free::remove);
 			parts.add(new ArrayList<>(kept));
 		}
-		// In turns, so that each topic is divided, too.
+		// The other partitions are assigned round-robin, so that each topic is divided,
+		// too.
 		int turn = 0;
 		for (TopicPartition partition : free) {
 			while (parts.get(turn % parts.size()).size() >= quota.applyAsInt(turn % parts.size())) {
@@ -99,15 +109,16 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 	}
 
 	/**
-	 * Any other owner must first hand a partition over. It then starts a second
-	 * rebalance.
+	 * Whether no other member owns the partition. In a cooperative rebalance, such an
+	 * owner must first revoke the partition, and then starts a second rebalance.
 	 */
 	private boolean isFreeFor(Member member, TopicPartition partition) {
 		return this.owners.getOrDefault(partition, 0L) == (member.owned().contains(partition) ? 1 : 0);
 	}
 
 	/**
-	 * A queue moves only to an instance that has just joined, or if its home asks for it.
+	 * Chooses the home. A queue keeps its home, unless the planned home has just joined
+	 * or the current home asks for a move.
 	 */
 	private String home(Spread spread, int partitions) {
 		Set<String> instances = this.members.stream()
@@ -121,7 +132,10 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 		return claims.stream().map(SubscriptionData::home).filter(instances::contains).findFirst().orElse(planned);
 	}
 
-	/** Each instance comes once, before the second consumer of any. */
+	/**
+	 * The order in which members get the remaining partitions: one consumer of each
+	 * instance with the home first, then the second consumer of each, and so on.
+	 */
 	private List<Member> ranking(String home) {
 		Map<String, List<Member>> byInstance = this.members.stream()
 			.sorted(Comparator.comparingInt((Member member) -> -member.owned().size()))

@@ -9,20 +9,27 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Gives each queue a home among the instances. Every instance computes the same plan from
- * the same names, so nobody has to coordinate.
+ * Gives each queue a <em>home</em>: the instance that is first to get a partition that is
+ * left over after an even division. Otherwise one instance would run all queues that have
+ * a single partition. Every instance computes the same plan from the same names, so no
+ * coordination is needed.
  */
 /*
- * Rendezvous hashing with a bound: each pair of queue and instance has a score, and the
- * best pairs are taken first while the instance has room. Most queues keep their home
- * when an instance or a queue comes or goes.
+ * This is rendezvous hashing with a bound. Each pair of queue and instance has a score,
+ * and the best pairs are taken first while the instance is below the bound. With 10
+ * queues and 3 instances, a first pass gives each instance 3 queues, and a second pass
+ * places the last queue. Most queues keep their home when an instance or a queue comes or
+ * goes.
  */
 final class QueuePlacement {
 
 	private QueuePlacement() {
 	}
 
-	/** Returns the home of each queue. No instance has two more than another. */
+	/**
+	 * Returns the home of each queue. The numbers of queues per instance differ by at
+	 * most one.
+	 */
 	static Map<String, String> of(Collection<String> queues, Collection<String> instances) {
 		List<Pair> pairs = queues.stream()
 			.flatMap((queue) -> instances.stream().map((instance) -> new Pair(queue, instance, score(queue, instance))))

@@ -17,14 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queues that this instance spreads together with others. <em>Thread-safe.</em>
+ * Balances the queues of an application between its instances. Kafka assigns each
+ * consumer group separately, so the oldest instance would run all queues that have a
+ * single partition. Instead, each queue has a <em>home</em>: the instance that is first
+ * to get a partition that is left over after an even division. This class knows the
+ * queues of this instance, plans their homes, and moves queues away if this instance has
+ * too many. <em>Thread-safe.</em>
  */
 public final class Spread {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Spread.class);
 
 	/**
-	 * An instance may be the home of this much more than the mean. Moving has a price.
+	 * An instance may be the home of 20% more queues than the mean, because each move
+	 * costs a rebalance.
 	 */
 	private static final double TOLERANCE = 1.2;
 
@@ -44,8 +50,8 @@ public final class Spread {
 	}
 
 	/**
-	 * Sets the push queues. Call it before they start.
-	 * @param queues their ids
+	 * Sets the ids of the push queues, which deliver to an endpoint. Call it before they
+	 * start.
 	 */
 	public void queues(Collection<String> queues) {
 		queues.forEach((queue) -> this.memberships.computeIfAbsent(queue, (id) -> new GroupMembership(this, id)));
@@ -53,8 +59,8 @@ public final class Spread {
 	}
 
 	/**
-	 * Adds the queue of an annotated method, before it starts. A push queue is known
-	 * already.
+	 * Adds the queue of an annotated method, before it starts. Does nothing for a push
+	 * queue, which is known already.
 	 */
 	public void add(String queue) {
 		if (this.memberships.putIfAbsent(queue, new GroupMembership(this, queue)) == null) {
@@ -62,16 +68,15 @@ public final class Spread {
 		}
 	}
 
-	/** Whether the only queue is that of a method, so that there is nothing to spread. */
+	/**
+	 * Whether the only queue is that of an annotated method, so that there is nothing to
+	 * spread.
+	 */
 	public boolean isNeedless() {
 		return this.annotated.size() == 1 && this.memberships.size() == 1;
 	}
 
-	/**
-	 * Finds the membership of a queue.
-	 * @param queue id of the queue
-	 * @return its membership, or {@code null} if the queue is not spread
-	 */
+	/** The membership of a queue, or null if the queue is not spread. */
 	public @Nullable GroupMembership membership(String queue) {
 		return this.memberships.get(queue);
 	}
@@ -80,7 +85,10 @@ public final class Spread {
 		return this.instance;
 	}
 
-	/** The planned home of a queue, which this instance may have just removed. */
+	/**
+	 * The planned home of a queue. The plan includes the queue even if this instance has
+	 * just removed it.
+	 */
 	String homeOf(String queue, int partitions, Set<String> instances) {
 		Set<String> queues = alike(partitions % instances.size(), instances);
 		queues.add(queue);
@@ -88,8 +96,9 @@ public final class Spread {
 	}
 
 	/**
-	 * Queues with the same remainder of partitions are planned together. So large ones do
-	 * not take the places of small ones.
+	 * The queues whose partitions leave this remainder when divided among the instances.
+	 * Only these are planned together, so that a queue that divides evenly does not count
+	 * as load against queues with a single partition.
 	 */
 	private Set<String> alike(int remainder, Set<String> instances) {
 		return this.memberships.values()
@@ -100,8 +109,9 @@ public final class Spread {
 	}
 
 	/**
-	 * Hands queues over if this instance is the home of too many. That happens when
-	 * queues or instances come and go, because a queue stays where it is. Never blocks.
+	 * Moves queues to other instances if this instance is the home of too many. That
+	 * happens when queues or instances come and go, because a queue keeps its home. Never
+	 * blocks.
 	 */
 	public void relieve() {
 		Map<Kind, List<GroupMembership>> homes = new HashMap<>();
@@ -136,6 +146,7 @@ public final class Spread {
 			});
 	}
 
+	/** What the queues of one plan have in common. */
 	private record Kind(int remainder, Set<String> instances) {
 
 	}

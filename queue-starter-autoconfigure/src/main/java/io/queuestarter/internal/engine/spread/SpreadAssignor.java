@@ -18,18 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Divides partitions evenly and keeps them where they are, as Kafka's cooperative
- * assignor does. But that one gives the remainder of every group to its oldest members,
- * so one instance would run all queues of one partition. Here, it goes to the queue's
- * home first. <em>Consumer thread only.</em>
+ * assignor does. But Kafka's assignor gives the remainder of every group to its oldest
+ * members, so one instance would run all queues that have a single partition. This
+ * assignor gives the remainder first to the queue's <em>home</em>, an instance that
+ * differs from queue to queue. It falls back to Kafka's assignor if it cannot tell the
+ * queues of the members apart. <em>Consumer thread only.</em>
  */
 public final class SpreadAssignor implements ConsumerPartitionAssignor, Configurable {
 
 	/**
-	 * Null if a consumer factory has passed on only texts. Kafka's assignor then places
-	 * the group.
+	 * Null if a consumer factory has passed on only properties that are strings. Kafka's
+	 * assignor then assigns the partitions.
 	 */
 	private @Nullable GroupMembership membership;
 
+	/** Whether this member has had no assignment yet. */
 	private boolean isNew = true;
 
 	@Override

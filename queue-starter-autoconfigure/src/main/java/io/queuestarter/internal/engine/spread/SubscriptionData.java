@@ -11,12 +11,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member tells the leader of its group.
+ * The user data that a member sends to the leader of its group in a rebalance. The leader
+ * uses it to choose the queue's <em>home</em>, the instance that is first to get a
+ * partition that is left over after an even division.
  *
- * @param queue id of its queue
- * @param instance id of its instance
- * @param isNew whether it has had no assignment yet
- * @param home the instance that it wants as the queue's home; empty if it has no say
+ * @param queue id of the member's queue
+ * @param instance id of the member's instance
+ * @param isNew whether the member has had no assignment yet
+ * @param home the instance that the member wants as the home; empty unless the member
+ * runs on the current home
  */
 record SubscriptionData(String queue, String instance, boolean isNew, String home) {
 
@@ -34,7 +37,10 @@ record SubscriptionData(String queue, String instance, boolean isNew, String hom
 		return encode(List.of(this.queue, this.instance, Boolean.toString(this.isNew), this.home));
 	}
 
-	/** Also the form of the leader's answer. */
+	/**
+	 * Writes the version and the URL-encoded words, separated by spaces. The leader's
+	 * answer has this format, too.
+	 */
 	static ByteBuffer encode(List<String> words) {
 		return ByteBuffer.wrap(words.stream()
 			.map((word) -> URLEncoder.encode(word, StandardCharsets.UTF_8))
