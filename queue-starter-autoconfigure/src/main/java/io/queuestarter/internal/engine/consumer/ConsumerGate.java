@@ -23,10 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proxy between Spring Kafka's container and the Kafka consumer. It routes polls, pauses,
- * rebalances and the close to the {@link QueueConsumer}. If the Kafka consumer must be
- * replaced, the container sees only a rebalance. <em>Consumer thread only</em>, except
- * the consumer's {@code wakeup}.
+ * Proxy between Spring Kafka's container and the Kafka consumer. The container has no
+ * hook around each poll, so this proxy routes polls, pauses, rebalances and the close to
+ * the queue's poll loop, {@link QueueConsumer}. It refuses the container's commits,
+ * because the queue commits by itself.
+ * <p>
+ * It also replaces a Kafka consumer that does not recover or was retired. The container
+ * then sees only a rebalance. <em>Consumer thread only</em>, except the consumer's {@code
+ * wakeup}.
  */
 /*
  * A dynamic proxy, since every minor version of Kafka adds methods to the Consumer
@@ -36,7 +40,10 @@ public final class ConsumerGate implements InvocationHandler {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ConsumerGate.class);
 
-	/** What the container may call while there is no consumer, to no effect. */
+	/**
+	 * Methods that are ignored between the close of a consumer and the creation of its
+	 * successor.
+	 */
 	private static final Set<String> NEEDLESS_WHILE_CLOSED = Set.of("pause", "resume", "enforceRebalance",
 			"unsubscribe", "close");
 
@@ -47,7 +54,7 @@ public final class ConsumerGate implements InvocationHandler {
 
 	private RebalanceRelay rebalances;
 
-	/** Whether that consumer is closed, and its successor is not created yet. */
+	/** Whether the current consumer is closed, and its successor is not created yet. */
 	private boolean awaitsSuccessor;
 
 	/** The failure for which the last consumer was replaced. */
@@ -56,13 +63,17 @@ public final class ConsumerGate implements InvocationHandler {
 	/** The {@code subscribe} method that the container called. */
 	private @Nullable Method subscribe;
 
+	/** The arguments of that call, with which it can be repeated. */
 	private @Nullable Object @Nullable [] subscription;
 
-	/** Topics without a source that the current subscription includes. */
+	/**
+	 * Side and schedule topics whose source topic does not exist. The subscription
+	 * includes them, because no owner of a source partition can read them.
+	 */
 	private Set<String> orphans = Set.of();
 
 	/**
-	 * Creates a gate.
+	 * Creates the first consumer at once.
 	 * @param consumers creates the first consumer, and each successor
 	 */
 	public ConsumerGate(Supplier<QueueConsumer> consumers) {
@@ -71,10 +82,7 @@ public final class ConsumerGate implements InvocationHandler {
 		this.rebalances = new RebalanceRelay(this.queue);
 	}
 
-	/**
-	 * The consumer for the container.
-	 * @return a proxy of the Kafka consumer
-	 */
+	/** The consumer that the container uses in place of Kafka's. */
 	@SuppressWarnings("unchecked")
 	public Consumer<byte[], byte[]> proxy() {
 		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
@@ -142,7 +150,9 @@ public final class ConsumerGate implements InvocationHandler {
 	}
 
 	/**
-	 * Reports failed polls to the queue: the container retries some without any event.
+	 * Polls, after replacing the consumer or updating its subscription if needed. A
+	 * failure is reported to the queue, because the container retries some failures
+	 * without publishing an event.
 	 */
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
 		if (this.awaitsSuccessor || this.queue.isRetired() || this.queue.isBeyondRecovery(this.earlierProblem)) {
@@ -167,7 +177,10 @@ public final class ConsumerGate implements InvocationHandler {
 		}
 	}
 
-	/** The old consumer is closed first, because both may have one client id. */
+	/**
+	 * The old consumer is closed first, because its successor may have the same client
+	 * id.
+	 */
 	private void replace() throws Throwable {
 		if (!this.awaitsSuccessor) {
 			noteFailure();

@@ -1,14 +1,13 @@
 package io.queuestarter.internal.engine.consumer;
 
 /**
- * Marks a consumer wrapped by a {@link ConsumerGate}.
+ * Implemented by the consumer proxy that {@link ConsumerGate} gives to Spring Kafka's
+ * container. The container passes that proxy to its listener, which uses this interface
+ * to reach the queue.
  */
 interface GatedConsumer {
 
-	/**
-	 * The queue's side of the consumer.
-	 * @return the queue consumer
-	 */
+	/** The poll loop behind the proxy. The proxy recognizes this method by its name. */
 	QueueConsumer queue();
 
 }

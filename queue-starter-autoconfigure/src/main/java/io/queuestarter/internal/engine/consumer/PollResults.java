@@ -19,12 +19,14 @@ import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 
 /**
- * Passes polled records on to the intake. <em>Consumer thread only.</em>
+ * Passes polled records on to the {@link Intake}, which tracks and dispatches them. On
+ * the way, it checks their offsets for a truncated log, a recreated topic and records
+ * that retention has deleted. <em>Consumer thread only.</em>
  */
 /*
  * Records enter the ledger when the container passes them to the listener, not when poll
- * returns them: a container that is stopped in between drops them. If it drops records
- * and polls again, the positions are set back.
+ * returns them, because a container that is stopped in between drops them. If the
+ * container drops records and polls again, the consumer seeks back to them.
  */
 final class PollResults {
 
@@ -61,6 +63,7 @@ final class PollResults {
 		}
 	}
 
+	/** Seeks back to the records of the last poll if they never reached the listener. */
 	void setBackDropped() {
 		ConsumerRecords<byte[], byte[]> dropped = this.handedOver;
 		if (dropped == null) {
@@ -108,8 +111,9 @@ final class PollResults {
 	}
 
 	/**
-	 * If a log went back, the dropped records and gaps below that point must be polled
-	 * again. Records from before a seek do not count.
+	 * Removes the partitions that must be polled again from another offset. These are
+	 * partitions that await a seek, and partitions whose log was truncated while earlier
+	 * unsettled records are not in memory, because they wait in their log or in a gap.
 	 */
 	private ConsumerRecords<byte[], byte[]> withoutRewound(ConsumerRecords<byte[], byte[]> records) {
 		Set<TopicPartition> rewound = new HashSet<>();
@@ -128,6 +132,10 @@ final class PollResults {
 		return rewound.isEmpty() ? records : Positions.without(rewound, records);
 	}
 
+	/**
+	 * For a delayed topic, notes the current end of the log. That limits the wait of
+	 * records whose timestamp lies in the future.
+	 */
 	private void noteEnd(TopicPartition partition) {
 		OwnedPartition owned = this.intake.partition(partition);
 		if (owned != null && !owned.role().delay().isZero()) {

@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.engine.consumer.rebalance.RebalanceHandler;
 
 /**
- * Tells the queue and then the container that one Kafka consumer gains or loses
- * partitions. Kafka calls it inside {@code poll} or {@code close}. <em>Consumer thread
- * only.</em>
+ * The rebalance listener of one Kafka consumer. It calls the queue first, which starts or
+ * drains the partitions, and then the listener of Spring Kafka's container. Kafka calls
+ * it inside {@code poll} or {@code close}. <em>Consumer thread only.</em>
  */
 final class RebalanceRelay implements ConsumerRebalanceListener {
 
@@ -27,14 +27,14 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	private final QueueConsumer queue;
 
 	/**
-	 * Null during a rebalance. The container asks twice after each poll, and Kafka would
-	 * copy all partitions each time.
+	 * The cached assignment, or null during a rebalance. The container asks for it twice
+	 * after each poll, and Kafka would copy all partitions each time.
 	 */
 	private @Nullable Set<TopicPartition> assignment;
 
 	/**
-	 * That of the container. Null before it subscribes, and after it has heard that the
-	 * consumer leaves.
+	 * The container's listener. Null before the container subscribes, and after the
+	 * listener was notified that the consumer leaves.
 	 */
 	private @Nullable ConsumerRebalanceListener listener;
 
@@ -77,7 +77,9 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 		tell((container) -> container.onPartitionsLost(partitions));
 	}
 
-	/** Gives up all partitions and closes the consumer, without throwing. */
+	/**
+	 * Ends all partitions and closes a consumer that is being replaced, without throwing.
+	 */
 	@SuppressWarnings("deprecation") // The newer close requires Kafka 4.1.
 	void discard() {
 		QueueConsumer old = this.queue;
@@ -96,7 +98,10 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 
 	}
 
-	/** A consumer that the group still answers can drain and commit. */
+	/**
+	 * A consumer that is still a member of its group can drain and commit its partitions.
+	 * Otherwise they count as lost.
+	 */
 	private void giveUpPartitions() {
 		List<TopicPartition> assigned = List.copyOf(this.queue.member().assignment());
 		if (assigned.isEmpty()) {
@@ -110,7 +115,11 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 		}
 	}
 
-	/** Kafka would call the listener only after the last commit. */
+	/**
+	 * Drains and commits all partitions before the consumer leaves its group. A listener
+	 * that must run before the last commit is called here, because Kafka would call it
+	 * only afterwards.
+	 */
 	void leave() {
 		this.queue.leave(() -> {
 			if (this.queue.queue().revokesBeforeCommit() && this.listener != null) {
