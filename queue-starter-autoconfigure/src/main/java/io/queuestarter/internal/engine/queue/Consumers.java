@@ -54,7 +54,10 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * The consumers of one queue and their shared state. <em>Thread-safe.</em>
+ * The consumers of one queue on this instance. This class creates their poll loops and
+ * sums up their state for operators. As their {@link ConsumerHost}, it gives them the
+ * queue's settings and shared state, and passes their events on to the rest of the queue.
+ * <em>Thread-safe.</em>
  */
 final class Consumers implements ConsumerHost {
 
@@ -77,6 +80,7 @@ final class Consumers implements ConsumerHost {
 	/** Volatile; set before the container starts. */
 	private volatile boolean hasRebalanceListener;
 
+	/** Limits the log lines about records that are moved to unblock a partition. */
 	private final LogLimit moves;
 
 	private final List<QueueConsumer> all = new CopyOnWriteArrayList<>();
@@ -84,7 +88,10 @@ final class Consumers implements ConsumerHost {
 	/** Written by the consumer threads; may be stale. */
 	private volatile @Nullable Instant lastPoll;
 
-	/** Written by the consumer threads; may be stale. */
+	/**
+	 * Why a consumer is being replaced, until the next assignment. Written by the
+	 * consumer threads; may be stale.
+	 */
 	private volatile @Nullable String replacementProblem;
 
 	/** Written by the consumer threads; may be stale. */
@@ -95,10 +102,12 @@ final class Consumers implements ConsumerHost {
 
 	private final StarvationGuard turns;
 
-	/** Partitions by source topic; written by the consumer threads. */
+	/** Number of partitions by source topic; written by the consumer threads. */
 	private final Map<String, Integer> sizes = new ConcurrentHashMap<>();
 
-	/** The share that the lanes know of. */
+	/**
+	 * The last {@link #share()} that was passed to the concurrency limits of the lanes.
+	 */
 	@GuardedBy("this")
 	private double pacedShare;
 
@@ -106,7 +115,9 @@ final class Consumers implements ConsumerHost {
 
 	private final Supplier<QueueEvents> events;
 
-	/** How often operators have ended the searches for a deadly record. */
+	/**
+	 * How often operators have ended the searches for a record that crashes the process.
+	 */
 	private final AtomicInteger endedSearches = new AtomicInteger();
 
 	private final CrashHost crashes;
@@ -115,10 +126,12 @@ final class Consumers implements ConsumerHost {
 
 	private final Supplier<CompletableFuture<GroupDescription>> group;
 
-	/** Written by control; may be stale. */
+	/** Written by a background task; may be stale. */
 	private volatile Map<TopicPartition, LogBounds> logs = Map.of();
 
-	/** Ends of the partitions that are not fetched. Written by control. */
+	/**
+	 * End offsets of the partitions that are not fetched. Written by a background task.
+	 */
 	private volatile Map<TopicPartition, Long> ends = Map.of();
 
 	Consumers(QueueSettings settings, QueueLanes lanes, QueueTopics topics, QueueRuntime runtime, Links queue) {
@@ -170,6 +183,10 @@ final class Consumers implements ConsumerHost {
 		return this.pauses;
 	}
 
+	/**
+	 * Ends the searches for a crashing record, and returns the number of partitions in
+	 * which they held records back.
+	 */
 	int endCrashSearches() {
 		int searched = (int) records().stream().filter(OpenRecords::hasSuspects).count();
 		if (searched > 0) {
@@ -178,18 +195,25 @@ final class Consumers implements ConsumerHost {
 		return searched;
 	}
 
-	/** Wakes the consumers: there may be room again. */
+	/**
+	 * Wakes the consumer threads, because a full buffer may be able to take records
+	 * again.
+	 */
 	void raise() {
 		this.all.forEach((consumer) -> consumer.signal().raise());
 	}
 
-	/** Asks for the topic ids first: a recreated topic must not get the old offsets. */
+	/**
+	 * Commits all offsets again, so that they do not expire. Waits for the topic ids
+	 * first, because a recreated topic must not get the old offsets.
+	 */
 	void renewCommits() {
 		this.topicIds.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
 				Duration.ofSeconds(3));
 		this.all.forEach(QueueConsumer::renewCommits);
 	}
 
+	/** Has each Kafka consumer replaced before its next poll. */
 	void retireAll() {
 		this.all.forEach(QueueConsumer::retire);
 	}
@@ -293,8 +317,9 @@ final class Consumers implements ConsumerHost {
 	}
 
 	/**
-	 * A running call must hold its key. A rebalance listener may expect that the calls
-	 * have ended.
+	 * Partitions of an ordered queue cannot move before their calls end, because the next
+	 * owner would start later records of the same key. A rebalance listener may also
+	 * expect that the calls have ended.
 	 */
 	@Override
 	public boolean mayKeepCalls() {

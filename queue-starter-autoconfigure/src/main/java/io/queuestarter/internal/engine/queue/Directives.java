@@ -7,16 +7,21 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 
 /**
- * What control tells a queue.
+ * The pauses and limits that operators have set for a queue. The control layer derives
+ * them from the stored commands, and passes them to the engine.
  *
- * @param request the latest {@link PausesAndLimits#request() request} that they answer
- * @param paused lanes and partitions in which no record may start; the empty name is the
- * whole queue
- * @param limits by lane; other lanes have their configured limits
+ * @param request number of the latest {@link PausesAndLimits#request() request} that they
+ * answer; the queue starts no new record while a later request is open
+ * @param paused names of the lanes and partitions in which no record may start; the empty
+ * name is the whole queue
+ * @param limits limits by lane; other lanes have their configured limits
  */
 public record Directives(int request, Set<String> paused, Map<String, Limits> limits) {
 
-	/** For a queue without control: they answer every request, and change nothing. */
+	/**
+	 * For a queue that reads no commands: these directives answer every request, and
+	 * change nothing.
+	 */
 	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of());
 
 	public Directives {

@@ -43,7 +43,10 @@ import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Dispatches, settles and retries the records of one lane. All consumers of the queue
+ * Creates and connects the components that run the records of one lane: dispatcher,
+ * workers, circuit breakers, and the settler, which acts on the result of each attempt.
+ * It applies the limits and pauses of operators to them, and runs their periodic checks,
+ * such as for timeouts. A queue without lanes has one engine. All consumers of the queue
  * share it. <em>Thread-safe.</em>
  */
 public final class LaneEngine {
@@ -54,8 +57,10 @@ public final class LaneEngine {
 
 	private static final long LONGEST_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+	/** Longest time between two checks if the lane has a rate limit. */
 	private static final long REFILL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+	/** Longest time between two checks if the concurrency limit is adaptive. */
 	private static final long ADAPTIVE_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	private final String lane;
@@ -74,7 +79,7 @@ public final class LaneEngine {
 
 	private final Rates rates;
 
-	/** Volatile; lets more records start; null if they may start at any rate. */
+	/** Volatile; refills the rate limiter, or null if the lane has no rate limit. */
 	private volatile @Nullable Runnable refill;
 
 	/** Volatile; written under this object's lock. */
@@ -98,27 +103,31 @@ public final class LaneEngine {
 
 	private final Runners runners = new Runners();
 
-	/** Volatile; that of an adopted listener's container, set before each start. */
+	/**
+	 * Volatile; the container's concurrency, if the queue is an adopted
+	 * {@code @KafkaListener}. Set before each start.
+	 */
 	private volatile int concurrency;
 
-	/** Volatile; runs each worker on its own thread, set before each start. */
+	/**
+	 * Volatile; runs a worker on the calling thread, in the context that the listener
+	 * expects. Set before each start.
+	 */
 	private volatile Executor workerContext = Runnable::run;
 
 	/** Volatile; set together with the handler. */
 	private volatile @Nullable ContentDecoders contentDecoders;
 
-	/** Replaced at each start. */
+	/** The task that runs the periodic checks; replaced at each start. */
 	private volatile @Nullable ScheduledFuture<?> timeouts;
 
 	/**
 	 * Creates an engine.
-	 * @param lane name of the lane
-	 * @param settings settings of the lane
 	 * @param routes side and dead-letter topics of the lane
 	 * @param deadLetters writes records to these topics
-	 * @param time the clock of the queue, which knows its skew
-	 * @param roomListener called when a full buffer has room again
-	 * @param rates limits per second of the queue
+	 * @param time the clock of the queue, which knows how far it differs from the
+	 * broker's
+	 * @param roomListener called when a full buffer can take records again
 	 * @param fatal called with an error after which the queue must stop
 	 */
 	LaneEngine(String lane, QueueSettings settings, String group, Routes routes, KafkaCopyWriter deadLetters,
@@ -193,33 +202,23 @@ public final class LaneEngine {
 		return this.runners.run(delivery, slot);
 	}
 
-	/**
-	 * Name of the lane.
-	 * @return the name
-	 */
+	/** Name of the lane. */
 	public String lane() {
 		return this.lane;
 	}
 
-	/**
-	 * Takes the handler of the lane.
-	 * @return the runners
-	 */
+	/** Holds the code that calls the lane's handler. The handler is registered there. */
 	public Runners runners() {
 		return this.runners;
 	}
 
-	/**
-	 * Settings of the lane.
-	 * @return the settings
-	 */
 	public QueueSettings settings() {
 		return this.settings;
 	}
 
 	/**
-	 * Since when slow records hold most slots, while quick ones wait.
-	 * @return the time, or {@code null} if they do not
+	 * Since when slow records hold most slots while quick records wait, or null if they
+	 * do not.
 	 */
 	public @Nullable Instant slowRecordsSince() {
 		return this.settler.slowRecords().since();
@@ -234,7 +233,10 @@ public final class LaneEngine {
 				&& this.dispatcher.tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
 	}
 
-	/** What decodes records for operators; null without a handler. */
+	/**
+	 * The decoders that show the content of records to operators, or null without a
+	 * handler.
+	 */
 	public @Nullable ContentDecoders contentDecoders() {
 		return this.contentDecoders;
 	}
@@ -251,6 +253,10 @@ public final class LaneEngine {
 		return this.circuits;
 	}
 
+	/**
+	 * The components that are needed to decide whether a record of this lane runs, waits
+	 * or moves.
+	 */
 	Lane parts() {
 		return this.parts;
 	}
@@ -262,6 +268,10 @@ public final class LaneEngine {
 		this.dispatcher.start();
 	}
 
+	/**
+	 * Schedules the periodic checks ten times per handler timeout, within the bounds
+	 * above.
+	 */
 	private synchronized void startTimeouts() {
 		stopTimeouts();
 		long longest = (this.refill != null) ? REFILL_NANOS
@@ -270,23 +280,21 @@ public final class LaneEngine {
 		this.timeouts = this.workers.look(this::look, period);
 	}
 
-	/**
-	 * Limits in force.
-	 * @return the configured ones, with the changes by operators
-	 */
+	/** The limits in force, including the changes by operators. */
 	public Limits limits() {
 		return this.limits;
 	}
 
-	/**
-	 * The limits without changes by operators.
-	 * @return the limits
-	 */
+	/** The limits without changes by operators. */
 	public Limits ownLimits() {
 		return Limits.of(this.settings, this.runtime.shares(), this.concurrency);
 	}
 
-	/** The slots follow with the next directives, which each start waits for. */
+	/**
+	 * Takes the concurrency and the thread context from the container of an adopted
+	 * {@code @KafkaListener}. The number of slots changes when the limits are next
+	 * applied, which happens at each start before any record runs.
+	 */
 	void followContainer(int consumers, Executor context) {
 		this.workerContext = context;
 		this.concurrency = consumers;
@@ -380,10 +388,6 @@ public final class LaneEngine {
 		}
 	}
 
-	/**
-	 * Dispatcher of the lane.
-	 * @return the dispatcher
-	 */
 	public Dispatcher<Delivery> dispatcher() {
 		return this.dispatcher;
 	}
@@ -393,8 +397,8 @@ public final class LaneEngine {
 	}
 
 	/**
-	 * Creates an opener for the attempts of this lane.
-	 * @return the opener
+	 * Creates the object that begins an attempt, with its timeout, for a record that has
+	 * a slot.
 	 */
 	public AttemptOpener opener() {
 		return new AttemptOpener(this.settler, this.runtime.time(), () -> this.limits.timeout(),
@@ -413,7 +417,7 @@ public final class LaneEngine {
 		return this.settler;
 	}
 
-	/** Takes the decisions of an adopted listener. */
+	/** Receives what an adopted {@code @KafkaListener} decides about its records. */
 	public ListenerDecisions decisions() {
 		return this.settler.ofListener();
 	}

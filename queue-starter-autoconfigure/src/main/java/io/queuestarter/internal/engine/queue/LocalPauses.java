@@ -11,8 +11,10 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Pauses that hold records like an operator's, but on this instance only: those of Spring
- * Kafka's container, or of consumers without contact to their group.
+ * Pauses that keep records from starting, like an operator's pause, but on this instance
+ * only. A queue has one such object for the pauses of Spring Kafka's container, and one
+ * for consumers that have lost contact with their group. A <em>target</em> is the name of
+ * a partition, such as {@code trips-0}, or the empty text for the whole queue.
  * <em>Thread-safe.</em>
  */
 public final class LocalPauses {
@@ -21,10 +23,7 @@ public final class LocalPauses {
 
 	private final TimeSource time;
 
-	/**
-	 * Targets as in {@code Directives}, by the container or consumer that has paused
-	 * them.
-	 */
+	/** The targets, by the container or consumer that has paused them. */
 	private final Map<Object, Set<String>> targets = new ConcurrentHashMap<>();
 
 	/** Volatile; start of the current or last pause. */
@@ -35,10 +34,7 @@ public final class LocalPauses {
 		this.time = time;
 	}
 
-	/**
-	 * Pauses or resumes the whole queue. Running attempts continue.
-	 * @param isPaused whether to start no attempt
-	 */
+	/** Pauses or resumes the whole queue. Running attempts continue. */
 	public void pauseAll(boolean isPaused) {
 		set(this, isPaused ? Set.of("") : Set.of());
 	}
@@ -60,18 +56,12 @@ public final class LocalPauses {
 		return !this.targets.isEmpty() && this.targets.values().stream().anyMatch((paused) -> paused.contains(target));
 	}
 
-	/**
-	 * What is paused.
-	 * @return names of partitions, and an empty text for the whole queue
-	 */
+	/** All paused targets. */
 	public Set<String> targets() {
 		return this.targets.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
 	}
 
-	/**
-	 * Start of the pause.
-	 * @return a time that is valid while there are targets
-	 */
+	/** Start of the pause. It is meaningful only while a target is paused. */
 	public Instant since() {
 		return this.since;
 	}

@@ -17,8 +17,13 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 
 /**
- * Applies the latest {@link Directives} and the {@link LocalPauses} to the lanes and
- * partitions of a queue. <em>Thread-safe; never waits for a broker.</em>
+ * Applies pauses and limits to the lanes and partitions of a queue. They come from the
+ * stored commands of operators, as {@link Directives}, and from this instance, as
+ * {@link LocalPauses}.
+ * <p>
+ * No record may slip past a pause that has not been read yet. So each start and each
+ * newly assigned topic raises a request number, and new records wait until directives
+ * with that number have been applied. <em>Thread-safe; never waits for a broker.</em>
  */
 public final class PausesAndLimits {
 
@@ -35,10 +40,16 @@ public final class PausesAndLimits {
 
 	private final AtomicInteger request = new AtomicInteger();
 
-	/** Volatile; set before they are applied, so that a new partition sees its pause. */
+	/**
+	 * Volatile; set before the directives are applied, so that a partition that is
+	 * assigned meanwhile sees its pause.
+	 */
 	private volatile Directives directives = new Directives(0, Set.of(), Map.of());
 
-	/** Volatile; set after they are applied, so that no record slips through. */
+	/**
+	 * Volatile; the request number of the last directives. It is set after they are
+	 * applied, so that no record starts too early.
+	 */
 	private volatile int answered;
 
 	PausesAndLimits(List<LaneEngine> engines, Supplier<List<OpenRecords>> partitions, TimeSource time) {
@@ -49,13 +60,14 @@ public final class PausesAndLimits {
 	}
 
 	/**
-	 * A number that rises whenever stored commands may have come into view. No new record
-	 * starts until directives answer it.
+	 * The current request number. It rises whenever the stored commands must be read
+	 * again.
 	 */
 	public int request() {
 		return this.request.get();
 	}
 
+	/** Whether the current request is answered, so that new records may start. */
 	public boolean areKnown() {
 		return this.answered >= this.request.get();
 	}
@@ -66,7 +78,8 @@ public final class PausesAndLimits {
 	}
 
 	/**
-	 * If a topic was denied until now, Kafka has left its commands out of each answer.
+	 * Requests the commands again if a topic is assigned for the first time. If access to
+	 * the topic was denied until now, Kafka has left its commands out of each answer.
 	 */
 	void assigned(Collection<TopicPartition> added) {
 		if (this.assigned.addAll(added.stream().map(TopicPartition::topic).toList())) {
@@ -74,7 +87,7 @@ public final class PausesAndLimits {
 		}
 	}
 
-	/** Pauses by the application. */
+	/** Pauses that the application has set through Spring Kafka's container. */
 	public LocalPauses container() {
 		return this.container;
 	}

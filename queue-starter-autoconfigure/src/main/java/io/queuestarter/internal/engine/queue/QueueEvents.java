@@ -11,8 +11,9 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 
 /**
- * What a queue tells its control. <em>Called on any thread; must not block</em>, except
- * {@link #copiesToSkip}.
+ * Callbacks from the engine of a queue to the control layer, which checks its topics and
+ * reads its commands in the background. <em>Called on any thread; must not block</em>,
+ * except {@link #copiesToSkip}.
  */
 public interface QueueEvents {
 
@@ -20,19 +21,26 @@ public interface QueueEvents {
 	default void topicsChanged() {
 	}
 
-	/** A source topic has had its first record. */
+	/**
+	 * A topic that matches the queue's pattern has delivered its first record that is
+	 * meant for this queue.
+	 */
 	default void firstRecordOf(String source) {
 	}
 
 	/**
-	 * Finds the copies to skip for those sources of which the group has no commit. Waits
-	 * for the broker.
+	 * Finds the copies in side and schedule topics that are skipped when these source
+	 * topics start at their end. Only sources for which the group has no commit count.
+	 * Waits for the broker.
 	 */
 	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
 		return List.of();
 	}
 
-	/** Partitions start from these commits; one without a commit has none, or null. */
+	/**
+	 * Reports the commits from which partitions start. A partition without a commit has
+	 * no entry, or the value null.
+	 */
 	default void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 	}
 

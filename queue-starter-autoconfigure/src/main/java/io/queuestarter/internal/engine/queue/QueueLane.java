@@ -23,58 +23,35 @@ public final class QueueLane {
 		this.index = index;
 	}
 
-	/**
-	 * Name of the lane.
-	 * @return the name
-	 */
 	public String name() {
 		return this.engine.lane();
 	}
 
-	/**
-	 * Records in flight.
-	 * @return the number
-	 */
 	public int inFlight() {
 		return this.engine.dispatcher().inFlight();
 	}
 
-	/**
-	 * Maximum number of records in flight.
-	 * @return the number
-	 */
+	/** Maximum number of records in flight. */
 	public int limit() {
 		return this.engine.pace().limit().tasks();
 	}
 
-	/**
-	 * Why no more records may be in flight.
-	 * @return the reason for the current limit
-	 */
+	/** Why no more records may be in flight. */
 	public LimitReason limitReason() {
 		return this.engine.pace().limit().reason();
 	}
 
-	/**
-	 * Buffered records, which wait for a thread.
-	 * @return the number
-	 */
+	/** Buffered records, which wait for a thread. */
 	public int buffered() {
 		return this.engine.dispatcher().waiting();
 	}
 
-	/**
-	 * Records waiting for retry or for the end of a pause.
-	 * @return the number
-	 */
+	/** Records waiting for retry or for the end of a pause. */
 	public int retryWaiting() {
 		return this.engine.room().waiting();
 	}
 
-	/**
-	 * Polled records that are not settled.
-	 * @return the number
-	 */
+	/** Polled records that are not settled. */
 	public int outstanding() {
 		return this.consumers.partitions()
 			.stream()
@@ -82,18 +59,11 @@ public final class QueueLane {
 			.sum();
 	}
 
-	/**
-	 * Outcomes of the attempts so far.
-	 * @return the counters
-	 */
+	/** Outcomes of the attempts so far. */
 	public Outcomes outcomes() {
 		return this.engine.outcomes();
 	}
 
-	/**
-	 * Circuit breakers of the lane.
-	 * @return one state per circuit breaker
-	 */
 	public List<CircuitState> circuitStates() {
 		return this.engine.circuits().states();
 	}

@@ -40,9 +40,10 @@ import io.queuestarter.outage.CircuitState;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * The lanes of a queue that this instance serves. Each lane has its own engine; they
- * share the byte budget, the counters and the dead-letter publisher. A queue without
- * lanes has one. <em>Thread-safe.</em>
+ * The lanes of a queue that this instance serves. Each lane has its own
+ * {@link LaneEngine}, which runs its records. The lanes share the byte budget, the
+ * counters, the writer of copies, and the admission, which decides whether a record runs,
+ * waits or moves. A queue without lanes has one engine. <em>Thread-safe.</em>
  */
 public final class QueueLanes {
 
@@ -64,10 +65,13 @@ public final class QueueLanes {
 
 	private final Admission admission;
 
-	/** By name; not changed after construction. */
+	/**
+	 * The tenant and circuit headers that the settings name, by name. They are watched to
+	 * report a header that no record has. Not changed after construction.
+	 */
 	private final Map<String, ExpectedHeader> headers = new TreeMap<>();
 
-	/** Those of each lane, by index. */
+	/** The expected headers of each lane, by the index of the lane. */
 	private final List<List<ExpectedHeader>> headersOfLanes = new ArrayList<>();
 
 	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, NeighbourRule neighbours,
@@ -112,7 +116,7 @@ public final class QueueLanes {
 		return this.engines;
 	}
 
-	/** Creates the sorter of a new consumer. */
+	/** Creates the sorter by which a new consumer submits its records to the lanes. */
 	LaneSorter intake(PartitionUnblocker unblocker) {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
@@ -160,11 +164,15 @@ public final class QueueLanes {
 	}
 
 	RecordInterventions interventionsFor(Delivery delivery) {
-		// A record of a lane that is not served here can hold up its partition, too.
+		// A record of a lane that is not served here has no engine, but can hold up its
+		// partition, too. The first engine handles it.
 		return this.engines.get(Math.max(0, delivery.context().index())).settler().interventions();
 	}
 
-	/** Returns false if a record that crashes the process has no dead-letter topic. */
+	/**
+	 * Dead-letters a record that crashes the process. Returns false if it has no
+	 * dead-letter topic.
+	 */
 	boolean convict(Delivery delivery, String why) {
 		Destination letters = this.admission.deadLetterOf(delivery);
 		if (letters != null) {
@@ -173,7 +181,7 @@ public final class QueueLanes {
 		return letters != null;
 	}
 
-	/** Whether all lanes are paused. */
+	/** Whether all lanes are in an outage pause. */
 	boolean isPaused() {
 		return this.engines.stream().allMatch((engine) -> engine.circuits().isPaused());
 	}
@@ -186,6 +194,7 @@ public final class QueueLanes {
 		return this.engines.stream().flatMap((engine) -> Stream.ofNullable(engine.stuckHandlers().blockage())).toList();
 	}
 
+	/** The most serious reason that limits the concurrency of any lane. */
 	LimitReason limitReason() {
 		return this.engines.stream()
 			.map((engine) -> engine.pace().limit().reason())

@@ -12,7 +12,8 @@ import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 
 /**
- * Lifecycle of a queue: its container, its state and its failure. <em>Thread-safe.</em>
+ * Derives the state of a queue from its listener container, and stops the queue after a
+ * fatal error. It keeps that error until the next start. <em>Thread-safe.</em>
  */
 final class QueueLifecycle {
 
@@ -88,7 +89,8 @@ final class QueueLifecycle {
 		this.failure = error;
 		this.stop.run();
 		if (!stops) {
-			// Each record of a failed batch reports the same error.
+			// The queue is stopping already. For example, each record of a failed batch
+			// reports the same error.
 			return;
 		}
 		MessageListenerContainer current = this.container;

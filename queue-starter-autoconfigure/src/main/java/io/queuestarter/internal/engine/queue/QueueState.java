@@ -1,7 +1,7 @@
 package io.queuestarter.internal.engine.queue;
 
 /**
- * State of a queue.
+ * State of a queue on this instance.
  */
 public enum QueueState {
 
@@ -11,7 +11,10 @@ public enum QueueState {
 	/** Polls and processes records. */
 	RUNNING,
 
-	/** Paused by an operator, or because record after record failed. */
+	/**
+	 * Paused by an operator, by the application, or by a circuit breaker during an
+	 * outage.
+	 */
 	PAUSED,
 
 	/** Stopping: waits for records in flight. */

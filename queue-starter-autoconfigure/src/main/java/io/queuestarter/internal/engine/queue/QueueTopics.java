@@ -35,8 +35,13 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * Topics of one queue: its sources, and the targets that it writes copies to.
- * <em>Thread-safe.</em>
+ * The topics of one queue: its sources, and its <em>targets</em>, which are the
+ * dead-letter, side, schedule and forward topics that it writes copies to. This class
+ * names the targets, and decides when they are created.
+ * <p>
+ * A topic pattern needs more care. It must not match the queue's own targets. And it may
+ * match the targets of a <em>neighbour</em>, a queue of another consumer group, whose
+ * copies this queue skips. <em>Thread-safe.</em>
  */
 public final class QueueTopics {
 
@@ -54,9 +59,10 @@ public final class QueueTopics {
 
 	private final Consumer<Throwable> fatal;
 
+	/** Source topics of all subscriptions since the start. */
 	private final Set<String> seen = ConcurrentHashMap.newKeySet();
 
-	/** Targets that have existed since the start. */
+	/** Targets that were found to exist since the start. */
 	private final Set<String> prepared = ConcurrentHashMap.newKeySet();
 
 	/** Set once before the container starts; null unless the queue consumes a pattern. */
@@ -68,9 +74,6 @@ public final class QueueTopics {
 	/**
 	 * Creates the topics of a queue.
 	 * @param sources topics it subscribes to, or one pattern
-	 * @param sideTopics side topics of the queue
-	 * @param neighbours skips the copies of other groups
-	 * @param lanes lanes that write to the topics
 	 * @param fatal called if the queue would consume a topic it writes to
 	 */
 	QueueTopics(QueueSettings settings, List<String> sources, SideTopics sideTopics, NeighbourRule neighbours,
@@ -83,10 +86,7 @@ public final class QueueTopics {
 		this.fatal = fatal;
 	}
 
-	/**
-	 * Subscription of the queue.
-	 * @return topics, or one pattern
-	 */
+	/** The names of the topics that the queue subscribes to, or its one pattern. */
 	public List<String> subscription() {
 		return this.sources;
 	}
@@ -94,8 +94,6 @@ public final class QueueTopics {
 	/**
 	 * Excludes from a topic pattern the topics that the queue writes to, since it would
 	 * consume its own records in a loop.
-	 * @param topics pattern of the subscription
-	 * @return pattern of the source topics
 	 */
 	public Pattern sourcesOf(Pattern topics) {
 		String source = SourcePattern.SOURCE;
@@ -115,8 +113,8 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Whether the group gets the records of a topic. One that matches may be hidden or
-	 * deleted.
+	 * Whether the group gets the records of a topic. Matching the pattern is not enough,
+	 * because the topic may be deleted, or hidden from this client.
 	 */
 	public boolean isSubscribed(String topic) {
 		return this.current.contains(role(topic).source());
@@ -132,18 +130,13 @@ public final class QueueTopics {
 		return this.sideTopics;
 	}
 
-	/**
-	 * Whether the queue subscribes to a pattern.
-	 * @return {@code false} if it names its topics
-	 */
 	public boolean hasPattern() {
 		return this.pattern != null;
 	}
 
 	/**
-	 * Whether the subscription includes a topic.
-	 * @param topic name of a topic
-	 * @return {@code false} also for side topics of the queue
+	 * Whether the queue's topic names or its pattern include a topic. They do not include
+	 * its side topics.
 	 */
 	public boolean consumes(String topic) {
 		Pattern current = this.pattern;
@@ -164,10 +157,7 @@ public final class QueueTopics {
 		});
 	}
 
-	/**
-	 * Topics that the queue may write to.
-	 * @return the topics, for all known source topics
-	 */
+	/** Topics that the queue may write to, for all known source topics. */
 	public List<TargetTopic> targets() {
 		List<TargetTopic> targets = new ArrayList<>();
 		for (Destination.Kind kind : Destination.Kind.values()) {
@@ -194,8 +184,8 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * What a side topic with fewer partitions than its source costs the queue.
-	 * @return the consequence, or {@code null} if it hardly matters
+	 * Describes, for a finding, what goes wrong if a side topic has fewer partitions than
+	 * its source. Returns null if that hardly matters for this queue.
 	 */
 	public @Nullable String costOfFewSidePartitions() {
 		if (this.settings.properties().ordering() != Ordering.UNORDERED) {
@@ -206,8 +196,9 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Whether a target should exist before the first record needs it. One that somebody
-	 * deletes later is created by the next record.
+	 * Whether a target should be created before the first record needs it. That applies
+	 * only until it has existed once: if somebody deletes it, the next record creates it
+	 * again.
 	 */
 	public boolean isAwaited(TargetTopic target) {
 		return !this.prepared.contains(target.name()) && !target.sources().stream().allMatch(this::mayBeOfNeighbour)
@@ -219,16 +210,20 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Whether a queue of another service may have created a source. Its targets then wait
-	 * for its first record, or two services would create topics for each other's topics
-	 * without end. The name of a side topic always contains that of its source.
+	 * Whether a source may really be a target of a neighbour. The targets for such a
+	 * source are created only after its first record, or two services would create topics
+	 * for each other's topics without end. A name that contains another source is
+	 * suspicious, because the name of a side topic always contains that of its source.
 	 */
 	public boolean mayBeOfNeighbour(String source) {
 		return isUnproven(source) && (isLikelyOfNeighbour(source)
 				|| this.seen.stream().anyMatch((other) -> other.length() < source.length() && source.contains(other)));
 	}
 
-	/** Whether a source also has the default name of a side topic. */
+	/**
+	 * Whether a source has the default name of a side topic, and has had no record for
+	 * this queue.
+	 */
 	public boolean isLikelyOfNeighbour(String source) {
 		return isUnproven(source) && SIDE_NAME.matcher(source).matches();
 	}
@@ -240,22 +235,24 @@ public final class QueueTopics {
 			.allMatch(this.prepared::contains);
 	}
 
+	/**
+	 * Whether a topic has matched the pattern, but has had no record for this queue yet.
+	 */
 	private boolean isUnproven(String source) {
 		return hasPattern() && !this.neighbours.hasPassed(source);
 	}
 
 	/**
-	 * Whether a queue of another group wrote a record for its own purposes.
-	 * @param record a record of a source topic
-	 * @return {@code true} if the queue skips it
+	 * Whether the queue skips a record of a source topic, because a neighbour wrote it
+	 * for its own purposes.
 	 */
 	public boolean isOfNeighbour(ConsumerRecord<byte[], byte[]> record) {
 		return this.neighbours.skips(record);
 	}
 
 	/**
-	 * Takes the records that fail a test for those of neighbours. Call it before the
-	 * start.
+	 * Skips the records that fail a test, such as the dead letters of other queues in a
+	 * shared topic. Call it before the start.
 	 */
 	public void keepOnly(Predicate<ConsumerRecord<byte[], byte[]>> test) {
 		this.neighbours.keepOnly(test);
@@ -266,7 +263,10 @@ public final class QueueTopics {
 		return this.lanes.deadLetterTopics(source).toList();
 	}
 
-	/** Uses a target as far as its permissions allow. */
+	/**
+	 * Notes what the broker has reported about a target: whether it exists, and whether
+	 * the queue may read and write it.
+	 */
 	public void found(TargetTopic target, TopicState state) {
 		if (state.description() != null) {
 			this.prepared.add(target.name());
@@ -300,7 +300,10 @@ public final class QueueTopics {
 		found(target, state);
 	}
 
-	/** Stops the queue if its pattern is so unusual that it still matches. */
+	/**
+	 * Stops the queue if its pattern matches a target. That happens only if the pattern
+	 * is so unusual that {@link #sourcesOf} could not exclude the target.
+	 */
 	private void refuseLoop(String written) {
 		Pattern current = this.pattern;
 		if (current != null && current.matcher(written).matches()) {
@@ -312,17 +315,15 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Whether a queue that reads {@code x-dlq} would write to {@code x-dlq-dlq}. The
-	 * first dead letter creates such a topic.
+	 * Whether a queue that reads {@code x-dlq} would write to {@code x-dlq-dlq}. Such a
+	 * topic is created only for its first dead letter.
 	 */
 	private static boolean isSecondOfItsKind(String source, String written) {
 		return source.contains(written.replace(source, ""));
 	}
 
 	/**
-	 * Whether a topic is a source topic of this queue.
-	 * @param topic name of a topic
-	 * @return {@code false} also for side topics of the queue
+	 * Whether a topic is a known source topic of this queue. Its side topics are not.
 	 */
 	public boolean isSource(String topic) {
 		return sources().contains(topic);
@@ -338,8 +339,8 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Source topics.
-	 * @return their names; for a pattern, those that it has matched so far
+	 * Names of the source topics. For a pattern, these are the topics that it has matched
+	 * so far.
 	 */
 	public Collection<String> sources() {
 		return (this.pattern != null) ? this.seen : this.sources;
@@ -354,10 +355,7 @@ public final class QueueTopics {
 		return sources().stream().flatMap(this.lanes::deadLetterTopics).collect(OrderedCopy.toSet());
 	}
 
-	/**
-	 * Whether the queue or one of its lanes writes dead letters.
-	 * @return {@code false} if dead-lettering is disabled everywhere
-	 */
+	/** Whether the queue or one of its lanes writes dead letters. */
 	public boolean writesDeadLetters() {
 		return this.lanes.deadLetterTopics("").findAny().isPresent();
 	}
@@ -370,11 +368,6 @@ public final class QueueTopics {
 		return this.sideTopics.places();
 	}
 
-	/**
-	 * Role of a topic that the queue reads.
-	 * @param topic its name
-	 * @return its stage
-	 */
 	public TopicRole role(String topic) {
 		return this.sideTopics.role(topic);
 	}

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * Narrows a topic pattern, so that it does not match the topics that its queue writes to.
+ * Narrows a topic pattern, so that a queue does not consume the topics that it writes to.
+ * For example, {@code trips.*} with the target <code>{topic}-dlq</code> still matches
+ * {@code trips-eu}, but no longer {@code trips-eu-dlq}. The result is the original
+ * pattern with a negative lookahead.
  */
 final class SourcePattern {
 
@@ -32,15 +35,18 @@ final class SourcePattern {
 	 * @param reportTopic name of the report topic as it is set, or {@code null}
 	 */
 	static Pattern of(Pattern topics, List<String> targets, @Nullable String reportTopic) {
-		// A name must be unique in the whole pattern, and more text follows an anchor.
+		// The pattern is embedded in the name of each target. Group names are removed
+		// because they must be unique, and anchors because more text may follow.
 		String source = "(?:" + ANCHOR.matcher(NAMED_GROUP.matcher(topics.pattern()).replaceAll("(")).replaceAll("")
 				+ ")";
 		String written = targets.stream()
 			.map((topic) -> Pattern.quote(topic).replace(SOURCE, "\\E" + source + "\\Q") + "|")
 			.collect(Collectors.joining());
-		// Also those of an earlier id, whose records must keep their origin.
+		// Schedule topics of any queue id are excluded, because the records of an
+		// earlier id must keep their origin.
 		String schedules = source + "-.+-retry" + SideTopics.SCHEDULED;
-		// And the reports of any group, unless their name could be that of any topic.
+		// Report topics of any group are excluded, unless the name is only "{group}",
+		// which would match every topic.
 		String reports = Stream.of("queue-reports-{group}", Objects.toString(reportTopic, "{group}"))
 			.distinct()
 			.filter((name) -> !name.equals("{group}"))

@@ -21,7 +21,11 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.setting.QueueProperties.Priority;
 
 /**
- * Suspends the priorities of topics while records of a lower priority wait too long.
+ * Suspends the priorities of topics while records of a lower priority wait too long, so
+ * that they do not starve. It compares the oldest waiting record of each priority with
+ * those of the higher priorities. With a {@code max-delta} of 60 seconds, priorities are
+ * suspended once a lower priority has waited over 60 seconds longer, and apply again at
+ * 30 seconds. A <em>rank</em> is 0 for the highest priority and negative for the others.
  * <em>Thread-safe.</em>
  */
 final class StarvationGuard {
@@ -84,7 +88,8 @@ final class StarvationGuard {
 				oldest.merge(role.rank(), view.waitsSince(), EARLIER);
 			}
 		}
-		// Moved and merged records wait from the time at which they came back.
+		// For moved and merged records, the wait counts from the time at which they
+		// became ready to run again.
 		this.engines.forEach((engine) -> engine.dispatcher().forEachNext((delivery, rank) -> {
 			if (rank < 0) {
 				oldest.merge(rank, now.minusNanos(nowNanos - delivery.readyNanos()), EARLIER);
