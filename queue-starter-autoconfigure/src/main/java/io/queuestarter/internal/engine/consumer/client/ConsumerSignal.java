@@ -26,8 +26,7 @@ public class ConsumerSignal {
 	}
 
 	/**
-	 * Waits for a signal. May return early without one.
-	 * @param nanos maximum time to wait
+	 * Waits for a signal, at most for the given time. May return early without a signal.
 	 */
 	public void await(long nanos) {
 		this.waiter = Thread.currentThread();

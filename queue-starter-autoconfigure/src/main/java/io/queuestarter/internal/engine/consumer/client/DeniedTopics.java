@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a consumer ask again for topics that were denied. Kafka's client would take them
- * for absent until its metadata expires, after five minutes. <em>Consumer thread
+ * Makes a consumer request the metadata of topics again after it was denied access to
+ * them, so that a new permission takes effect soon. Kafka's client would treat these
+ * topics as absent until its metadata expires, after five minutes. <em>Consumer thread
  * only.</em>
  */
 public final class DeniedTopics {
@@ -47,7 +48,8 @@ public final class DeniedTopics {
 		this.askedNanos = nowNanos;
 		this.topics.retainAll(this.consumer.subscription());
 		try {
-			// The client refreshes its metadata to find the leaders.
+			// The offsets are not needed, but the client refreshes its metadata to find
+			// the leaders.
 			this.consumer.endOffsets(this.topics.stream().map((topic) -> new TopicPartition(topic, 0)).toList(),
 					TIMEOUT);
 			this.topics.clear();

@@ -14,9 +14,11 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
- * Pauses and resumes partitions of one consumer. The container's pauses, such as an
- * operator's, are kept apart from those of the queue. The container sees only its own. A
- * partition is fetched when neither side pauses it. <em>Consumer thread only.</em>
+ * Pauses and resumes the fetching of one consumer's partitions. Both Spring Kafka's
+ * container and the queue pause partitions, the queue for example when a buffer is full.
+ * Their pauses are kept apart, so that neither ends those of the other, and the container
+ * sees only its own. A partition is fetched when neither side pauses it. <em>Consumer
+ * thread only.</em>
  */
 public final class FetchPauses {
 
@@ -48,7 +50,8 @@ public final class FetchPauses {
 	}
 
 	/**
-	 * Passes on the container's pauses with their side partitions, if they have changed.
+	 * Calls the listener with the partitions that the container has paused and their side
+	 * partitions, if these have changed since the last call.
 	 */
 	public void ifChanged(Function<Set<TopicPartition>, List<TopicPartition>> sidePartitions,
 			java.util.function.Consumer<Set<TopicPartition>> listener) {
@@ -66,9 +69,10 @@ public final class FetchPauses {
 	}
 
 	/**
-	 * Compares with what the consumer has paused, so a failed call is made up for next
-	 * time. With the consumer protocol, Kafka's client may remove a partition on its own
-	 * thread between the check of the assignment and the call.
+	 * Pauses the partitions that the queue or the container wants paused, and resumes all
+	 * others. This can fail with the consumer protocol, because Kafka's client may remove
+	 * a partition on its own thread at any time. The next call makes up for that, because
+	 * it compares with what the consumer has actually paused.
 	 */
 	public void apply(Set<TopicPartition> byQueue) {
 		Set<TopicPartition> paused = this.consumer.paused();

@@ -23,17 +23,23 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
- * Makes a member of the group and the reader of its side and schedule partitions look
- * like one consumer. The member commits for both, so the group refuses the commits of an
- * instance that it has dropped. The reader exists only while it has partitions.
- * <em>Consumer thread only</em>, except the consumer's {@code wakeup}.
+ * Presents two Kafka consumers as one. The <em>member</em> belongs to the consumer group
+ * and reads the source partitions. The <em>reader</em> never joins the group, and is
+ * assigned the side and schedule partitions of these source partitions. It exists only
+ * while it has partitions.
+ * <p>
+ * The member commits for both, so that the group refuses the commits of an instance that
+ * it has dropped. <em>Consumer thread only</em>, except the consumer's {@code wakeup}.
  */
 public final class JoinedConsumer implements InvocationHandler {
 
-	/** One thread polls both, so the member must not wait for long. */
+	/**
+	 * Longest poll of the member while the reader is idle. It is short because one thread
+	 * polls both.
+	 */
 	private static final Duration IDLE_POLL = Duration.ofMillis(50);
 
-	/** The same while the reader connects, or has records to fetch. */
+	/** Longest poll of the member while the reader connects, or has records to fetch. */
 	private static final Duration BUSY_POLL = Duration.ofMillis(2);
 
 	private final Consumer<byte[], byte[]> member;
@@ -53,12 +59,15 @@ public final class JoinedConsumer implements InvocationHandler {
 	private long polledNanos;
 
 	/**
-	 * Whether it had nothing to fetch after that poll, and was not moved or resumed
-	 * since.
+	 * Whether the reader had nothing to fetch after its last poll, and has had no seek or
+	 * resume since.
 	 */
 	private boolean isIdle;
 
-	/** Failure of the reader that would have dropped the member's records. */
+	/**
+	 * A failure of the reader, which the next poll throws. Throwing it at once would drop
+	 * the records that the member has just returned.
+	 */
 	private @Nullable RuntimeException deferred;
 
 	public JoinedConsumer(Consumer<byte[], byte[]> member, Readers readers, TimeSource time) {
@@ -74,7 +83,6 @@ public final class JoinedConsumer implements InvocationHandler {
 				new Class<?>[] { Consumer.class }, this);
 	}
 
-	/** Partitions of the reader. */
 	Set<TopicPartition> read() {
 		return this.read;
 	}
@@ -143,7 +151,10 @@ public final class JoinedConsumer implements InvocationHandler {
 		}
 	}
 
-	/** An idle reader is not polled for each record of the member. */
+	/**
+	 * Time until an idle reader is polled again. It is not polled each time the member
+	 * returns records.
+	 */
 	private Duration untilIdlePoll() {
 		return Duration.ofNanos(Math.max(0, IDLE_POLL.toNanos() - (this.time.nanoTime() - this.polledNanos)));
 	}
@@ -155,7 +166,11 @@ public final class JoinedConsumer implements InvocationHandler {
 			.anyMatch((partition) -> !paused.contains(partition) && current.currentLag(partition).orElse(1) > 0);
 	}
 
-	/** To Kafka, no partitions mean all. So a consumer without any is left out. */
+	/**
+	 * Calls each consumer with its own partitions, and merges the results. A consumer
+	 * without any is left out, because Kafka's seeks treat an empty collection as all
+	 * partitions.
+	 */
 	private @Nullable Object passToBoth(Method method, @Nullable Object[] args) throws Throwable {
 		Map<Object, Object> answers = new HashMap<>();
 		Consumer<byte[], byte[]> current = Objects.requireNonNull(this.reader);

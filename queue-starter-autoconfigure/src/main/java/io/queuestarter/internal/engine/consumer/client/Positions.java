@@ -17,7 +17,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Next offsets that a consumer fetches. <em>Consumer thread only.</em>
+ * Reads the positions and lags of a consumer without waiting for the broker. A position
+ * is the next offset to fetch. The static methods filter and join poll results, and keep
+ * the positions that these contain since Kafka 4.0. <em>Consumer thread only.</em>
  */
 public final class Positions {
 
@@ -64,7 +66,10 @@ public final class Positions {
 		return new ConsumerRecords<>(others, positions);
 	}
 
-	/** An interceptor that drops records may leave a partition with an empty list. */
+	/**
+	 * Removes partitions with an empty list of records, which an interceptor that drops
+	 * records may leave.
+	 */
 	public static <K, V> ConsumerRecords<K, V> withoutEmptyLists(ConsumerRecords<K, V> records) {
 		for (TopicPartition partition : records.partitions()) {
 			if (records.records(partition).isEmpty()) {

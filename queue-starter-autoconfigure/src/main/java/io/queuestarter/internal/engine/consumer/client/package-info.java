@@ -1,5 +1,6 @@
 /**
- * Calls to Kafka's consumer: positions, pauses, and the reader beside a member.
+ * Calls to Kafka's consumer: positions, pauses, and the second consumer that reads side
+ * and schedule partitions.
  */
 @NullMarked
 package io.queuestarter.internal.engine.consumer.client;
