@@ -29,6 +29,7 @@ public final class CommitSchedule {
 
 	private boolean repeat;
 
+	/** A shorter interval that the search for a crashing record has requested. */
 	private long hurriedNanos = Long.MAX_VALUE;
 
 	private long lastNanos;
@@ -42,7 +43,10 @@ public final class CommitSchedule {
 		this.lastNanos = nowNanos;
 	}
 
-	/** Offsets that the broker is not known to hold. */
+	/**
+	 * The offsets to commit: those that the broker is not known to hold, or whose renewal
+	 * is due.
+	 */
 	public static Map<OwnedPartition, OffsetAndMetadata> changes(Collection<OwnedPartition> partitions) {
 		Map<OwnedPartition, OffsetAndMetadata> changes = new LinkedHashMap<>();
 		for (OwnedPartition partition : partitions) {
@@ -68,10 +72,8 @@ public final class CommitSchedule {
 	}
 
 	/**
-	 * Time until the next commit.
-	 * @param nowNanos current time
-	 * @return the nanoseconds, zero or less if it is due; {@link Long#MAX_VALUE} while a
-	 * commit is in flight
+	 * Time until the next commit: zero or less if it is due, and {@link Long#MAX_VALUE}
+	 * while a commit is in flight.
 	 */
 	public long nanosUntilDue(long nowNanos) {
 		if (!this.inFlight.isEmpty()) {
@@ -81,7 +83,10 @@ public final class CommitSchedule {
 		return this.lastNanos + pause - nowNanos;
 	}
 
-	/** Shortens the interval, except after a failure. */
+	/**
+	 * Caps the commit interval until the next call. The cap does not apply after a failed
+	 * commit.
+	 */
 	public void hurry(long nanos) {
 		this.hurriedNanos = nanos;
 	}

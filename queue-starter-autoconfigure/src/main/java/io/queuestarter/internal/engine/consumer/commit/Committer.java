@@ -21,8 +21,10 @@ import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 
 /**
- * Sends the regular commits of one consumer, when {@link CommitSchedule} says so.
- * <em>Consumer thread only</em>, except {@link #renew()}.
+ * Sends the regular, asynchronous commits of one consumer when its {@link CommitSchedule}
+ * says so. A commit contains the partitions whose watermark or metadata has changed. It
+ * leaves out topics that were deleted or recreated, because old offsets must not apply to
+ * a new topic. <em>Consumer thread only</em>, except {@link #renew()}.
  */
 public final class Committer {
 
@@ -57,13 +59,21 @@ public final class Committer {
 		return this.commits;
 	}
 
-	/** Makes the next commit include all partitions, also unchanged ones. */
+	/**
+	 * Makes the next commit include unchanged partitions, too, so that their offsets do
+	 * not expire.
+	 */
 	public void renew() {
 		this.isRenewalDue.set(true);
 	}
 
+	/**
+	 * Whether any partition has something to commit, or has records that may soon change
+	 * its commit.
+	 */
 	public boolean hasUncommitted() {
-		// Usually one of the few busy partitions answers for all.
+		// The few partitions with records are checked first, which usually saves the
+		// loop over all.
 		for (RangeReader reading : this.intake.feed().busy()) {
 			if (reading.ledger().tracked() > 0) {
 				return true;
@@ -119,6 +129,7 @@ public final class Committer {
 		}
 		boolean rebalances = error instanceof RebalanceInProgressException
 				|| error.getCause() instanceof RebalanceInProgressException;
+		// Logs only the failures 1, 2, 4, 8 and so on.
 		if (!rebalances && Integer.bitCount(this.commits.failures()) == 1) {
 			LOGGER.warn("Commit of queue '{}' failed ({} in a row) and will be retried: {}", this.queue.id(),
 					this.commits.failures(), error.toString());

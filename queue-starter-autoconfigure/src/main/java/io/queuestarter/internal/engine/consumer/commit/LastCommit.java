@@ -45,6 +45,7 @@ public final class LastCommit {
 
 	private final TimeSource time;
 
+	/** The offsets that a leaving consumer has yet to commit. */
 	private final Map<TopicPartition, OffsetAndMetadata> open = new HashMap<>();
 
 	private int failures;
@@ -69,7 +70,10 @@ public final class LastCommit {
 		}
 	}
 
-	/** Partitions are revoked while the commit before leaving is still pending. */
+	/**
+	 * Commits partitions that are revoked while the commit before leaving is still
+	 * pending.
+	 */
 	public void revoked(Collection<TopicPartition> partitions) {
 		Map<TopicPartition, OffsetAndMetadata> revoked = new HashMap<>(this.open);
 		revoked.keySet().retainAll(partitions);
@@ -77,7 +81,10 @@ public final class LastCommit {
 		lost(partitions);
 	}
 
-	/** Another member may already own the partitions. */
+	/**
+	 * Removes partitions from the pending commit, because another member may already own
+	 * them.
+	 */
 	public void lost(Collection<TopicPartition> partitions) {
 		this.open.keySet().removeAll(partitions);
 	}
