@@ -21,30 +21,21 @@ import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * The queue, as its consumers see it. <em>Thread-safe; never blocks</em>, except
- * {@link #copiesToSkip} and {@link #waitBehindWorkers}.
+ * What a consumer needs from its queue: settings, state that all consumers of the queue
+ * share, and callbacks by which a consumer reports its events. <em>Thread-safe; never
+ * blocks</em>, except {@link #copiesToSkip} and {@link #waitBehindWorkers}.
  */
 public interface ConsumerHost {
 
-	/**
-	 * Id of the queue.
-	 * @return the id
-	 */
+	/** Id of the queue. */
 	String id();
 
-	/**
-	 * Commit interval.
-	 * @return the interval
-	 */
 	Duration commitInterval();
 
-	/**
-	 * Maximum wait for records in flight before a revocation or stop.
-	 * @return the timeout
-	 */
+	/** Maximum wait for records in flight when the queue stops. */
 	Duration drainTimeout();
 
-	/** The same in a rebalance. */
+	/** Maximum wait for records in flight when partitions are revoked. */
 	default Duration rebalanceTimeout() {
 		return drainTimeout();
 	}
@@ -58,14 +49,17 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * The calls that go on after their partitions have moved, or null for a consumer
-	 * without a queue.
+	 * Tracks the calls that continue after their partitions have moved to another owner.
+	 * Null for a consumer without a queue.
 	 */
 	default @Nullable Handovers handovers() {
 		return null;
 	}
 
-	/** Waits while the workers of push queues are short of processors. */
+	/**
+	 * Waits while the workers of push queues, which deliver to an endpoint, are waiting
+	 * for a processor.
+	 */
 	default void waitBehindWorkers(long mostNanos) {
 	}
 
@@ -75,21 +69,21 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Finds the copies to skip for those sources of which the group has no commit. Waits
-	 * for the broker.
+	 * Finds the copies in side and schedule topics that are skipped when these source
+	 * topics start at their end. Only sources for which the group has no commit count.
+	 * Waits for the broker.
 	 */
 	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
 		return List.of();
 	}
 
-	/** Partitions start from these commits; one without a commit has none, or null. */
+	/**
+	 * Reports the commits from which partitions start. A partition without a commit has
+	 * no entry, or the value null.
+	 */
 	default void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 	}
 
-	/**
-	 * Side topics of the queue.
-	 * @return the topics
-	 */
 	SideTopics sideTopics();
 
 	/**
@@ -101,90 +95,78 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Age from which a partition is also read from its end.
-	 * @return the age, or {@code null} while {@code fresh-first} is off
+	 * The age of a waiting record from which its partition jumps to the newest records,
+	 * or null while {@code fresh-first} is off.
 	 */
 	default @Nullable Duration freshFirst() {
 		return null;
 	}
 
 	/**
-	 * Whether later records of a topic may run before earlier ones were read.
-	 * @param topic the topic
-	 * @return {@code false} for the queue's own topics, and with ordering or a delay
+	 * Whether later records of a topic may run before earlier records were read. That is
+	 * not so in the queue's own topics, or with ordering or a delay.
 	 */
 	default boolean mayHaveGaps(String topic) {
 		return false;
 	}
 
 	/**
-	 * Whether no record can start, because of an operator or an outage.
-	 * @return {@code true} if all lanes are paused
+	 * Whether all lanes are paused by an operator or an outage, so that no record can
+	 * start.
 	 */
 	default boolean isHalted() {
 		return false;
 	}
 
-	/**
-	 * Maximum number of records in flight.
-	 * @return the number, over all lanes
-	 */
+	/** Maximum number of records in flight, over all lanes. */
 	default int slots() {
 		return 1;
 	}
 
 	/**
-	 * The gaps of partitions were read, or could not be.
+	 * Reports whether the gaps of partitions could be read.
 	 * @param error the cause of the failure, or {@code null}
 	 */
 	default void gapsRead(@Nullable RuntimeException error) {
 	}
 
-	/**
-	 * Tracks whether topics were deleted and recreated.
-	 * @return the topics
-	 */
+	/** Tracks whether topics were deleted and recreated. */
 	TopicIdTracker topicIds();
 
-	/**
-	 * Progress of partitions that were revoked from or lost by this instance.
-	 * @return the memory
-	 */
+	/** Progress of partitions that were revoked from or lost by this instance. */
 	PartitionMemory memory();
 
 	/**
-	 * What the search for a deadly record needs.
-	 * @return {@code null} if there is no search
+	 * What the search for a record that crashes the process needs, or null if the search
+	 * is off.
 	 */
 	default @Nullable CrashHost crashes() {
 		return null;
 	}
 
 	/**
-	 * Partitions were assigned.
-	 * @param partitions the partitions
+	 * Reports that partitions were assigned.
 	 * @param subscription topics that the consumer subscribes to
 	 * @param partitionsOf returns the number of partitions of a topic
 	 */
 	void assigned(Collection<TopicPartition> partitions, Set<String> subscription, ToIntFunction<String> partitionsOf);
 
-	/** Partitions were started or handed over, and the views show it. */
+	/**
+	 * Reports that partitions were started or ended. The consumer's snapshots already
+	 * show the change.
+	 */
 	default void regrouped() {
 	}
 
-	/**
-	 * Whether an operator has paused a partition.
-	 * @param partition the partition
-	 * @return {@code true} if none of its records may start
-	 */
+	/** Whether a partition is paused, so that none of its records may start. */
 	default boolean isPaused(TopicPartition partition) {
 		return false;
 	}
 
 	/**
-	 * The container has paused or resumed partitions.
-	 * @param consumer their owner
-	 * @param partitions all of its partitions that are paused so
+	 * Reports that Spring Kafka's container has paused or resumed partitions.
+	 * @param consumer identifies the caller among the consumers of the queue
+	 * @param partitions all partitions of that consumer that the container now pauses
 	 */
 	default void pausedByContainer(Object consumer, Set<TopicPartition> partitions) {
 	}
@@ -203,9 +185,10 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Another instance may own partitions by now, or that doubt has ended.
-	 * @param consumer their last known owner
-	 * @param partitions all of its partitions whose records must not start
+	 * Reports that a consumer has lost or regained contact with its group. Without
+	 * contact, no record may start, because another instance may own the partitions.
+	 * @param consumer identifies the caller among the consumers of the queue
+	 * @param partitions all partitions of that consumer, or none if it has contact again
 	 */
 	default void cutOff(Object consumer, Set<TopicPartition> partitions) {
 	}
@@ -218,37 +201,33 @@ public interface ConsumerHost {
 		return true;
 	}
 
-	/**
-	 * A poll succeeded.
-	 * @param now current time
-	 */
+	/** Reports a successful poll. */
 	void polled(Instant now);
 
 	/**
-	 * The consumer for side and schedule topics was created, or could not be.
+	 * Reports whether the consumer for side and schedule topics could be created.
 	 * @param error the cause of the failure, or {@code null}
 	 */
 	default void readerOpened(@Nullable RuntimeException error) {
 	}
 
 	/**
-	 * A commit succeeded or failed.
+	 * Reports the result of a commit.
 	 * @param problem the cause of the failure, or {@code null} if it succeeded
 	 */
 	void committed(@Nullable String problem);
 
-	/**
-	 * Last known start and end of a partition's log.
-	 * @param partition the partition
-	 * @return its bounds
-	 */
+	/** Last known start and end of a partition's log. */
 	LogBounds log(TopicPartition partition);
 
-	/** A consumer was closed, and this problem lasts until its successor has joined. */
+	/**
+	 * Reports that a consumer is being replaced because of a problem. The problem is
+	 * shown until the successor has joined the group.
+	 */
 	default void awaitsSuccessor(String problem) {
 	}
 
-	/** The consumer with this signal was closed. */
+	/** Reports that the consumer with this signal was closed. */
 	void closed(ConsumerSignal signal);
 
 }

@@ -22,9 +22,7 @@ public record LogBounds(long start, long end, long transaction, @Nullable Durati
 	public static final LogBounds UNKNOWN = new LogBounds(-1, -1, -1, null, -1);
 
 	/**
-	 * Uses a later end.
-	 * @param offset an end that is known from elsewhere
-	 * @return the bounds with the higher end
+	 * Returns these bounds with the given offset as their end, if that offset is higher.
 	 */
 	public LogBounds reaching(long offset) {
 		return (offset > this.end)
@@ -32,8 +30,10 @@ public record LogBounds(long start, long end, long transaction, @Nullable Durati
 	}
 
 	/**
-	 * How close a record is to its deletion, which may happen from 1 on. The size of the
-	 * log is estimated without compression.
+	 * The share of the retention, by age or by size, that a record has used up. From 1
+	 * on, the broker may delete the record. The size of the log is estimated without
+	 * compression.
+	 * @param recordBytes average size of the records in the log
 	 */
 	public double retentionUsed(Duration age, long offset, double recordBytes) {
 		double byAge = (this.retention != null) ? (double) age.toMillis() / Math.max(1, this.retention.toMillis()) : 0;

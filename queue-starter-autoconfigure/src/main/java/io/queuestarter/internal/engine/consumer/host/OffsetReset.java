@@ -5,13 +5,16 @@ package io.queuestarter.internal.engine.consumer.host;
  */
 public enum OffsetReset {
 
-	/** Kafka's client decides, by default on the oldest record. */
+	/** Kafka's client decides. By default, the partition starts at its oldest record. */
 	BY_CLIENT,
 
-	/** At its end, because an adopted listener keeps Kafka's default. */
+	/**
+	 * At its end, because a {@code @KafkaListener} that was adopted as a queue keeps
+	 * Kafka's default.
+	 */
 	DEFAULT_LATEST,
 
-	/** At its end, because the application has set {@code auto.offset.reset} so. */
+	/** At its end, because the application has set {@code auto.offset.reset=latest}. */
 	EXPLICIT_LATEST;
 
 	public boolean isLatest() {

@@ -14,9 +14,10 @@ import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * Remembers the progress of partitions that this instance had to hand over or lost. After
- * a broker outage they are often assigned again, and records settled meanwhile could not
- * be committed. <em>Thread-safe.</em>
+ * Remembers the progress of partitions that were revoked from this instance, or that it
+ * lost. After a broker outage, they are often assigned to it again. Records that were
+ * settled but could not be committed then need not run a second time.
+ * <em>Thread-safe.</em>
  */
 public final class PartitionMemory {
 
@@ -34,8 +35,8 @@ public final class PartitionMemory {
 
 	/**
 	 * Saves the progress of a lost partition.
-	 * @param topic identity of its topic, which stands in for a commit that it does not
-	 * have yet
+	 * @param topic id of its topic; if the partition has no commit yet, this id later
+	 * shows whether the progress still applies
 	 */
 	public void rememberLost(OwnedPartition partition, String topic) {
 		remember(partition, true);
@@ -46,8 +47,8 @@ public final class PartitionMemory {
 	}
 
 	/**
-	 * Returns it once. Use it only if the broker still has no commit, and the topic is
-	 * the same.
+	 * Removes and returns the progress of a partition that was lost before its first
+	 * commit. Use it only if the broker still has no commit, and the topic is the same.
 	 */
 	public @Nullable Uncommitted takeUncommitted(TopicPartition partition) {
 		return this.uncommitted.remove(partition);
@@ -65,7 +66,9 @@ public final class PartitionMemory {
 			return null;
 		}
 		Progress progress = memory.progress.from(committed.offset());
-		// An owner that crashed at once may have left the same commit as an earlier one.
+		// After a revocation, the crash mark is read from the commit. Another owner may
+		// have crashed at once, and left a commit that equals an earlier commit of this
+		// instance.
 		return memory.isLost ? progress
 				: new Progress(progress.watermark(), progress.above(), progress.leaderEpoch(),
 						AckedSetText.read(committed.offset(), committed.metadata())
@@ -77,8 +80,8 @@ public final class PartitionMemory {
 	 * A partition that was lost before its first commit.
 	 *
 	 * @param progress its progress at that time
-	 * @param topic identity of its topic
-	 * @param life number of the topic's life
+	 * @param topic id of its topic
+	 * @param life how often the topic had been recreated
 	 */
 	public record Uncommitted(Progress progress, String topic, int life) {
 	}
@@ -86,9 +89,9 @@ public final class PartitionMemory {
 	/**
 	 * Progress of one partition.
 	 *
-	 * @param commits marks of the commits that the broker may hold
-	 * @param progress progress when it was handed over
-	 * @param life number of the topic's life
+	 * @param commits fingerprints of the commits that the broker may hold
+	 * @param progress progress when the partition was revoked or lost
+	 * @param life how often the topic had been recreated
 	 * @param isLost whether no last commit was possible
 	 */
 	private record Memory(Set<Long> commits, Progress progress, int life, boolean isLost) {

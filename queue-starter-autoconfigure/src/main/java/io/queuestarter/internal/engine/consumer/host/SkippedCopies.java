@@ -6,13 +6,14 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Where the side and schedule topics of a source continue, if that source starts at its
- * end.
+ * The commits that skip old copies in the side and schedule topics of a source topic.
+ * They are needed when the source has no commit and starts at its end, because of {@code
+ * auto.offset.reset=latest}.
  *
  * @param source the source topic
- * @param commits what to commit for their partitions
+ * @param commits what to commit for the side and schedule partitions
  * @param skipped number of copies that these commits skip
- * @param kept number of records that still run
+ * @param kept number of records that wait for their time, and still run
  */
 public record SkippedCopies(String source, Map<TopicPartition, OffsetAndMetadata> commits, long skipped, long kept) {
 }
