@@ -7,8 +7,8 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides that a Kafka consumer does not recover by itself. <em>Consumer thread
- * only.</em>
+ * Tracks for how long a Kafka consumer has been failing, so that a consumer that does not
+ * recover by itself can be replaced. <em>Consumer thread only.</em>
  */
 /*
  * Which errors are fatal depends on the client's version and on the group protocol, and
@@ -18,12 +18,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecoveryWatch {
 
-	/** A failure of the reader of side partitions shows in every second poll. */
+	/**
+	 * One successful poll proves nothing, because a failure of the consumer for side
+	 * partitions shows only in every second poll.
+	 */
 	private static final int POLLS_TO_RECOVER = 2;
 
 	private final SessionWatch session;
 
-	/** The latest sign of the current trouble, or null if there is none. */
+	/** The latest symptom of the current problem, or null if the consumer is healthy. */
 	private @Nullable String trouble;
 
 	private long sinceNanos;
@@ -36,9 +39,10 @@ public final class RecoveryWatch {
 		this.session = session;
 	}
 
-	/** Notes a failed poll. The session must have been looked at since. */
+	/** Notes a failed poll. Call {@link SessionWatch#look} first. */
 	public void pollFailed(RuntimeException error, long nowNanos) {
-		// These concern a topic, so a new consumer would get them, too.
+		// These errors concern a topic, so a new consumer would get them, too. While the
+		// group confirms the member, the duration of the problem therefore starts again.
 		boolean isOfTopic = error instanceof TopicAuthorizationException || error instanceof InvalidOffsetException;
 		if (isOfTopic && this.session.isConfirmedAfter(this.failedNanos)) {
 			this.trouble = null;
@@ -64,7 +68,7 @@ public final class RecoveryWatch {
 		this.successfulPolls = 0;
 	}
 
-	/** What the consumer has not recovered from yet, or null. */
+	/** The problem from which the consumer has not recovered yet, or null. */
 	public @Nullable String trouble() {
 		return this.trouble;
 	}

@@ -12,8 +12,11 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.cluster.GroupDescription;
 
 /**
- * Notices that the group may have given a consumer's partitions to another. Kafka's
- * client tells that only when it reaches the group again. <em>Consumer thread only.</em>
+ * Detects that a consumer's session may have expired, so that another member may own its
+ * partitions. Kafka's client reports that only when it reaches the group again, and until
+ * then two instances would run the same records. The session counts as <em>lapsed</em> if
+ * the group has not confirmed the member for {@code longestSilence}, which is somewhat
+ * less than the session timeout. <em>Consumer thread only.</em>
  */
 /*
  * Answers to heartbeats prove the membership. But with the classic protocol, a member
@@ -23,8 +26,8 @@ import io.queuestarter.internal.base.cluster.GroupDescription;
 public final class SessionWatch {
 
 	/**
-	 * The first answer may say that the member was removed; the client acts on it before
-	 * the second.
+	 * Heartbeat answers after which a lapsed session is alive again. The first answer may
+	 * say that the member was removed, and the client acts on that before the second.
 	 */
 	private static final int ANSWERS_TO_RESUME = 2;
 
@@ -52,7 +55,7 @@ public final class SessionWatch {
 	/** The coordinator's latest answer during this silence, unless it is outdated. */
 	private @Nullable GroupDescription group;
 
-	/** When that answer was asked for. */
+	/** When the request for that answer was sent. */
 	private long groupNanos;
 
 	private boolean isLapsed;
@@ -83,10 +86,13 @@ public final class SessionWatch {
 		this.isLapsed = false;
 	}
 
-	/** Reads the latest answers. Call it before each poll. */
+	/**
+	 * Reads the latest answers to heartbeats and from the coordinator, and decides
+	 * whether the session has lapsed. Call it before each poll.
+	 */
 	public void look(Duration longestSilence, long nowNanos) {
 		if (this.heartbeats == null || !(this.heartbeats.metricValue() instanceof Double total)) {
-			// Such a client cannot be watched.
+			// A client without the heartbeat metric cannot be watched.
 			this.seenNanos = nowNanos;
 			return;
 		}
@@ -146,7 +152,10 @@ public final class SessionWatch {
 		return this.hasJoined && !this.isLapsed;
 	}
 
-	/** Whether the consumer hears nothing, although the coordinator answers others. */
+	/**
+	 * Whether the session has lapsed, although the coordinator answers over the other
+	 * connection and the group is not waiting for members.
+	 */
 	boolean isLapsedWithoutCause() {
 		return this.isLapsed && this.group != null && !this.group.awaitsMembers();
 	}

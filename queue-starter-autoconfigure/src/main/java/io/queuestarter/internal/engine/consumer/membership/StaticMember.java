@@ -20,8 +20,9 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 
 /**
- * A consumer with a {@code group.instance.id}, which is unique within a group.
- * <em>Consumer thread only</em>, except the consumer's {@code wakeup}.
+ * Proxy for a Kafka consumer with a {@code group.instance.id}. It handles the case that
+ * another instance uses the same id, which must be unique within a group. <em>Consumer
+ * thread only</em>, except the consumer's {@code wakeup}.
  */
 /*
  * With the classic protocol, a new member replaces the one with the same id. The old

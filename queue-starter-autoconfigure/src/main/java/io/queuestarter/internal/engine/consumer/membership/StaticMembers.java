@@ -15,7 +15,9 @@ import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Consumers of a queue with a {@code group.instance.id}, and why the group refuses them.
+ * Creates the consumers of a queue that have a {@code group.instance.id}, and reports
+ * conflicts with other instances that use the same id. If a member is fenced, the queue
+ * stops. If a member is refused, the queue shows that problem until the member can join.
  * <em>Thread-safe.</em>
  */
 public final class StaticMembers {
@@ -35,13 +37,6 @@ public final class StaticMembers {
 
 	private final TimeSource time;
 
-	/**
-	 * Creates an empty list.
-	 * @param queue id of the queue
-	 * @param group its consumer group
-	 * @param stop stops the queue
-	 * @param time the clock
-	 */
 	public StaticMembers(String queue, String group, java.util.function.Consumer<Throwable> stop, TimeSource time) {
 		this.time = time;
 		this.queue = queue;
@@ -59,9 +54,7 @@ public final class StaticMembers {
 
 	/**
 	 * Creates a member of the group.
-	 * @param instanceId its {@code group.instance.id}
-	 * @param consumers creates its Kafka consumer, and a new one each time it is refused
-	 * @return the consumer
+	 * @param consumers creates its Kafka consumer, and a new consumer after each refusal
 	 */
 	public Consumer<byte[], byte[]> member(String instanceId, Supplier<Consumer<byte[], byte[]>> consumers) {
 		return new StaticMember(this, instanceId, consumers, this.time).proxy();
@@ -91,10 +84,7 @@ public final class StaticMembers {
 		this.refused.remove(instanceId);
 	}
 
-	/**
-	 * Why the group refuses a member.
-	 * @return the reason, or {@code null} if no member is refused
-	 */
+	/** Why the group refuses a member, or null if no member is refused. */
 	public @Nullable QueueException problem() {
 		return this.refused.values().stream().findFirst().orElse(null);
 	}
