@@ -21,8 +21,14 @@ import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
- * Finds partitions of one consumer whose topic was recreated. <em>Consumer thread
- * only.</em>
+ * Finds the partitions of one consumer whose topic was deleted and created again. Kafka's
+ * client would continue at its old position, and skip records of the new topic. This
+ * class decides when to request topic ids. It then compares the <em>incarnation</em> of
+ * each topic, the number of times that it was recreated, with the incarnation in which
+ * the partition was started.
+ * <p>
+ * It also stamps commits with a hash of the topic id, to recognize metadata that was
+ * copied from another topic. <em>Consumer thread only.</em>
  */
 public final class RecreatedTopicDetector {
 
@@ -44,6 +50,10 @@ public final class RecreatedTopicDetector {
 
 	private boolean doubted;
 
+	/**
+	 * Number of requests for all consumers at the last check. Such a request replaces the
+	 * next regular request of this consumer.
+	 */
 	private int seenRounds;
 
 	public RecreatedTopicDetector(TopicIdTracker topics) {
@@ -71,12 +81,14 @@ public final class RecreatedTopicDetector {
 		return uncommitted.stream().filter(this.topics::isNew).collect(Collectors.toSet());
 	}
 
-	/** Number of the current life of a partition's topic. */
+	/** How often the topic of a partition was recreated. */
 	public int lifeOf(TopicPartition partition) {
 		return this.topics.life(partition.topic());
 	}
 
-	/** The last known id of a partition's topic. */
+	/**
+	 * The last known id of a partition's topic, or an empty text if none is known yet.
+	 */
 	public String identityOf(TopicPartition partition) {
 		return this.topics.identity(partition.topic());
 	}
@@ -142,8 +154,8 @@ public final class RecreatedTopicDetector {
 	}
 
 	/**
-	 * The client jumped back to offset 0 by itself. Waits for the ids, so that no new
-	 * record gets that of the deleted topic.
+	 * Notes that Kafka's client has jumped back to offset 0 by itself. Waits for the
+	 * topic ids, so that no new record is attributed to the deleted topic.
 	 */
 	public void startedOver(Collection<OwnedPartition> partitions) {
 		partitions.forEach((partition) -> partition.startedOver(this.topics.sightings(partition.id().topic())));
@@ -151,7 +163,10 @@ public final class RecreatedTopicDetector {
 		doubt();
 	}
 
-	/** Partitions that still belong to an earlier life of their topic. */
+	/**
+	 * Finds the partitions that must be restarted, because they still belong to an
+	 * earlier incarnation of their topic.
+	 */
 	public List<TopicPartition> outlived(Collection<OwnedPartition> partitions) {
 		int changes = this.topics.changes();
 		if (changes == this.seenChanges) {
@@ -162,6 +177,8 @@ public final class RecreatedTopicDetector {
 		for (OwnedPartition partition : partitions) {
 			int life = lifeOf(partition.id());
 			if (partition.life() != life) {
+				// If the client has gone back to offset 0 since the old topic was last
+				// seen, it already reads the new topic from its beginning.
 				if (this.topics.hadEnded(partition.id().topic(), partition.startedAt())) {
 					partition.belongsTo(life);
 				}
@@ -179,9 +196,9 @@ public final class RecreatedTopicDetector {
 	}
 
 	/**
-	 * Requests topic ids and waits for them, before the final commit. An unchanged
-	 * partition needs one if it has none yet: the next owner would distrust its last
-	 * stamp.
+	 * Requests topic ids and waits for them, before the final commit. That includes
+	 * unchanged partitions whose topic id is still unknown, because the next owner would
+	 * reject the stamp of their last commit.
 	 */
 	public void confirm(Collection<OwnedPartition> partitions, Collection<OwnedPartition> changed) {
 		Set<String> names = new HashSet<>(topicsOf(changed));

@@ -28,8 +28,10 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
- * Detects topics that were deleted and recreated, by their topic ids. Each time a topic
- * is recreated, a new life begins. <em>Thread-safe.</em>
+ * Detects topics that were deleted and recreated, by their topic ids. All consumers of a
+ * queue share it. The <em>incarnation</em> of a topic is 0 at first, and grows each time
+ * the topic is recreated. A <em>sighting</em> is an answer of the broker that contains
+ * the topic's id; sightings are counted to order events. <em>Thread-safe.</em>
  */
 /*
  * When a topic is deleted and recreated, a consumer continues at its old position. It
@@ -50,7 +52,10 @@ public final class TopicIdTracker {
 
 	private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
-	/** From the last description of each topic. */
+	/**
+	 * By topic name, the id from the last description, or the name if the broker has no
+	 * ids.
+	 */
 	private final Map<String, String> identities = new ConcurrentHashMap<>();
 
 	/** How often each topic was described. */
@@ -76,7 +81,8 @@ public final class TopicIdTracker {
 	}
 
 	/**
-	 * Reads the current ids of topics. An earlier answer may be that of another cluster.
+	 * Reads the current ids of topics, and insists on a new answer, because an earlier
+	 * answer may have come from another cluster.
 	 * @throws TimeoutException if the broker does not describe them in time
 	 */
 	void identify(Collection<String> names, Duration limit) {
@@ -89,8 +95,8 @@ public final class TopicIdTracker {
 	}
 
 	/**
-	 * Last known id of a topic, or its name if the broker has no ids. Until the topic is
-	 * described, it is the id of no topic.
+	 * Last known id of a topic, or its name if the broker has no ids. It is empty until
+	 * the topic is described.
 	 */
 	String identity(String name) {
 		return this.identities.getOrDefault(name, (this.admin != null) ? "" : name);
@@ -99,8 +105,6 @@ public final class TopicIdTracker {
 	/**
 	 * Requests the current topic ids and waits for the response, up to a limit. Without a
 	 * response nothing changes.
-	 * @param names the topics
-	 * @param limit maximum wait
 	 */
 	public void await(Collection<String> names, Duration limit) {
 		try {
@@ -114,10 +118,8 @@ public final class TopicIdTracker {
 	}
 
 	/**
-	 * Like {@link #await}, for the topics of all consumers. It replaces their next
-	 * regular request.
-	 * @param names the topics
-	 * @param limit maximum wait
+	 * Like {@link #await}, for the topics of all consumers of the queue. The consumers
+	 * then postpone their next regular request.
 	 */
 	public void awaitAll(Collection<String> names, Duration limit) {
 		this.rounds.incrementAndGet();
@@ -177,19 +179,22 @@ public final class TopicIdTracker {
 		return this.changes.get();
 	}
 
-	/** Number of the topic's life, which grows each time it is recreated. */
+	/** How often the topic was recreated since it was first seen. */
 	public int life(String name) {
 		Topic topic = this.topics.get(name);
 		return (topic != null) ? topic.life : 0;
 	}
 
-	/** Number of times the topic was seen, in all its lives. */
+	/** Number of times the topic was seen, in all its incarnations. */
 	int sightings(String name) {
 		Topic topic = this.topics.get(name);
 		return (topic != null) ? topic.sightings : 0;
 	}
 
-	/** Whether the topic's previous life was not seen after a given sighting. */
+	/**
+	 * Whether the topic's previous incarnation was not seen after the sighting with this
+	 * number.
+	 */
 	boolean hadEnded(String name, int sighting) {
 		Topic topic = this.topics.get(name);
 		return topic != null && topic.sightingsBefore <= sighting;
@@ -201,11 +206,7 @@ public final class TopicIdTracker {
 		return topic != null && topic.missing;
 	}
 
-	/**
-	 * Whether a topic was ever seen.
-	 * @param name its name
-	 * @return {@code false} until the broker has described it
-	 */
+	/** Whether the broker has ever reported an id for the topic. */
 	public boolean isKnown(String name) {
 		return this.topics.containsKey(name);
 	}
@@ -228,9 +229,7 @@ public final class TopicIdTracker {
 		return false;
 	}
 
-	/**
-	 * State of the topics with one name.
-	 */
+	/** What is known about a topic name, over all its incarnations. */
 	private final class Topic {
 
 		private final String name;
@@ -250,7 +249,7 @@ public final class TopicIdTracker {
 		/** Volatile; written under this object's lock. */
 		private volatile int sightings;
 
-		/** Number of sightings when the current life began. */
+		/** Number of sightings when the current incarnation began. */
 		private volatile int sightingsBefore;
 
 		/** Volatile; written under this object's lock. */
