@@ -22,13 +22,16 @@ import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Moves the records that one Kafka consumer has polled to ledger and dispatcher, within
- * the limits, and decides which partitions are paused. <em>Consumer thread only.</em>
+ * The back pressure of one Kafka consumer. It moves polled records to ledger and
+ * dispatcher as far as the limits allow, and decides which partitions are not fetched.
+ * <em>Consumer thread only.</em>
  * <p>
- * Polled records beyond the limits stay pending. A partition with pending records is
- * paused unless it {@linkplain ReadAhead reads ahead}, and all are paused while these
- * records take too much memory. Partitions with pending records share free capacity
- * evenly.
+ * A polled record is <em>pending</em> until it enters the ledger, and then
+ * <em>buffered</em> until it gets a slot. Partitions with pending records share the free
+ * buffer evenly: if 90 records fit and three partitions wait, each adds 30.
+ * <p>
+ * A partition with pending records is paused unless it {@linkplain ReadAhead reads
+ * ahead}. All partitions are paused while the pending records take too much memory.
  */
 public final class FetchFlowControl {
 
@@ -47,6 +50,7 @@ public final class FetchFlowControl {
 	/** Partitions with records, or paused by their own limits. */
 	private final Set<RangeReader> busy = new LinkedHashSet<>();
 
+	/** Rotates the partitions, so that each is served first in turn. */
 	private int turn;
 
 	private final PriorityGate ranks;
@@ -66,9 +70,9 @@ public final class FetchFlowControl {
 	private long pendingBytes;
 
 	/**
-	 * Creates a feed without partitions.
-	 * @param buffered number of records in its buffer
-	 * @param bytes size of its unsettled records
+	 * Starts without partitions.
+	 * @param buffered returns the number of buffered records
+	 * @param bytes counts and limits the size of the unsettled records
 	 */
 	FetchFlowControl(IntakeLimits limits, LaneSorter lanes, IntSupplier buffered, ByteBudget bytes, TimeSource time) {
 		this.limits = limits;
@@ -80,7 +84,10 @@ public final class FetchFlowControl {
 		this.time = time;
 	}
 
-	/** Begins to read a partition, or another range of it. */
+	/**
+	 * Begins to read a partition, or replaces its reader with that of another span of
+	 * offsets.
+	 */
 	void put(RangeReader reading) {
 		this.busy.remove(this.readings.put(reading.id(), reading));
 	}
@@ -97,7 +104,7 @@ public final class FetchFlowControl {
 		return this.readings.get(partition);
 	}
 
-	/** Partitions that have records. */
+	/** Partitions that have records, or that are paused by their own limits. */
 	public Collection<RangeReader> busy() {
 		return this.busy;
 	}
@@ -177,7 +184,10 @@ public final class FetchFlowControl {
 		}
 	}
 
-	/** Whether records of a lower priority are buffered or wait for room. */
+	/**
+	 * Whether any partition below the highest priority has records, or is paused by its
+	 * own limits.
+	 */
 	public boolean hasLower() {
 		for (RangeReader partition : this.busy) {
 			if (PriorityGate.isLow(partition)) {
@@ -187,12 +197,20 @@ public final class FetchFlowControl {
 		return false;
 	}
 
-	/** Sets which records may enter the ledger from now on. */
+	/**
+	 * Sets which records may enter the ledger from now on.
+	 * @param held whether all polled records stay pending
+	 * @param floor lowest priority whose records may enter
+	 */
 	void admit(boolean held, int floor) {
 		this.isHeld = held;
 		this.ranks.floor(floor);
 	}
 
+	/**
+	 * Moves pending records of a partition to ledger and dispatcher. Returns whether any
+	 * entered the ledger.
+	 */
 	private boolean admit(RangeReader partition, int share) {
 		int room = partition.isBuffered() ? Math.min(Math.min(share, this.ranks.room(partition)), Math
 			.min(this.limits.records() - this.buffered.getAsInt(), this.limits.partitionRecords() - waiting(partition)))
@@ -224,13 +242,19 @@ public final class FetchFlowControl {
 				&& waiting(partition) <= this.limits.partitionRecords() / 2;
 	}
 
-	/** Records that were dropped are not polled again before they can be dispatched. */
+	/**
+	 * Whether a fetch is useless, because the partition still has pending records or its
+	 * gap is read completely. Records that were evicted from memory are not fetched again
+	 * before they can be dispatched.
+	 */
 	private boolean isWaiting(RangeReader partition) {
 		return partition.hasPending() || partition.isAtEnd() || (partition.nextPending() != null
 				&& (partition.isHeld() || partition.nanosUntilDue(this.time) > 0 || this.ranks.room(partition) <= 0));
 	}
 
-	/** Whether no source partition must be fetched now. */
+	/**
+	 * Whether a limit of the whole consumer stops the fetching of all source partitions.
+	 */
 	private boolean isClosed() {
 		return this.full || this.ahead.isAtLimit() || isOverPending();
 	}
@@ -244,7 +268,7 @@ public final class FetchFlowControl {
 		return isOverPending() && !this.full && !this.isHeld && !readings().stream().allMatch(RangeReader::isPaused);
 	}
 
-	/** Whether unsettled records leave a good part of the buffer free. */
+	/** Whether unsettled records leave more than a quarter of the byte budget free. */
 	boolean hasSpareBytes() {
 		return this.bytes.held() < this.bytes.limit() / 4 * 3;
 	}
@@ -257,10 +281,7 @@ public final class FetchFlowControl {
 		return this.pendingBytes;
 	}
 
-	/**
-	 * Partitions that must not be fetched now.
-	 * @return the partitions
-	 */
+	/** Partitions that must not be fetched now. */
 	public List<TopicPartition> paused() {
 		if (isClosed()) {
 			return readings().stream().filter(this::isPaused).map(RangeReader::id).toList();
@@ -274,19 +295,12 @@ public final class FetchFlowControl {
 		return paused;
 	}
 
-	/**
-	 * Whether a partition must not be fetched now.
-	 * @param partition the partition
-	 * @return {@code true} if it is paused by a limit
-	 */
+	/** Whether a partition must not be fetched now. */
 	public boolean isPaused(RangeReader partition) {
 		return (partition.isBuffered() ? isClosed() : isOverPending()) || !partition.wantsRecords();
 	}
 
-	/**
-	 * Whether a paused partition may resume as soon as records are settled.
-	 * @return {@code true} if there is one
-	 */
+	/** Whether a paused partition may resume as soon as records are settled. */
 	public boolean isShortOfRoom() {
 		if (isClosed() && this.busy.size() < this.readings.size()) {
 			return true;
@@ -300,8 +314,8 @@ public final class FetchFlowControl {
 	}
 
 	/**
-	 * Time until the next record of a delayed topic may run.
-	 * @return the time, or {@link Long#MAX_VALUE} if no record waits for its time
+	 * Time until the next record of a delayed topic may run, or {@link Long#MAX_VALUE} if
+	 * no record waits for its time.
 	 */
 	public long nanosUntilDue() {
 		long least = Long.MAX_VALUE;
@@ -313,8 +327,9 @@ public final class FetchFlowControl {
 	}
 
 	/**
-	 * Whether a partition is paused because its commit metadata has no room for more
-	 * records. No single record in flight makes room, so no signal follows.
+	 * Whether a partition is paused because its commit metadata cannot describe more
+	 * records. No signal wakes the consumer when that ends, because it does not depend on
+	 * one particular record.
 	 */
 	public boolean isCrowded() {
 		for (RangeReader partition : this.busy) {
@@ -325,10 +340,7 @@ public final class FetchFlowControl {
 		return false;
 	}
 
-	/**
-	 * Whether all assigned partitions are paused, and there is at least one.
-	 * @return {@code true} if a fetch would return nothing
-	 */
+	/** Whether all assigned partitions are paused, and there is at least one. */
 	public boolean isAllPaused() {
 		if (this.readings.isEmpty() || isClosed()) {
 			return !this.readings.isEmpty() && readings().stream().allMatch(this::isPaused);

@@ -3,9 +3,9 @@ package io.queuestarter.internal.engine.consumer.intake;
 import java.util.function.LongSupplier;
 
 /**
- * The most bytes that each buffer of a queue may take, as parts of the queue's share of
- * the heap. Each buffer also has a default size, and the lower limit applies.
- * <em>Thread-safe.</em>
+ * The part of the heap that one queue may use, and the resulting limit in bytes for each
+ * of its buffers. It keeps many queues, or a small heap, from running out of memory. Each
+ * buffer also has a default size, and the lower limit applies. <em>Thread-safe.</em>
  */
 public final class HeapShare {
 
@@ -30,44 +30,56 @@ public final class HeapShare {
 		this.consumers = consumerCount;
 	}
 
-	/** Unsettled records of the source topics, for all consumers together. */
+	/**
+	 * Limit for the unsettled records of the source topics, for all consumers together.
+	 */
 	public long buffer() {
 		return this.bytes.getAsLong();
 	}
 
-	/** Those of one partition. */
+	/** Limit for the unsettled records of one partition. */
 	long partition() {
 		return buffer() / 2;
 	}
 
-	/** What a job reads ahead. */
+	/** Limit for the records that a job reads ahead. */
 	public long job() {
 		return buffer() / 2;
 	}
 
 	/**
-	 * Polled records that do not fit yet. This and all further limits are per consumer.
+	 * Limit per consumer for pending records, which are polled but do not fit into the
+	 * buffer yet.
 	 */
 	long pending() {
 		return buffer() / this.consumers;
 	}
 
-	/** What stays in memory of the records that wait in their log. */
+	/**
+	 * Limit per consumer for what stays in memory of waiting records whose content was
+	 * dropped.
+	 */
 	public long dropped() {
 		return pending();
 	}
 
-	/** Unsettled records in gaps; their pending ones get as much again. */
+	/**
+	 * Limit per consumer for the unsettled records of gaps. The pending records of gaps
+	 * may take as much again.
+	 */
 	long gaps() {
 		return pending() / 2;
 	}
 
-	/** Unsettled records of side topics; those of schedule topics get as much again. */
+	/**
+	 * Limit per consumer for the unsettled records of side topics. Schedule topics may
+	 * take as much again.
+	 */
 	long copies() {
 		return pending() / 4;
 	}
 
-	/** One response of a broker. */
+	/** Limit for one fetch response of a broker. */
 	public long fetch() {
 		return pending() / 2;
 	}

@@ -27,9 +27,14 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
- * The partitions of one consumer, and the memory in which their records wait. One
- * {@link FetchFlowControl} takes the records that the container has polled, the other
- * those of the gaps. <em>Consumer thread only.</em>
+ * The partitions that one consumer owns. It creates their ledgers and byte budgets,
+ * receives their polled records, and restarts a partition whose log went back.
+ * <p>
+ * A partition consists of <em>ranges</em>, spans of offsets with their own watermark. It
+ * has several only if {@code fresh-first} has left a gap. One {@link FetchFlowControl}
+ * dispatches the records that the container has polled, and another those of the gaps.
+ * Records that exceed the limits stay <em>pending</em> there. <em>Consumer thread
+ * only.</em>
  */
 public final class Intake {
 
@@ -44,7 +49,10 @@ public final class Intake {
 	 */
 	private final ByteBudget aside;
 
-	/** The same for records from schedule topics, which wait for their time. */
+	/**
+	 * Bytes of records from schedule topics; also half the limit of the queue, in
+	 * addition to it.
+	 */
 	private final ByteBudget scheduled;
 
 	private final IntakeCounts counts;
@@ -56,26 +64,25 @@ public final class Intake {
 
 	private final Map<TopicPartition, OwnedPartition> partitions = new LinkedHashMap<>();
 
-	/** Those of them that have several ranges. */
+	/** The partitions that have several ranges. */
 	private final Set<OwnedPartition> split = new LinkedHashSet<>();
 
 	private final Set<TopicPartition> displaced = new HashSet<>();
 
 	private final FetchFlowControl feed;
 
-	/** Has a buffer of its own, as large as that of the queue. */
+	/**
+	 * Gaps have a buffer of their own, as large as that of the queue unless the heap is
+	 * small.
+	 */
 	private final FetchFlowControl gaps;
 
 	/**
 	 * Creates the intake of one consumer.
-	 * @param limits limits of the queue
-	 * @param stages maps a topic to its role
-	 * @param lanes dispatches the records
 	 * @param common bytes held by all consumers of the queue
 	 * @param counts counters shared by all consumers of the queue
-	 * @param time clock
-	 * @param roomListener called by any thread when a paused partition may have room
-	 * again; must be quick
+	 * @param roomListener called by any thread when a paused partition may be able to
+	 * take records again; must be quick
 	 */
 	public Intake(IntakeLimits limits, Function<String, TopicRole> stages, LaneSorter lanes, ByteBudget common,
 			IntakeCounts counts, TimeSource time, Runnable roomListener) {
@@ -96,11 +103,9 @@ public final class Intake {
 
 	/**
 	 * Starts reading a partition, for the first time or from another position.
-	 * @param partition the partition
-	 * @param progress progress so far
 	 * @param committed commit that the broker is known to hold, or {@code null} to commit
 	 * again
-	 * @param life number of the topic's life, which grows each time it is recreated
+	 * @param life how often the topic was recreated
 	 */
 	public OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed,
 			int life) {
@@ -118,6 +123,10 @@ public final class Intake {
 		return owned;
 	}
 
+	/**
+	 * Creates a range for each part of the progress. Each range adds itself to {@code
+	 * ranges}.
+	 */
 	private void open(TopicPartition partition, Progress progress, PartitionRanges ranges) {
 		TopicRole role = this.stages.apply(partition.topic()).at(partition.partition());
 		ByteBudget budget = switch (role.buffer()) {
@@ -166,7 +175,6 @@ public final class Intake {
 	/**
 	 * Stops reading a partition. Drops its buffered and pending records, but not those in
 	 * flight.
-	 * @param partition the partition
 	 * @return its state, or {@code null} if it is not read
 	 */
 	public @Nullable OwnedPartition close(TopicPartition partition) {
@@ -183,7 +191,6 @@ public final class Intake {
 
 	/**
 	 * Adds the records of a poll.
-	 * @param records the records
 	 * @throws IllegalStateException if a partition is not assigned; no record is added
 	 * then
 	 */
@@ -204,9 +211,9 @@ public final class Intake {
 	}
 
 	/**
-	 * Handles a position that moved back: after an offset reset, a truncated log or a
-	 * recreated topic. Records below the offset are not polled again, so settled ones
-	 * stay settled and the others run again.
+	 * Handles a position that moved back, after an offset reset, a truncated log or a
+	 * recreated topic. Records below the offset are not polled again: settled records
+	 * stay settled, and the others run again from memory.
 	 */
 	private OwnedPartition goBack(OwnedPartition old, long offset) {
 		close(old.id());
@@ -217,7 +224,8 @@ public final class Intake {
 	}
 
 	/**
-	 * The same for a partition with dropped records or several ranges, which is polled
+	 * Handles a position that moved back if not all unsettled records are in memory,
+	 * because their content was dropped or they are in a gap. The partition is polled
 	 * again from its watermark.
 	 */
 	public void rewind(OwnedPartition old, long offset) {
@@ -238,7 +246,7 @@ public final class Intake {
 	 * Advances the watermarks, dispatches pending records within the limits, and decides
 	 * which partitions are paused.
 	 * @param isHeld whether all polled records stay pending
-	 * @param floor rank that lower ones wait for
+	 * @param floor lowest priority whose records may be dispatched
 	 */
 	public void proceed(boolean isHeld, int floor) {
 		this.feed.admit(isHeld, floor);
@@ -275,18 +283,12 @@ public final class Intake {
 		return this.split;
 	}
 
-	/**
-	 * Partitions that this consumer reads.
-	 * @return the partitions, a view
-	 */
+	/** A live view of the partitions that this consumer reads. */
 	public Collection<OwnedPartition> partitions() {
 		return this.partitions.values();
 	}
 
-	/**
-	 * Ranges of these partitions.
-	 * @return the assignments, a view
-	 */
+	/** A live view of the ranges of all partitions. */
 	public Iterable<PartitionRange> ranges() {
 		return () -> this.partitions.values().stream().flatMap((owned) -> owned.ranges().all().stream()).iterator();
 	}
@@ -303,7 +305,10 @@ public final class Intake {
 		return this.counts;
 	}
 
-	/** The broker's limit for commit metadata is lower than expected. */
+	/**
+	 * Halves the maximum length of the commit metadata. Call it if the broker has
+	 * rejected the metadata as too large.
+	 */
 	public void shortenCommits() {
 		this.codec.shorten();
 	}

@@ -3,8 +3,9 @@ package io.queuestarter.internal.engine.consumer.intake;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts polled records of all consumers of a queue since it was created.
- * <em>Thread-safe.</em>
+ * Counts the records of a queue that were redelivered, came from another zone, or were
+ * deleted from the log before they ran. The counts cover all its consumers since the
+ * queue was created. <em>Thread-safe.</em>
  */
 public final class IntakeCounts {
 
@@ -23,17 +24,13 @@ public final class IntakeCounts {
 		}
 	}
 
-	/**
-	 * Polled records from another zone than that of this instance.
-	 * @return the number
-	 */
+	/** Polled records from another zone than that of this instance. */
 	public long otherZone() {
 		return this.otherZone.sum();
 	}
 
 	/**
 	 * Counts records that the log no longer holds.
-	 * @param records their number
 	 * @param isCompacted whether later records with their keys have replaced them
 	 */
 	public void lost(long records, boolean isCompacted) {
@@ -50,8 +47,8 @@ public final class IntakeCounts {
 	}
 
 	/**
-	 * Records that retention deleted before this instance fetched them.
-	 * @return the number
+	 * Records that retention deleted before this instance fetched them, and waiting
+	 * records that compaction removed.
 	 */
 	public long lostToRetention() {
 		return this.lostToRetention.sum();
@@ -61,7 +58,6 @@ public final class IntakeCounts {
 	 * Polled records that a handler was already called with. This is known from the last
 	 * commit of the partition's previous owner. First attempts after that commit are not
 	 * counted if the owner crashed.
-	 * @return the number
 	 */
 	public long redelivered() {
 		return this.redelivered.sum();

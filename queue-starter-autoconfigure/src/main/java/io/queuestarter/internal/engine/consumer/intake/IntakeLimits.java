@@ -1,7 +1,8 @@
 package io.queuestarter.internal.engine.consumer.intake;
 
 /**
- * Limits on the records that a queue holds.
+ * Limits on the records that a queue holds in memory. A partition that reaches a limit is
+ * not fetched. A <em>buffered</em> record is ready to run and waits for a slot.
  *
  * @param capacity maximum number of records per partition from the watermark on
  * @param records maximum number of buffered records, over all partitions
@@ -23,7 +24,8 @@ public record IntakeLimits(int capacity, int records, long bytes, int partitionR
 	}
 
 	/**
-	 * Bytes of pending records, over all partitions, at which a consumer stops polling.
+	 * Maximum bytes of polled records that do not fit into these limits yet, over all
+	 * partitions. Above it, a consumer stops fetching.
 	 */
 	long pendingBytes() {
 		return Math.min((long) (2.0 * this.bytes), this.share.pending());

@@ -24,8 +24,9 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
- * Submits the records that may run to the dispatchers of their lanes. Records of other
- * zones run after all others. <em>For one consumer thread.</em>
+ * Finds the lane of each polled record, and submits the records that may run to the
+ * dispatcher of that lane. Records of other zones run after all others. <em>For one
+ * consumer thread.</em>
  */
 /*
  * Lanes share the window of a partition and the bytes of the queue. A busy lane must not
@@ -49,9 +50,12 @@ public final class LaneSorter {
 	 * Creates a sorter.
 	 * @param rules determine the lane and zone of a record
 	 * @param dispatchers dispatchers of the served lanes, by index
-	 * @param hasZones whether records of other zones wait for those of the own one
-	 * @param admission whether a record may run; it takes care of those that may not
-	 * @param admitted sees each record that may run, before it is submitted
+	 * @param hasZones whether records of other zones wait for those of this instance's
+	 * zone
+	 * @param admission whether a record may run now; if not, it parks, moves or skips the
+	 * record
+	 * @param admitted called with each record that may run, before the record is
+	 * submitted
 	 */
 	public LaneSorter(ContextRules rules, List<Dispatcher<Delivery>> dispatchers, boolean hasZones,
 			Predicate<Delivery> admission, Consumer<Delivery> admitted) {
@@ -62,16 +66,16 @@ public final class LaneSorter {
 		this.admitted = admitted;
 	}
 
-	/**
-	 * Creates a single lane, in which every record may run.
-	 * @param dispatcher dispatcher of the records
-	 */
+	/** Creates a single lane, in which every record may run. */
 	public LaneSorter(Dispatcher<Delivery> dispatcher) {
 		this(ContextRules.NONE, List.of(dispatcher), false, (delivery) -> true, (delivery) -> {
 		});
 	}
 
-	/** Moved records and gaps have buffers of their own, so they stop no new records. */
+	/**
+	 * Opens the task queues of a partition in each lane. Gaps, side topics and schedule
+	 * topics do not count towards the queue's buffer, so that they stop no new records.
+	 */
 	PartitionTasks open(int lowMark, TopicRole role, boolean isGap) {
 		boolean isMoved = role.buffer() != TopicRole.Buffer.COMMON;
 		Function<Dispatcher<Delivery>, TaskQueue<Delivery>> own = (lane) -> isGap
@@ -107,7 +111,8 @@ public final class LaneSorter {
 			return;
 		}
 		Map<TaskQueue<Delivery>, List<Delivery>> sorted = new LinkedHashMap<>();
-		// A record of the own zone goes first, also if a worker is free at once.
+		// Records of this instance's zone are submitted first, because a free worker
+		// would start any record at once.
 		Stream
 			.concat(admitted.stream().filter((delivery) -> !delivery.context().remote()),
 					admitted.stream().filter((delivery) -> delivery.context().remote()))
@@ -117,6 +122,10 @@ public final class LaneSorter {
 		submit(sorted.entrySet().iterator());
 	}
 
+	/**
+	 * Recurses in {@code finally}, so that every task queue gets its records even if one
+	 * throws.
+	 */
 	private static void submit(Iterator<Map.Entry<TaskQueue<Delivery>, List<Delivery>>> queues) {
 		if (queues.hasNext()) {
 			Map.Entry<TaskQueue<Delivery>, List<Delivery>> next = queues.next();

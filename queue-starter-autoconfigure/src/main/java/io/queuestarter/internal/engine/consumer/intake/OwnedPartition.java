@@ -20,31 +20,40 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * A partition that this consumer owns: where it is read, its last commit and the life of
- * its topic. A restart from another position creates a new object, so late results cannot
- * change it. <em>Consumer thread only.</em>
+ * The state of a partition that this consumer owns: its ledgers, the readers that hold
+ * its polled records, and the commits that the broker may hold. From these it derives
+ * whether a commit is needed. It also tracks which {@link CrashMark} is committed,
+ * because the search for a crashing record waits for its mark before it runs records.
+ * <p>
+ * A restart from another position creates a new object, so that late results cannot
+ * change the new state. <em>Consumer thread only.</em>
  */
 public final class OwnedPartition {
 
 	private final PartitionRanges ranges;
 
-	/** Where the member of the group reads. */
+	/**
+	 * Receives the records that the main consumer polls, which are the newest of the
+	 * partition.
+	 */
 	private RangeReader reading;
 
-	/** Where the backlog is read, or null. */
+	/** Receives the records of the gap that is being read, or null. */
 	private @Nullable RangeReader gap;
 
 	/** Last commit that the broker acknowledged. */
 	private @Nullable OffsetAndMetadata committed;
 
-	/** The mark in that commit, and in the last one that was sent; null if unknown. */
+	/** The crash mark that the broker holds, or null if that is unknown. */
 	private @Nullable CrashMark storedMark;
 
+	/** The crash mark of the last commit that was sent. */
 	private @Nullable CrashMark sentMark;
 
-	/** How far the ledgers had read when these commits were made. */
+	/** The value of {@link #admitted()} at the last acknowledged commit. */
 	private long storedNext = -1;
 
+	/** The value of {@link #admitted()} at the last commit that was sent. */
 	private long sentNext = -1;
 
 	/** Number of records that may enter each ledger, as last set. */
@@ -56,11 +65,12 @@ public final class OwnedPartition {
 	/** Fingerprints of commits without a response; the broker may hold any of them. */
 	private final Set<Long> unanswered = new HashSet<>();
 
-	/** Number of the topic's life, which grows each time it is recreated. */
+	/** How often the topic had been recreated when its records were read. */
 	private int life;
 
 	/**
-	 * Sightings of the topic when the client jumped back to offset 0 by itself, or -1.
+	 * How often the topic's id had been seen when Kafka's client jumped back to offset 0
+	 * by itself, or -1. It shows whether the jump came after the topic was recreated.
 	 */
 	private int startedAt = -1;
 
@@ -93,7 +103,7 @@ public final class OwnedPartition {
 		return this.gap;
 	}
 
-	/** The one or two places at which it is read. */
+	/** The reader of the gap, if there is one, and the reader of the newest records. */
 	public List<RangeReader> readings() {
 		return (this.gap != null) ? List.of(this.gap, this.reading) : List.of(this.reading);
 	}
@@ -118,15 +128,14 @@ public final class OwnedPartition {
 		return this.reading.range().role();
 	}
 
-	/** Grows with each record that enters a ledger. */
+	/** A number that grows with each record that enters a ledger. */
 	private long admitted() {
 		return this.ranges.sum((range) -> range.ledger().next());
 	}
 
 	/**
-	 * Releases all unsettled records.
-	 * @param below an offset
-	 * @return the released records below this offset, in order
+	 * Releases all unsettled records. Returns the released and the pending records below
+	 * an offset, in order.
 	 */
 	List<ConsumerRecord<byte[], byte[]>> letGo(long below) {
 		List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
@@ -149,7 +158,10 @@ public final class OwnedPartition {
 		return found.get();
 	}
 
-	/** The offset to commit, or null if the broker is known to hold it. */
+	/**
+	 * The offset to commit, or null if the broker is known to hold it and no renewal is
+	 * due.
+	 */
 	public @Nullable OffsetAndMetadata change() {
 		OffsetAndMetadata current = this.ranges.commit();
 		OffsetAndMetadata before = this.committed;
@@ -170,6 +182,7 @@ public final class OwnedPartition {
 		return mark.equals(this.storedMark);
 	}
 
+	/** Whether the crash mark has changed since the broker stored it. */
 	public boolean hasOldMark() {
 		return this.storedMark != null && !isStored(this.ranges.suspects().mark());
 	}
@@ -179,6 +192,7 @@ public final class OwnedPartition {
 		return admitted() != this.storedNext;
 	}
 
+	/** Limits the number of further records that may enter each ledger. */
 	public void allow(long records) {
 		this.allowed = records;
 		readings().forEach((each) -> each.allow(records));
@@ -218,7 +232,10 @@ public final class OwnedPartition {
 		return commits;
 	}
 
-	/** The commit's own hash code is the same for leader epoch 0 and for none. */
+	/**
+	 * A hash that identifies a commit. The commit's own hash code will not do, because it
+	 * is the same for leader epoch 0 and for no epoch.
+	 */
 	public static long fingerprintOf(OffsetAndMetadata commit) {
 		return commit.offset() ^ ((long) Objects.hash(commit.offset(), commit.metadata(),
 				commit.leaderEpoch().orElse(-1)) << Integer.SIZE);
@@ -228,7 +245,10 @@ public final class OwnedPartition {
 		return this.life;
 	}
 
-	/** The partition has already been read from the start of the topic's current life. */
+	/**
+	 * Notes that the partition is already being read from the beginning of the recreated
+	 * topic.
+	 */
 	public void belongsTo(int current) {
 		this.life = current;
 	}

@@ -13,15 +13,16 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 
 /**
- * Drops pending records that keep other partitions from being fetched. The consumer is
- * set back, and polls them again when their partition has room. <em>Consumer thread
- * only.</em>
+ * Drops <em>pending</em> records, which are polled but do not fit into the buffer yet, if
+ * they keep other partitions from being fetched. The consumer seeks back, and polls them
+ * again when their partition can take them. <em>Consumer thread only.</em>
  */
 /*
- * A poll is limited in records, not in bytes, and returns them decompressed. So the feed
- * stops polling while its pending records exceed a limit. Those of a slow, delayed or
- * paused partition would then stop all others. Fetching twice has a price, so while the
- * handlers have enough to do, they first get some time to make room.
+ * A poll is limited in records, not in bytes, and returns them decompressed. So the
+ * consumer stops fetching while its pending records exceed a limit in bytes. The records
+ * of one slow, delayed or paused partition would then stop all other partitions. Fetching
+ * twice is expensive, so handlers that have enough to do first get two seconds to catch
+ * up.
  */
 public final class PendingRecordEvictor {
 
@@ -29,7 +30,10 @@ public final class PendingRecordEvictor {
 
 	private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-	/** Time without a dispatched record after which the patience ends early. */
+	/**
+	 * If the pending bytes do not change for this long, records are dropped without
+	 * further waiting.
+	 */
 	private static final long STANDSTILL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
 	private final Consumer<?, ?> consumer;
@@ -50,7 +54,7 @@ public final class PendingRecordEvictor {
 		this.clearNanos = nowNanos;
 	}
 
-	/** Call it between polls, after the feed has accepted the last one. */
+	/** Call it between polls, after the records of the last poll were accepted. */
 	public void look(long nowNanos) {
 		if (this.bytes != this.feed.pendingBytes()) {
 			this.bytes = this.feed.pendingBytes();
@@ -68,7 +72,8 @@ public final class PendingRecordEvictor {
 	}
 
 	/**
-	 * Cuts the largest down to an even share, until three quarters of the limit are left.
+	 * Cuts the partitions with the most pending bytes down to an even share, until the
+	 * pending records take at most three quarters of their limit.
 	 */
 	private void drop() {
 		List<RangeReader> holders = this.feed.readings()
@@ -89,13 +94,16 @@ public final class PendingRecordEvictor {
 		}
 	}
 
-	/** The log was truncated. A seek would hide that, and could skip its new records. */
+	/**
+	 * Whether the consumer has moved back because the log was truncated. A seek would
+	 * hide that, and could skip the new records.
+	 */
 	private boolean wentBack(RangeReader partition) {
 		long position = new Positions(this.consumer).of(partition.id());
 		return position >= 0 && position < partition.next();
 	}
 
-	/** Seeks first: if that fails, the records must stay. */
+	/** Seeks before it drops the records, because they must stay if the seek fails. */
 	private void setBack(RangeReader partition, ConsumerRecord<byte[], byte[]> first) {
 		try {
 			this.consumer.seek(partition.id(), new OffsetAndMetadata(first.offset(), first.leaderEpoch(), ""));

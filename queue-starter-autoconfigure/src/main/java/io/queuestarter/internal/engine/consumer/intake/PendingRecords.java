@@ -21,8 +21,13 @@ import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
- * Polled records of one partition that have no place in the ledger yet. <em>Consumer
- * thread only.</em>
+ * The polled records of one partition that have not entered the ledger yet, because a
+ * limit is reached or their topic has a delay. If memory is short, they can be
+ * <em>dropped</em> and polled again later.
+ * <p>
+ * The class also computes when the next delayed record is due. And it measures how fast
+ * records leave, in periods of about 500 ms, from which {@link ReadAhead} decides how
+ * much to fetch. <em>Consumer thread only.</em>
  */
 public final class PendingRecords {
 
@@ -38,7 +43,7 @@ public final class PendingRecords {
 	/** Bytes that left for the ledger in this period. */
 	private long takenBytes;
 
-	/** The same in the period before. */
+	/** Bytes that left for the ledger in the previous period. */
 	private long takenBefore;
 
 	/** Bytes of the largest poll, halved in each period. */
@@ -53,6 +58,7 @@ public final class PendingRecords {
 	/** Offset after the dropped records, which keep the time of their first poll. */
 	private long droppedEnd;
 
+	/** The poll that first returned the dropped records. */
 	private Poll firstPolled = this.polled;
 
 	/** When each end of the log was first seen; only for a delayed topic. */
@@ -152,7 +158,8 @@ public final class PendingRecords {
 		if (seen != null && seen.getValue().nanos() - poll.nanos() < 0) {
 			poll = seen.getValue();
 		}
-		// Otherwise a copy would look old as soon as it is written, and be copied again.
+		// A timestamp from the broker's clock is converted to this instance's clock.
+		// Otherwise a copy could look old as soon as it is written, and be copied again.
 		long timestamp = Math.min(next.timestamp(), Long.MAX_VALUE / 2)
 				+ ((next.timestampType() == TimestampType.LOG_APPEND_TIME) ? poll.skewMillis() : 0);
 		long left = Math.min(timestamp, poll.millis()) + delay.toMillis() - poll.millis();
@@ -190,7 +197,9 @@ public final class PendingRecords {
 				record.leaderEpoch());
 	}
 
-	/** The consumer has reached a position; a dropped record below it is gone. */
+	/**
+	 * Notes the consumer's position. A dropped record below it is no longer in the log.
+	 */
 	void reached(long position) {
 		if (this.dropped != null && this.dropped.offset() < position) {
 			this.dropped = null;
@@ -201,6 +210,10 @@ public final class PendingRecords {
 		return RECORD_BYTES + (long) RangeMemory.sizeOf(record);
 	}
 
+	/**
+	 * The time of a poll on the wall clock and on the monotonic clock, and how far the
+	 * wall clock was ahead of the broker's.
+	 */
 	private record Poll(long millis, long nanos, long skewMillis) {
 	}
 

@@ -7,30 +7,40 @@ import java.util.Map;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Lets the records of a priority into the buffer once all higher ones have caught up.
- * Lower priorities together use at most half of it, so the highest always has room.
- * <em>Consumer thread only.</em>
+ * Limits how many records of lower-priority topics enter the buffer, in which records
+ * wait for a slot. A <em>rank</em> is 0 for the highest priority and negative for the
+ * others. A rank may add records only once all higher ranks have caught up.
+ * <p>
+ * The lower ranks together use at most half of the buffer, so that the highest always
+ * finds space. With a buffer of 1,000 records, one or two lower ranks get 250 each, and
+ * five get 100 each. <em>Consumer thread only.</em>
  */
 final class PriorityGate {
 
 	private final int buffer;
 
-	/** Records that may still be buffered, by the ranks below 0 that have any. */
+	/**
+	 * Number of records that may still be buffered, for each rank below 0 that has
+	 * records.
+	 */
 	private final Map<Integer, Integer> rooms = new HashMap<>();
 
-	/** Lower ranks must wait. */
+	/** Ranks below this one must wait. */
 	private int floor = Integer.MIN_VALUE;
 
 	PriorityGate(int buffer) {
 		this.buffer = buffer;
 	}
 
-	/** Sets the highest rank that has records to fetch. */
+	/** Sets the highest rank that has records to fetch. All lower ranks wait for it. */
 	void floor(int rank) {
 		this.floor = rank;
 	}
 
-	/** Counts the records that partitions have buffered. */
+	/**
+	 * Computes how many records each rank may add: its share, minus what its unpaused
+	 * partitions have buffered.
+	 */
 	void count(Collection<RangeReader> busy) {
 		this.rooms.clear();
 		for (RangeReader partition : busy) {
@@ -44,7 +54,11 @@ final class PriorityGate {
 		this.rooms.replaceAll((rank, room) -> (rank < this.floor) ? 0 : each + room);
 	}
 
-	/** Moved records have a buffer of their own, and only the dispatcher ranks them. */
+	/**
+	 * Whether this class limits a partition. It does not limit side and schedule
+	 * partitions, because they have buffers of their own; only the dispatcher applies
+	 * their priority.
+	 */
 	static boolean isLow(RangeReader partition) {
 		return partition.range().role().rank() < 0 && partition.isBuffered();
 	}

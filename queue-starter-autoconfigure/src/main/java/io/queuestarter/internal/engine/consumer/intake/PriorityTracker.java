@@ -11,8 +11,10 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Finds the highest priority whose records are still to be read. <em>Consumer thread
- * only.</em>
+ * Finds the highest topic priority that still has records to read, so that lower
+ * priorities can wait for it. A blocked or paused partition does not count, because its
+ * records could not run anyway. A <em>rank</em> is 0 for the highest priority and
+ * negative for the others. <em>Consumer thread only.</em>
  */
 public final class PriorityTracker {
 
@@ -38,7 +40,8 @@ public final class PriorityTracker {
 	}
 
 	/**
-	 * The rank that lower ones wait for.
+	 * The highest rank with records to read, or {@link Integer#MIN_VALUE} if there is
+	 * none.
 	 * @param paused partitions that the container has paused
 	 */
 	public int floor(Set<TopicPartition> paused) {
@@ -58,7 +61,9 @@ public final class PriorityTracker {
 		return floor;
 	}
 
-	/** Whether its further records could not run, even if slots were free. */
+	/**
+	 * Whether further records of the partition could not run, even if slots were free.
+	 */
 	private boolean isBlocked(RangeReader partition) {
 		PartitionRange range = partition.range();
 		return partition.isHeld() || range.queues().isPaused() || range.window().isFull() || partition.isOverBytes()

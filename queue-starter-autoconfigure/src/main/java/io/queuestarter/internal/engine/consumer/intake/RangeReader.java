@@ -21,8 +21,11 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
 /**
- * The place at which a consumer reads one range of a partition, and the polled records
- * that wait there. <em>Consumer thread only.</em>
+ * The read state of one <em>range</em>, a span of a partition's offsets with its own
+ * ledger. A partition has one range, unless {@code fresh-first} has left gaps. This class
+ * does not poll. It tracks the consumer's position, keeps the polled records as
+ * <em>pending</em>, and moves them into the ledger as far as the limits allow.
+ * <em>Consumer thread only.</em>
  */
 public final class RangeReader {
 
@@ -37,13 +40,16 @@ public final class RangeReader {
 
 	private boolean paused;
 
-	/** Whether it is fetched although a limit has paused it. */
+	/** Whether the range is fetched although a limit has paused it. */
 	private boolean readsAhead;
 
 	/** Whether the consumer's position belongs to this range. */
 	private boolean isPlaced = true;
 
-	/** Whether older records of the partition go first. */
+	/**
+	 * Whether the pending records must wait, because older records of the partition go
+	 * first.
+	 */
 	private boolean isHeld;
 
 	/** Number of records that may still enter the ledger. */
@@ -63,7 +69,8 @@ public final class RangeReader {
 	}
 
 	/**
-	 * Whether its records count towards the limits and priorities of the queue's buffer.
+	 * Whether the records count towards the limits and priorities of the queue's buffer.
+	 * Records of side and schedule topics do not.
 	 */
 	public boolean isBuffered() {
 		return this.range.role().buffer() == TopicRole.Buffer.COMMON;
@@ -77,14 +84,17 @@ public final class RangeReader {
 		return this.isPlaced;
 	}
 
-	/** The consumer is elsewhere, so nothing may be fetched before {@link #place}. */
+	/**
+	 * Notes that the consumer's position is elsewhere, so nothing may be fetched before
+	 * {@link #place}.
+	 */
 	public void displace() {
 		this.isPlaced = false;
 	}
 
 	/**
-	 * Moves a consumer to the next record. With the leader epoch, it notices if the log
-	 * was truncated below.
+	 * Seeks to the next record of the range. The seek includes the leader epoch, so that
+	 * the consumer notices if the log was truncated below that offset.
 	 */
 	public void place(Consumer<?, ?> consumer) {
 		ConsumerRecord<byte[], byte[]> last = this.pending.last();
@@ -94,10 +104,14 @@ public final class RangeReader {
 		this.isPlaced = true;
 	}
 
-	/** Records beyond the end of the range belong to another one. */
+	/**
+	 * Adds polled records as pending. Records beyond the end of the range are left out,
+	 * because they belong to another range.
+	 */
 	void add(List<ConsumerRecord<byte[], byte[]>> records, TimeSource time) {
 		if (ledger().next() < 0 && !records.isEmpty()) {
-			// Commits the position, even if the records must wait for a long time.
+			// Sets the first watermark, so that it is committed even if the records wait
+			// for a long time.
 			ledger().follow(records.get(0).offset());
 		}
 		long end = this.range.end();
@@ -106,7 +120,10 @@ public final class RangeReader {
 				time);
 	}
 
-	/** Next record that has no place in the ledger yet, or null. */
+	/**
+	 * The next record to enter the ledger, or null. It has no content if it was evicted
+	 * from memory.
+	 */
 	public @Nullable ConsumerRecord<byte[], byte[]> nextPending() {
 		return this.pending.next();
 	}
@@ -114,7 +131,9 @@ public final class RangeReader {
 	/** Time until the next record of a delayed topic may run, or 0. */
 	public long nanosUntilDue(TimeSource time) {
 		long nanos = this.pending.nanosUntilDue(this.range.role().delay(), time);
-		// Scheduled records make way for the retries behind them, and are written again.
+		// If an operator has ended the retry delays, no earlier copy waits here.
+		// Scheduled records would hold up the retries behind them, so they are written
+		// to the schedule topic again.
 		return (nanos > 0 && this.range.ranges().hasEndedRetryDelays(Objects.requireNonNull(nextPending()))) ? 0
 				: nanos;
 	}
@@ -129,7 +148,10 @@ public final class RangeReader {
 		return this.range.memory().isOverBytes() || (next != null && this.range.memory().isOverReserve(next));
 	}
 
-	/** The consumer was set back to a pending record, and polls it again. */
+	/**
+	 * Drops a pending record and all after it. Call it after the consumer has been moved
+	 * back to that record.
+	 */
 	void setBack(ConsumerRecord<byte[], byte[]> record) {
 		this.pending.dropFrom(record);
 		this.reached = record.offset();
@@ -183,7 +205,7 @@ public final class RangeReader {
 		this.readsAhead = isAhead;
 	}
 
-	/** Whether its own limits let it be fetched. */
+	/** Whether the range's own limits let it be fetched. */
 	boolean wantsRecords() {
 		return !this.paused || this.readsAhead;
 	}
@@ -200,7 +222,10 @@ public final class RangeReader {
 		this.allowed = records;
 	}
 
-	/** Whether the search for a deadly record keeps its records out of the ledger. */
+	/**
+	 * Whether the search for a record that crashes the process keeps the pending records
+	 * out of the ledger.
+	 */
 	public boolean isHeldBack() {
 		return this.allowed <= 0;
 	}
@@ -215,9 +240,6 @@ public final class RangeReader {
 
 	/**
 	 * Moves pending records to the ledger.
-	 * @param most maximum number of records
-	 * @param lanes determines the lane of a record
-	 * @param time clock
 	 * @return the records to dispatch, without those that wait, move or are settled
 	 */
 	List<Delivery> admit(int most, LaneSorter lanes, TimeSource time) {
@@ -253,7 +275,11 @@ public final class RangeReader {
 		return admitted;
 	}
 
-	/** A record whose call goes on elsewhere is counted only if it runs here, too. */
+	/**
+	 * Whether an earlier owner has already called a handler with the record. If that call
+	 * still continues after a handover, the record is counted later, and only if it runs
+	 * here, too.
+	 */
 	private boolean isRedelivered(Delivery delivery) {
 		if (!this.range.isBegunBefore(delivery.offset())) {
 			return false;

@@ -9,15 +9,17 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Keeps fetching a full partition while others have no records, until it has enough for
- * the next fetch to wait. <em>Consumer thread only.</em>
+ * Keeps fetching a partition whose buffer is full while other partitions have no new
+ * records. The extra records stay <em>pending</em> in memory, so that the partition does
+ * not run dry during a slow fetch. <em>Consumer thread only.</em>
  */
 /*
  * A consumer has one fetch in flight for each broker. If that fetch names only partitions
  * without new records, the broker holds it for fetch.max.wait.ms. A partition that
  * resumes meanwhile must wait, so it would get only a megabyte in each half second.
  *
- * A partition that needs more than the buffer's size for that time is very fast. Then no
+ * So a partition that has consumed 5 MB in the last second is fetched until 5 MB are
+ * pending. If that exceeds the size of the buffer, the partition is very fast. Then no
  * partition is fetched until it needs records again, which is soon.
  */
 final class ReadAhead {
@@ -29,6 +31,10 @@ final class ReadAhead {
 
 	private long lookedNanos;
 
+	/**
+	 * Whether records are flowing while a fetched partition is at its end, so that the
+	 * broker may hold a fetch.
+	 */
 	private boolean isNeeded;
 
 	private boolean isAtLimit;
@@ -52,7 +58,8 @@ final class ReadAhead {
 	/** Decides which of the full partitions are fetched. */
 	void choose(Collection<RangeReader> busy, long pendingBytes) {
 		long most = this.limits.pendingBytes() / 2;
-		// Pending records are dropped at twice that size.
+		// Pending records are evicted at twice that size, so the next poll must stay
+		// well below.
 		long room = most + most / 2 - pendingBytes;
 		long ahead = 0;
 		for (RangeReader partition : busy) {
@@ -63,6 +70,10 @@ final class ReadAhead {
 		this.isAtLimit = ahead > most;
 	}
 
+	/**
+	 * Whether a full partition makes progress, and has fewer bytes pending than it has
+	 * consumed recently.
+	 */
 	private static boolean isShort(RangeReader partition) {
 		PartitionRange range = partition.range();
 		boolean isFlowing = !partition.isHeld() && !partition.isHeldBack() && !range.window().isFull()
@@ -71,7 +82,10 @@ final class ReadAhead {
 				&& partition.pending().bytes() < partition.pending().recentBytes();
 	}
 
-	/** Whether no partition may be fetched, because a fast one cannot be included. */
+	/**
+	 * Whether reading ahead has used up its memory. No partition may be fetched then,
+	 * because the broker would hold a fetch that leaves out the fast partition.
+	 */
 	boolean isAtLimit() {
 		return this.isAtLimit;
 	}

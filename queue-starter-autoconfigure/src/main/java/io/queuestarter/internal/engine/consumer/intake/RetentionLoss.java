@@ -16,16 +16,21 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.waiting.LogStart;
 
 /**
- * Detects records that retention deleted before they were fetched. <em>Consumer thread
- * only.</em>
+ * Detects, counts and logs records that retention deleted before they were fetched.
+ * <em>Consumer thread only.</em>
  */
 /*
- * Kafka's client does not report that its position was deleted; it continues at another
- * one. That shows as a jump. A jump followed by records may also come from transaction
- * markers or compaction, so the start of the log decides. The client knows it from the
+ * Kafka's client does not report that the record at its position was deleted. It just
+ * continues at another offset, which shows as a jump.
+ *
+ * If a poll returns records, a jump may also come from transaction markers or compaction,
+ * so only offsets below the start of the log count. If 100 was expected, 150 arrives and
+ * the log starts at 140, then 40 records are lost. The client knows the start from the
  * same fetch: its metric 'records-lead' is the distance from the log start to the
- * position. Without records, all other jumps appear in the next offsets of a poll. A jump
- * that does not is a reset position.
+ * position.
+ *
+ * If a poll returns no records, harmless jumps appear in its next offsets, and are then
+ * expected. So a position beyond the expected offset must have been reset.
  */
 public final class RetentionLoss {
 
@@ -90,6 +95,7 @@ public final class RetentionLoss {
 		}
 	}
 
+	/** Counts the skipped offsets as lost, except those that were settled already. */
 	private void lost(RangeReader partition, long from, long position) {
 		long to = Math.min(position, partition.range().end());
 		OffsetRanges settled = partition.ledger().settledAboveWatermark();
