@@ -9,12 +9,13 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * What the search for a deadly record knows of a partition. <em>Consumer thread
- * only.</em>
+ * Adapts a partition of this consumer to the search for a record that crashes the
+ * process. Through it, the search sees whether records wait and what is committed, and
+ * limits the records that enter the ledger. <em>Consumer thread only.</em>
  *
- * @param partition the partition
- * @param intake reads it
- * @param positions knows the end of its log
+ * @param partition the partition's state in this assignment
+ * @param intake knows the consumer's current partitions
+ * @param positions knows whether the consumer is at the end of the log
  * @param time the clock
  */
 record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions positions,

@@ -17,8 +17,10 @@ import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * The wait for the records in flight of partitions that a consumer gives up. Their
- * waiting records are released at once. <em>Consumer thread only.</em>
+ * Waits, up to a timeout, for the records in flight of partitions that are revoked or
+ * whose consumer stops. The last commit can then include these records. Waiting records
+ * are <em>released</em> at once: they stay unsettled, and the next owner runs them.
+ * <em>Consumer thread only.</em>
  */
 final class Drain {
 
@@ -27,10 +29,15 @@ final class Drain {
 	/** Time between two checks. */
 	static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-	/** Wait for listeners that have returned. Their acknowledgement may never come. */
+	/**
+	 * Longest wait for records whose listener has returned without acknowledging them,
+	 * because the acknowledgement may never come.
+	 */
 	private static final long RESULT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-	/** Wait for the write of the last results. */
+	/**
+	 * Longest wait until the last results of a handover are written for the next owner.
+	 */
 	private static final long LAST_NOTICE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
 	private final String queue;
@@ -65,8 +72,8 @@ final class Drain {
 	}
 
 	/**
-	 * Waits for the calls until the limit. Returns true if the condition has ended the
-	 * wait before.
+	 * Waits until the calls have ended, the timeout has passed, or the condition holds.
+	 * Returns true only in the last case.
 	 */
 	boolean awaitCallsOr(BooleanSupplier condition) {
 		while (letGoIdle(true) > 0 && elapsedNanos() < this.limit.toNanos()
@@ -94,8 +101,8 @@ final class Drain {
 	}
 
 	/**
-	 * Waits until the limit for the calls of all partitions that have moved already, and
-	 * cancels the rest.
+	 * Waits until the timeout for the calls that have continued here after their
+	 * partitions moved, and cancels those that are left.
 	 */
 	void endKeptCalls(Handovers handovers) {
 		awaitResults(handovers, this.limit.toNanos());

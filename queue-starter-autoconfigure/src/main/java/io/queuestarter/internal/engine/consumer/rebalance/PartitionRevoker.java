@@ -38,8 +38,14 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
- * Hands over revoked partitions: drains them, commits, and remembers their progress in
- * case they are assigned again. <em>Consumer thread only.</em>
+ * Ends the partitions that a consumer no longer owns. It drains and commits revoked
+ * partitions, drops lost partitions, and remembers the progress of both in case they are
+ * assigned again.
+ * <p>
+ * The whole group waits during a drain. So calls that take over 100 ms get a
+ * <em>handover</em> if possible: the partition moves, and this instance <em>keeps</em>
+ * the calls running. It announces them in the report topic, and a mark in the last commit
+ * makes the next owner wait for their results. <em>Consumer thread only.</em>
  */
 public final class PartitionRevoker {
 
@@ -48,7 +54,10 @@ public final class PartitionRevoker {
 	/** Calls that end within this time are not worth a handover. */
 	private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-	/** Wait for the copies of lost partitions, in which the producer connects again. */
+	/**
+	 * Longest wait for the copies of lost partitions. It gives the producer time to
+	 * connect again.
+	 */
 	private static final long COPY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	private final ConsumerHost queue;
@@ -96,7 +105,8 @@ public final class PartitionRevoker {
 	/** Drains and commits all partitions before the consumer leaves its group. */
 	void leave(List<OwnedPartition> partitions, Runnable afterCalls) {
 		Drain drain = giveUp(partitions, true, afterCalls);
-		// The container unsubscribes and then closes, and both leave.
+		// This is called twice, because the container unsubscribes and then closes. The
+		// timeout of the first drain still applies.
 		this.leaving = (this.leaving != null && partitions.isEmpty()) ? this.leaving : drain;
 	}
 
@@ -111,7 +121,10 @@ public final class PartitionRevoker {
 		}
 	}
 
-	/** Drains and commits partitions that move to another member. */
+	/**
+	 * Drains and commits partitions that move to another member.
+	 * @param all the revoked partitions, including those that were never started
+	 */
 	void revoked(List<OwnedPartition> partitions, Collection<TopicPartition> all, Runnable afterCalls) {
 		giveUp(partitions, false, afterCalls);
 		this.lastCommit.revoked(all);
@@ -134,9 +147,9 @@ public final class PartitionRevoker {
 	}
 
 	/**
-	 * Releases all records except those that are being copied, and waits briefly for
-	 * these. A broker that has stood still ends the session, and stores the copies at the
-	 * same moment.
+	 * Releases all records except those that are being copied to another topic, and waits
+	 * briefly for these copies. When a frozen broker continues, it ends the session and
+	 * stores the copies at the same moment.
 	 */
 	private void awaitCopies(List<OwnedPartition> partitions) {
 		long start = this.time.nanoTime();
@@ -180,8 +193,8 @@ public final class PartitionRevoker {
 					this.queue.id(), partitions.stream().map(OwnedPartition::id).toList(), drain.calls().size());
 		}
 		else if (keepsCalls) {
-			// The next owner knows nothing of the calls, and would run their records
-			// beside them.
+			// The commit has failed, so the next owner knows nothing of the calls, and
+			// would run their records at the same time.
 			drain.awaitCallsOr(() -> false);
 			drain.cancel(() -> {
 			});
@@ -191,7 +204,10 @@ public final class PartitionRevoker {
 		return drain;
 	}
 
-	/** Returns null if the calls cannot be handed over. */
+	/**
+	 * Begins to write the list of running calls to the report topic. Returns null if a
+	 * handover is not possible.
+	 */
 	private @Nullable KeptCalls announce(List<OwnedPartition> partitions, List<Delivery> unfinished,
 			boolean isLeaving) {
 		Handovers handovers = this.queue.handovers();
@@ -221,7 +237,8 @@ public final class PartitionRevoker {
 		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
 		Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
-		// Before the commit, since some partitions may be assigned again meanwhile.
+		// Remember the progress before the commit, because some partitions may be
+		// assigned again during it.
 		partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
 		int failures = this.lastCommit.failures();
 		if (isLeaving) {
@@ -234,8 +251,9 @@ public final class PartitionRevoker {
 	}
 
 	/**
-	 * Tells the next owner of the calls that this instance keeps, and of those that
-	 * earlier owners have kept.
+	 * Sets the mark that tells the next owner about the calls that this instance or
+	 * earlier owners have kept. A crash mark takes precedence, because both use the same
+	 * fields of the commit.
 	 */
 	private static void markCalls(OwnedPartition partition, @Nullable KeptCalls kept) {
 		PartitionRanges ranges = partition.ranges();

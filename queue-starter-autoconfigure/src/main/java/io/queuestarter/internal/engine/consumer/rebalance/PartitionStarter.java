@@ -35,8 +35,8 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
- * Starts assigned partitions: reads their committed offsets, then their records.
- * <em>Consumer thread only.</em>
+ * Starts assigned partitions: reads their commits, creates their ledgers, and moves the
+ * consumer to the right offset. <em>Consumer thread only.</em>
  * <p>
  * Partitions stay paused until their committed offset is known. Without it, the queue
  * would rerun settled records and overwrite its saved progress.
@@ -48,7 +48,7 @@ public final class PartitionStarter {
 	/** Maximum wait for a response, inside one poll. */
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-	/** The same if no answer is expected. */
+	/** Maximum wait if no response is expected, as for a partition without a leader. */
 	private static final Duration BRIEF = Duration.ofMillis(20);
 
 	/** Time between two requests. */
@@ -97,7 +97,10 @@ public final class PartitionStarter {
 		return this.waiting;
 	}
 
-	/** Whether all polled records must stay pending for a moment. */
+	/**
+	 * Whether all polled records must wait until a source partition has its first commit.
+	 * That happens only with an explicit {@code auto.offset.reset=latest}.
+	 */
 	public boolean awaitsFirstCommit() {
 		return this.sideReset.awaitsFirstCommit(this.intake, this.topics::isPresent);
 	}
@@ -115,7 +118,7 @@ public final class PartitionStarter {
 			.filter((partition) -> !leaderless.contains(partition))
 			.toList();
 		boolean hasBegun = !others.isEmpty() && begin(others);
-		// The question also makes the client look for a leader.
+		// The request also makes Kafka's client search for a leader.
 		return (!leaderless.isEmpty() && begin(leaderless, BRIEF)) || hasBegun;
 	}
 
@@ -175,7 +178,8 @@ public final class PartitionStarter {
 		TopicPartition id = partition.id();
 		boolean isOwn = !partition.role().allowsSkipping();
 		if (commit != null && isOwn) {
-			// Its reader is no member, and starts nowhere by itself.
+			// The consumer of side and schedule partitions is no member of the group, so
+			// it does not start at the commit by itself.
 			this.consumer.seek(id, commit);
 		}
 		else if ((commit != null) ? progress.watermark() < commit.offset() : progress.watermark() >= 0) {
@@ -222,7 +226,10 @@ public final class PartitionStarter {
 		});
 	}
 
-	/** Moves the consumer to the last range of partitions that continue elsewhere. */
+	/**
+	 * Carries out the seeks that partitions are waiting for, for example to continue
+	 * after a gap.
+	 */
 	public void place() {
 		this.intake.displaced().removeIf((partition) -> {
 			try {
@@ -237,7 +244,10 @@ public final class PartitionStarter {
 		});
 	}
 
-	/** Restarts a partition after its position was set. */
+	/**
+	 * Restarts a partition without its earlier progress, after a seek has moved its
+	 * position.
+	 */
 	void restart(TopicPartition partition) {
 		OwnedPartition old = this.intake.close(partition);
 		if (old != null) {
@@ -246,7 +256,11 @@ public final class PartitionStarter {
 		}
 	}
 
-	/** An operator may have paused the partition before it was assigned. */
+	/**
+	 * Creates the state of a partition. That includes the wait for calls that a former
+	 * owner still runs, the search for a crashing record, and any pause that an operator
+	 * set before the assignment.
+	 */
 	private OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed) {
 		boolean mayHaveGaps = this.queue.mayHaveGaps(partition.topic());
 		OwnedPartition owned = this.intake.begin(partition,
@@ -267,7 +281,10 @@ public final class PartitionStarter {
 		return owned;
 	}
 
-	/** The seek follows later: the application may still seek relative to the commit. */
+	/**
+	 * Pauses a partition until its seek. The seek follows later, because the application
+	 * may still seek relative to the commit.
+	 */
 	private void pause(TopicPartition partition) {
 		try {
 			this.consumer.pause(List.of(partition));
@@ -278,8 +295,8 @@ public final class PartitionStarter {
 	}
 
 	/**
-	 * With the consumer protocol, Kafka's client may remove a partition at any time on
-	 * its own thread. The rebalance callback follows.
+	 * A failure is ignored: with the consumer protocol, Kafka's client may remove a
+	 * partition at any time on its own thread. The rebalance callback follows.
 	 */
 	private void seek(TopicPartition partition, boolean toBeginning) {
 		try {
@@ -304,15 +321,16 @@ public final class PartitionStarter {
 		return answer(partitions, () -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
 	}
 
-	/** The partitions were started, or handed over. */
+	/** Stops waiting for partitions that were started, revoked or lost. */
 	void forget(Collection<TopicPartition> partitions) {
 		partitions.forEach(this.waiting::remove);
 		partitions.forEach(this.unplaced::remove);
 	}
 
 	/**
-	 * Catches wakeups until there is a response, then raises one again for the enclosing
-	 * poll.
+	 * Sends a request to the broker. If it fails, the partitions are paused until the
+	 * next try, and the result is null. After a wakeup, the request is repeated, and the
+	 * wakeup is raised again for the enclosing poll.
 	 */
 	private <T> @Nullable T answer(Collection<TopicPartition> partitions, Supplier<T> question) {
 		boolean woken = false;

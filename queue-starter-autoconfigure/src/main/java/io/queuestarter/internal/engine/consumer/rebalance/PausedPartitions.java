@@ -12,8 +12,10 @@ import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 
 /**
- * Decides which partitions of one consumer are not fetched, and tells the queue in which
- * no record may start. <em>Consumer thread only.</em>
+ * Combines all reasons for which partitions of one consumer are not fetched: a full
+ * buffer, an unknown commit, an outstanding seek, or a pause by Spring Kafka's container.
+ * It also reports to the queue the partitions whose polled records must not start.
+ * <em>Consumer thread only.</em>
  */
 public final class PausedPartitions {
 
@@ -53,12 +55,18 @@ public final class PausedPartitions {
 		tellContainerPauses();
 	}
 
-	/** Records that were polled already must wait, too. */
+	/**
+	 * Reports the container's pauses to the queue, because records that were polled
+	 * already must wait, too.
+	 */
 	private void tellContainerPauses() {
 		this.pauses.ifChanged(this.side::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
 	}
 
-	/** Pauses partitions for the container; at once, since it may check. */
+	/**
+	 * Pauses partitions for the container. This takes effect at once, because the
+	 * container may check it.
+	 */
 	public void pause(Collection<TopicPartition> partitions) {
 		this.pauses.add(partitions);
 		apply();
@@ -75,6 +83,10 @@ public final class PausedPartitions {
 		return this.pauses.byContainer();
 	}
 
+	/**
+	 * Sets the partitions in which no record may start because the consumer has lost
+	 * contact with its group.
+	 */
 	public void cutOff(Set<TopicPartition> partitions) {
 		if (!partitions.equals(this.cutOff)) {
 			this.cutOff = OrderedCopy.of(partitions);

@@ -17,8 +17,9 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 
 /**
- * Begins and ends the partitions of one consumer, together with their side partitions.
- * <em>Consumer thread only.</em>
+ * Starts and ends the partitions of one consumer when they are assigned, revoked or lost.
+ * The owner of a source partition also reads its side and schedule partitions, so these
+ * end together with it. <em>Consumer thread only.</em>
  */
 public final class RebalanceHandler {
 
@@ -38,6 +39,7 @@ public final class RebalanceHandler {
 
 	private final PausedPartitions pauses;
 
+	/** Refreshes the snapshots that operators see. */
 	private final Runnable snapshot;
 
 	public RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake, SidePartitions side,
@@ -52,7 +54,10 @@ public final class RebalanceHandler {
 		this.snapshot = snapshot;
 	}
 
-	/** Follows a new placement of the side partitions. */
+	/**
+	 * Starts and ends side and schedule partitions, if those that this consumer should
+	 * read have changed.
+	 */
 	public void followPlacement(long nowNanos) {
 		this.side.follow(this::revoked, this::begin, nowNanos);
 	}
@@ -66,6 +71,8 @@ public final class RebalanceHandler {
 
 	public void assigned(Collection<TopicPartition> partitions) {
 		List<TopicPartition> orphans = this.side.among(partitions);
+		// The group itself assigns side partitions whose source topic is missing. The
+		// second consumer must stop reading them first.
 		if (!orphans.isEmpty()) {
 			revoked(orphans);
 		}
@@ -86,7 +93,10 @@ public final class RebalanceHandler {
 		this.queue.regrouped();
 	}
 
-	/** Usually known without a request. Returns 0 if the broker does not answer. */
+	/**
+	 * Number of partitions of a topic, which the client usually knows without a request.
+	 * Returns 0 if the broker does not answer.
+	 */
 	private int partitionsOf(String topic) {
 		try {
 			return this.consumer.partitionsFor(topic, Duration.ofSeconds(5)).size();
@@ -99,8 +109,8 @@ public final class RebalanceHandler {
 	}
 
 	/**
-	 * Restarts partitions after a seek. Without names, all of them, as in Kafka's
-	 * consumer.
+	 * Restarts partitions after a seek. An empty collection means all source partitions,
+	 * as in Kafka's consumer.
 	 */
 	public void restart(Collection<TopicPartition> partitions) {
 		List<TopicPartition> all = this.intake.partitions()
@@ -111,14 +121,17 @@ public final class RebalanceHandler {
 		(partitions.isEmpty() ? all : partitions).forEach(this.starter::restart);
 	}
 
-	/** Hands over revoked partitions, and those that go with them. */
+	/**
+	 * Drains and commits revoked partitions, together with their side and schedule
+	 * partitions.
+	 */
 	public void revoked(Collection<TopicPartition> revoked) {
 		revoked(revoked, () -> {
 		});
 	}
 
 	/**
-	 * Hands over revoked partitions, with a callback before their commit.
+	 * Drains and commits revoked partitions, with a callback before their commit.
 	 * @param afterCalls runs between their last call and their last commit; must not
 	 * throw
 	 */
@@ -140,8 +153,8 @@ public final class RebalanceHandler {
 	}
 
 	/**
-	 * Hands over all partitions before the consumer leaves its group. Must not throw: the
-	 * consumer has to be closed, or its sockets leak.
+	 * Drains and commits all partitions before the consumer leaves its group. Must not
+	 * throw, because the consumer has to be closed, or its sockets leak.
 	 */
 	public void leave(Runnable afterCalls) {
 		try {

@@ -19,8 +19,11 @@ import io.queuestarter.internal.engine.consumer.client.JoinedConsumer;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 
 /**
- * Finds the side and schedule partitions that go with the source partitions of one
- * consumer. <em>Consumer thread only.</em>
+ * Tracks the side and schedule partitions that one consumer reads, and assigns them to a
+ * second Kafka consumer outside the group. The queue's <em>placement</em> maps each such
+ * partition to a source partition. The owner of that source partition reads it, so that a
+ * moved record keeps the order and the pause of its source. <em>Consumer thread
+ * only.</em>
  */
 public final class SidePartitions {
 
@@ -30,12 +33,15 @@ public final class SidePartitions {
 
 	private final JoinedConsumer consumer;
 
+	/** The partitions that the group has assigned to this consumer. */
 	private final Set<TopicPartition> sources = new HashSet<>();
 
-	/** For each partition that is read, the source partition that it goes with. */
+	/** For each side or schedule partition that is read, its source partition. */
 	private final Map<TopicPartition, TopicPartition> read = new HashMap<>();
 
-	/** The places that were followed last, or null if the sources have changed since. */
+	/**
+	 * The placement that was applied last, or null if the assignment has changed since.
+	 */
 	private @Nullable Map<TopicPartition, TopicPartition> followed;
 
 	private boolean hasFailed;
@@ -52,12 +58,12 @@ public final class SidePartitions {
 		this.followed = null;
 	}
 
-	/** Those of some partitions that are read beside the member. */
+	/** Returns those of the given partitions that the second consumer reads. */
 	List<TopicPartition> among(Collection<TopicPartition> partitions) {
 		return partitions.stream().filter(this.read::containsKey).toList();
 	}
 
-	/** Adds the partitions that go with some source partitions. */
+	/** Returns the given partitions together with their side and schedule partitions. */
 	List<TopicPartition> with(Collection<TopicPartition> partitions) {
 		List<TopicPartition> all = new ArrayList<>(partitions);
 		this.read.forEach((partition, source) -> {
@@ -68,7 +74,11 @@ public final class SidePartitions {
 		return all;
 	}
 
-	/** The schedule partitions keep the time for all sources, so they pause last. */
+	/**
+	 * Returns paused source partitions together with the partitions that pause with them.
+	 * A schedule partition holds records of all source partitions, so it pauses only if
+	 * all of this consumer's are paused.
+	 */
 	List<TopicPartition> pausedWith(Set<TopicPartition> paused) {
 		if (paused.isEmpty()) {
 			return List.of();
@@ -80,7 +90,7 @@ public final class SidePartitions {
 		return all;
 	}
 
-	/** Partitions of any kind were handed over. */
+	/** Forgets source, side or schedule partitions that were revoked or lost. */
 	void ended(Collection<TopicPartition> partitions) {
 		partitions.forEach(this.sources::remove);
 		this.followed = null;
@@ -89,16 +99,16 @@ public final class SidePartitions {
 		}
 	}
 
-	/** The consumer leaves its group. */
+	/** Forgets all partitions, because the consumer leaves its group. */
 	public void endAll() {
 		this.sources.clear();
 		ended(List.copyOf(this.read.keySet()));
 	}
 
 	/**
-	 * Starts and stops reading if the places have changed.
-	 * @param stop hands over partitions, and calls {@link #ended}
-	 * @param start takes over partitions
+	 * Starts and stops reading partitions if the placement or the assignment has changed.
+	 * @param stop drains and commits partitions, and calls {@link #ended}
+	 * @param start starts partitions from their commits
 	 */
 	void follow(Consumer<List<TopicPartition>> stop, Consumer<List<TopicPartition>> start, long nowNanos) {
 		Map<TopicPartition, TopicPartition> places = this.queue.sideTopics().places();
@@ -107,7 +117,8 @@ public final class SidePartitions {
 		}
 		Map<TopicPartition, TopicPartition> wanted = new HashMap<>(places);
 		wanted.values().retainAll(this.sources);
-		// The member itself reads the topics of a source that was missing.
+		// If a source topic is missing, the group assigns its side and schedule
+		// partitions, and the main consumer reads them.
 		wanted.keySet().removeAll(this.sources);
 		List<TopicPartition> gone = this.read.keySet().stream().filter((old) -> !wanted.containsKey(old)).toList();
 		if (!gone.isEmpty()) {
@@ -124,7 +135,10 @@ public final class SidePartitions {
 		}
 	}
 
-	/** The source partitions go on if no further consumer can be created. */
+	/**
+	 * Assigns partitions to the second consumer. Returns false if that consumer cannot be
+	 * created, so that the source partitions continue without it.
+	 */
 	private boolean open(Set<TopicPartition> partitions, long nowNanos) {
 		if (this.hasFailed && nowNanos - this.failedNanos < PAUSE_NANOS) {
 			return false;

@@ -22,12 +22,13 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 
 /**
- * Lets side and schedule topics follow a source that starts at its end, under an explicit
- * {@code auto.offset.reset=latest}. <em>Consumer thread only.</em>
+ * Skips the old copies in side and schedule topics when their source topic starts at its
+ * end, under an explicit {@code auto.offset.reset=latest}. Otherwise old records would be
+ * skipped in the source, but would run from these topics. <em>Consumer thread only.</em>
  */
 /*
- * Copies are skipped only while the group has no commit for their source. That must never
- * hit a copy that another member has just written. So no record of such a source is
+ * Copies are skipped only while the group has no commit for their source. A copy that
+ * another member has just written must never be skipped. So no record of such a source is
  * admitted before its first commit is stored.
  */
 final class SideTopicReset {
@@ -52,7 +53,8 @@ final class SideTopicReset {
 	 * Skips the old copies, if the group has no commit of their source. Waits for the
 	 * broker.
 	 * @param partitions source partitions without a commit
-	 * @param fromBeginning those of them that are new, so that nothing may be skipped
+	 * @param fromBeginning partitions that are new; no copy of their topics may be
+	 * skipped
 	 */
 	void started(List<TopicPartition> partitions, Set<TopicPartition> fromBeginning) {
 		this.uncommitted.addAll(partitions);
@@ -64,7 +66,8 @@ final class SideTopicReset {
 			return;
 		}
 		try {
-			// Fixes the ends now, so that records which arrive during the search run.
+			// Resolves the lazy seek to the end now, so that records which arrive during
+			// the search for copies still run.
 			partitions.forEach((partition) -> this.consumer.position(partition, TIMEOUT));
 			this.queue.copiesToSkip(sources).forEach(this::skip);
 		}

@@ -77,7 +77,11 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 		return progress;
 	}
 
-	/** With a leader epoch, Kafka's client finds the point of a truncation itself. */
+	/**
+	 * Whether the partition continues at the end of its log if the commit lies beyond
+	 * that end. A commit with a leader epoch is left to Kafka's client, which finds the
+	 * point of a truncation itself.
+	 */
 	private boolean mayStartAtEnd(TopicPartition partition, OffsetAndMetadata commit) {
 		return this.reset.isLatest() && commit.leaderEpoch().isEmpty() && this.topics.lifeOf(partition) == 0
 				&& this.queue.sideTopics().role(partition.topic()).allowsSkipping();
@@ -103,7 +107,11 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 				committed.leaderEpoch().orElse(-1), text.map(AckedSetText::mark).orElse(CrashMark.NONE));
 	}
 
-	/** A recreated topic has no commit either, nor has that of another cluster. */
+	/**
+	 * The remembered progress of a partition that this instance lost before its first
+	 * commit. The topic id is checked, because a recreated topic or a topic of another
+	 * cluster has no commit either.
+	 */
 	Progress recallUncommitted(TopicPartition partition) {
 		PartitionMemory.Uncommitted known = this.queue.memory().takeUncommitted(partition);
 		return (known != null && this.topics.isStill(partition, known.topic(), known.life())) ? known.progress()
