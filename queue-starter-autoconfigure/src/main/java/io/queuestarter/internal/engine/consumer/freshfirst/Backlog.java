@@ -7,11 +7,12 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * The old records of a partition whose new ones go first.
+ * A snapshot of the old records that {@code fresh-first} has jumped over in one
+ * partition, and that are processed beside the new records.
  *
  * @param records number of old records that are left; 0 for an ordinary partition
- * @param unread offsets of those that are not polled yet
- * @param perSecond number by which they shrink each second, lately
+ * @param unread offsets of the old records that are not polled yet
+ * @param perSecond recent number of old records that are finished per second
  * @param newSince time since which the next new record waits, or {@code null} if none
  * does
  * @param threatenedSince time since which old records go first because retention may

@@ -20,42 +20,49 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 
 /**
- * Watches the old records of one partition: how old, how many, and whether retention
- * threatens them. <em>Consumer thread only.</em>
+ * Measures the backlog of one partition for {@code fresh-first}, which <em>jumps</em> to
+ * the end of the log and leaves the old records as a gap. It tracks when another jump is
+ * allowed, how fast the backlog shrinks, and whether retention threatens it. With a
+ * retention of ten hours, the backlog is threatened once its oldest record is five hours
+ * old, and until that age is below four hours. <em>Consumer thread only.</em>
  */
 final class BacklogTracker {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(FreshFirst.class);
 
 	/**
-	 * Share of the retention from which the backlog goes first; all slots need time, too.
+	 * Used share of the retention from which the backlog goes first. It is well below 1,
+	 * because the backlog takes time even with all slots.
 	 */
 	private static final double THREAT = 0.5;
 
-	/** Share below which new records go first again. */
+	/** Used share of the retention below which new records go first again. */
 	private static final double SAFE = 0.4;
 
-	/** Time in which older samples of the pace lose most of their weight. */
+	/** Time in which older samples of the throughput lose most of their weight. */
 	private static final double PACE_SECONDS = 10;
 
 	private final OwnedPartition partition;
 
-	/** Time of the last jump, and the offset at which it has continued. */
+	/** Time of the last jump. */
 	private Instant jumped = Instant.EPOCH;
 
+	/** Offset at which the partition continued after the last jump, or -1. */
 	private long jumpedTo = -1;
 
 	private @Nullable Instant threatenedSince;
 
+	/** Moving average of the record size, over about 20 samples. */
 	private double recordBytes;
 
 	private long left;
 
 	private long lookedNanos;
 
-	/** Sums of the samples, weighted by their age. */
+	/** Number of finished old records, in which earlier samples count less. */
 	private double finished;
 
+	/** The time that these records took, weighted in the same way. */
 	private double seconds;
 
 	BacklogTracker(OwnedPartition partition) {
@@ -68,14 +75,18 @@ final class BacklogTracker {
 		this.left = left();
 	}
 
-	/** If no record has started since the last jump, another would only use up a gap. */
+	/**
+	 * Whether a record has started since the last jump. If not, another jump would only
+	 * use up one of the limited number of gaps.
+	 */
 	boolean hasMovedOn(RangeSplit cut) {
 		return cut.from() > this.jumpedTo;
 	}
 
 	/**
-	 * Records may arrive with old timestamps. The time between jumps doubles with each
-	 * gap, so that those do not use up the gaps at once.
+	 * Whether enough time has passed for another jump. That time starts at 500 ms and
+	 * doubles with each gap, up to {@code maxAge}. Otherwise records that arrive with old
+	 * timestamps would use up the allowed gaps at once.
 	 */
 	boolean hasRested(Duration after, Instant now) {
 		Duration rest = Duration.ofMillis(500L << this.partition.ranges().gaps().size());
@@ -83,8 +94,8 @@ final class BacklogTracker {
 	}
 
 	/**
-	 * Time since which the next new record waits, or null. The first one after a jump is
-	 * an old one.
+	 * Time since which the next new record waits, or null. The first record after a jump
+	 * was in the log before, so it counts from the time of the jump.
 	 */
 	@Nullable Instant newSince() {
 		Next next = Next.of(this.partition.reading());
@@ -99,8 +110,8 @@ final class BacklogTracker {
 	}
 
 	/**
-	 * Takes a sample.
-	 * @param log the log, or {@code null} while the oldest records go first anyway
+	 * Updates the throughput, and whether retention threatens the backlog.
+	 * @param log bounds of the log, or {@code null} while {@code fresh-first} is off
 	 */
 	void look(@Nullable LogBounds log, Instant now, long nowNanos) {
 		boolean wasBehind = this.left > 0;
@@ -116,7 +127,8 @@ final class BacklogTracker {
 			this.threatenedSince = null;
 		}
 		else if (oldest != null && log.start() >= 0) {
-			// Otherwise the last state holds, until the next record or the log is known.
+			// While the oldest record or the start of the log is unknown, the last
+			// result stays.
 			this.recordBytes += (oldest.bytes() - this.recordBytes) / ((this.recordBytes > 0) ? 20 : 1);
 			double used = log.retentionUsed(Duration.between(oldest.time(), now), oldest.offset(), this.recordBytes);
 			boolean isThreatened = used >= (isThreatened() ? SAFE : THREAT);
@@ -140,7 +152,11 @@ final class BacklogTracker {
 				? ranges.unread().count() + ranges.sum((range) -> range.isBacklog() ? range.outstanding() : 0) : 0;
 	}
 
-	/** In an outage, the oldest records are parked and wait in no line. */
+	/**
+	 * Returns the timestamp of the head if it is parked by an outage pause, and otherwise
+	 * {@code since}. Parked records are in no dispatcher queue, so their age would be
+	 * missed.
+	 */
 	static @Nullable Instant withParked(OwnedPartition partition, @Nullable Instant since) {
 		Delivery head = partition.reading().ledger().head();
 		boolean isParked = head != null && head.waitsFor() == WaitReason.OUTAGE && head.timestamp() > 0
@@ -155,7 +171,8 @@ final class BacklogTracker {
 	}
 
 	/**
-	 * The oldest record of a range that waits for a slot or for room.
+	 * The oldest record that waits for a slot or to enter the ledger, among the new
+	 * records or in a gap.
 	 */
 	private record Next(long offset, Instant time, int bytes) {
 

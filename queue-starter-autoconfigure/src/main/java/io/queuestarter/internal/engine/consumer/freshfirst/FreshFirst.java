@@ -26,9 +26,14 @@ import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * The rule of {@code fresh-first}: a partition whose next record is too old continues at
- * its end, and leaves a gap for the {@link GapReader}. While the rule is off, or
- * retention threatens a gap, the oldest records go first. <em>Consumer thread only.</em>
+ * Implements {@code fresh-first}, so that new records do not wait behind a backlog. If
+ * the next record of a partition is too old, the partition <em>jumps</em> to the end of
+ * its log. For example, a partition at offset 100 whose last record is 9,000 continues at
+ * 9,000. The offsets 100 to 8,999 become a gap, which the {@link GapReader} reads beside
+ * the new records. Both parts are <em>ranges</em>, each with its own ledger.
+ * <p>
+ * While the setting is off, or retention threatens a gap, the oldest records go first.
+ * <em>Consumer thread only.</em>
  */
 public final class FreshFirst {
 
@@ -36,7 +41,10 @@ public final class FreshFirst {
 
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-	/** Bounds the gaps of a partition, and the ledgers that wait for a few records. */
+	/**
+	 * Maximum number of ranges of a partition. That includes ranges that are read
+	 * completely, and only wait for their last records.
+	 */
 	private static final int MOST_STRETCHES = 16;
 
 	private final ConsumerHost queue;
@@ -51,7 +59,7 @@ public final class FreshFirst {
 
 	private final Map<OwnedPartition, BacklogTracker> watched = new LinkedHashMap<>();
 
-	/** Partitions whose next record was too old at the last look. */
+	/** Partitions whose next record was too old at the last regular check. */
 	private Set<OwnedPartition> late = Set.of();
 
 	private long lookedNanos;
@@ -73,7 +81,9 @@ public final class FreshFirst {
 		boolean isIdle = after == null && this.watched.isEmpty() && this.intake.split().isEmpty();
 		long nowNanos = this.time.nanoTime();
 		boolean isDue = nowNanos - this.lookedNanos >= INTERVAL_NANOS;
-		// The first records of a partition wait for a commit, and need not start at all.
+		// The first records after an assignment wait for the commit of a crash mark.
+		// Check early in that time, so that the partition can jump before old records
+		// start.
 		if (isIdle || !this.queue.arePausesKnown()
 				|| !(isDue || this.intake.feed().busy().stream().anyMatch(RangeReader::isHeldBack))) {
 			return false;
@@ -100,6 +110,7 @@ public final class FreshFirst {
 		return !cuts.isEmpty() && jump(cuts);
 	}
 
+	/** Updates which partitions have a tracker, and samples the backlog of each. */
 	private void watch(boolean isOn, Instant now, long nowNanos) {
 		this.watched.keySet()
 			.removeIf((partition) -> this.intake.partition(partition.id()) != partition
@@ -115,6 +126,7 @@ public final class FreshFirst {
 			.forEach((partition, catchUp) -> catchUp.look(isOn ? this.queue.log(partition.id()) : null, now, nowNanos));
 	}
 
+	/** Sets whether the new records or the gaps of a partition go first. */
 	private void order(OwnedPartition partition, boolean isFreshFirst) {
 		partition.ranges().freshFirst(isFreshFirst, false);
 		partition.reading().hold(!isFreshFirst && !partition.ranges().gaps().isEmpty());
@@ -125,14 +137,19 @@ public final class FreshFirst {
 			.forEach((gap) -> gap.queues().yieldToOthers(isFreshFirst));
 	}
 
-	/** While no record can run, new ones would only grow old, too. */
+	/**
+	 * A paused partition does not jump, because its new records would only grow old, too.
+	 */
 	private boolean mayJump(OwnedPartition partition, Set<TopicPartition> paused) {
 		PartitionRanges ranges = partition.ranges();
 		return ranges.all().size() < MOST_STRETCHES && partition.reading().isPlaced() && !ranges.suspects().exist()
 				&& !ranges.last().queues().isPaused() && !paused.contains(partition.id()) && !this.queue.isHalted();
 	}
 
-	/** Fewer records may all start at once, so they get until the next look. */
+	/**
+	 * Whether more records wait than there are slots, so that the partition jumps at
+	 * once. Fewer records may all start together, so they get time until the next check.
+	 */
 	private boolean isLong(RangeReader reading) {
 		return reading.pending().size() + this.positions.lag(reading.id()) > this.queue.slots();
 	}
@@ -141,7 +158,8 @@ public final class FreshFirst {
 		RangeReader reading = partition.reading();
 		RangeSplit cut = new RangeSplit(reading.range());
 		if (!cut.fits()) {
-			// It fits once the waiting records have run, unless further ones keep coming.
+			// The commit metadata cannot describe the split before the waiting records
+			// have run. So admit no further records meanwhile.
 			reading.hold(reading.range().queues().isMoving());
 			partition.ranges().freshFirst(true, reading.isHeld());
 		}
@@ -152,8 +170,9 @@ public final class FreshFirst {
 	}
 
 	/**
-	 * The last record goes with the new ones: only a settled offset marks the end of a
-	 * gap in the commit metadata.
+	 * Moves partitions to the last record of their logs, and returns whether any has
+	 * jumped. That record counts as new, because only a settled offset can mark the end
+	 * of a gap in the commit metadata.
 	 */
 	private boolean jump(Map<TopicPartition, RangeSplit> cuts) {
 		boolean hasJumped = false;
@@ -161,7 +180,8 @@ public final class FreshFirst {
 			OwnedPartition partition = this.intake.present(end.getKey());
 			RangeSplit cut = Objects.requireNonNull(cuts.get(end.getKey()));
 			long offset = end.getValue() - 1;
-			// A log that went back must be noticed by the next poll.
+			// Do not jump if the log was truncated, because the next poll must notice
+			// that.
 			long position = this.positions.of(partition.id());
 			long expected = partition.reading().expected();
 			if (offset > cut.from() && end.getValue() >= expected && (position < 0 || position >= expected)) {
@@ -178,8 +198,9 @@ public final class FreshFirst {
 	}
 
 	/**
-	 * Longest poll. One that brings partitions with gaps returns no record, because they
-	 * wait for a seek.
+	 * Maximum duration of the next poll. It is short while partitions with gaps may be
+	 * assigned, because these return no record before a seek, which follows only after
+	 * the poll.
 	 */
 	public long nanosUntilLook() {
 		boolean mayGetGaps = this.queue.freshFirst() != null || !this.queue.arePausesKnown();

@@ -35,9 +35,11 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
- * Reads the gaps of one consumer's partitions, one gap of each at a time. Its Kafka
- * consumer never joins the group, and exists only while there are gaps. <em>Consumer
- * thread only.</em>
+ * Reads the gaps of one consumer's partitions: the old records that {@code fresh-first}
+ * has jumped over. It reads one gap of each partition at a time, while the main consumer
+ * reads the new records. Its own Kafka consumer never joins the group, and exists only
+ * while it is needed. After a failure, that consumer is closed, and opened again five
+ * seconds later. <em>Consumer thread only.</em>
  */
 public final class GapReader {
 
@@ -45,18 +47,24 @@ public final class GapReader {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+	/** Time without requests for end offsets after such a request has timed out. */
 	private static final Duration ASK_AGAIN = Duration.ofSeconds(15);
 
+	/**
+	 * Time for which the consumer stays open without a gap, after a request for end
+	 * offsets.
+	 */
 	private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
 	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	/**
-	 * One thread polls this consumer and the member, so the member must not wait for
-	 * long.
+	 * Time between two polls while a gap is fetched. One thread polls both consumers, so
+	 * the main consumer must not block for longer.
 	 */
 	private static final long FETCHING_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+	/** Time between two polls while no gap is fetched. */
 	private static final long PAUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
 	private final ConsumerHost queue;
@@ -92,8 +100,8 @@ public final class GapReader {
 	}
 
 	/**
-	 * Asks for the ends of partitions, which shows that the reader works. Those without
-	 * an answer are left out.
+	 * Requests the end offsets of partitions before a jump. That also proves that this
+	 * reader works. Partitions without an answer are left out.
 	 */
 	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
 		if (isIdle() || this.time.nanoTime() - this.askFromNanos < 0) {
@@ -133,8 +141,8 @@ public final class GapReader {
 		this.intake.split().forEach(this::choose);
 		this.nanosUntilLook = this.feed.readings().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
 		if (this.feed.readings().isEmpty()) {
-			// A partition that cannot jump yet must not open a connection for each
-			// attempt.
+			// The consumer stays open briefly, so that a partition that cannot jump yet
+			// does not open a connection for each try.
 			if ((this.connection != null && this.time.nanoTime() - this.askedNanos > LINGER_NANOS) || hasRested()) {
 				close();
 				this.queue.gapsRead(null);
@@ -152,8 +160,9 @@ public final class GapReader {
 	}
 
 	/**
-	 * The oldest gap is read, after two exceptions: the first records of a new one show
-	 * whether the log was truncated, and restored offsets take commit metadata.
+	 * Chooses the gap to read, which is usually the oldest. A new gap goes first, because
+	 * its first records show whether the log was truncated. Next comes a gap with settled
+	 * offsets ahead, because these take up commit metadata until they are passed.
 	 */
 	private void choose(OwnedPartition partition) {
 		RangeReader current = partition.gap();
@@ -200,8 +209,9 @@ public final class GapReader {
 	}
 
 	/**
-	 * Later records cannot have an earlier leader epoch, unless the log was truncated
-	 * since they were read.
+	 * Accepts the polled records of a gap, unless the log was truncated. That shows as an
+	 * offset below the expected offset, or as a leader epoch above that of records which
+	 * were read after the gap.
 	 */
 	private void accept(OwnedPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
 		RangeReader reading = Objects.requireNonNull(partition.gap());
@@ -248,7 +258,8 @@ public final class GapReader {
 	}
 
 	/**
-	 * Whether a failure no longer matters, because nothing has needed the reader since.
+	 * Forgets a failure if no further failure has followed in the five seconds after its
+	 * back-off. Returns whether it did.
 	 */
 	private boolean hasRested() {
 		boolean isOver = this.hasFailed && this.time.nanoTime() - this.restUntilNanos > PAUSE_NANOS;
