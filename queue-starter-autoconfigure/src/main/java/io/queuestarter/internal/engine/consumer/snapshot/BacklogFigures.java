@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.consumer.freshfirst.Backlog;
 
 /**
- * How {@code fresh-first} is doing, on one instance or on all.
+ * The progress of {@code fresh-first} for operators, on one instance or on all.
  *
- * @param backlog number of old records that are read beside new ones
- * @param secondsLeft time until they are finished at their recent pace, or {@code null}
- * if that is unknown
+ * @param backlog number of old records that are read beside new records
+ * @param secondsLeft time until they are finished at their recent throughput, or {@code
+ * null} if that is unknown
  * @param ageSeconds time for which the oldest waiting new record has waited
  */
 public record BacklogFigures(long backlog, @Nullable Double secondsLeft, double ageSeconds) {
@@ -22,11 +22,8 @@ public record BacklogFigures(long backlog, @Nullable Double secondsLeft, double 
 	public static final BacklogFigures NONE = new BacklogFigures(0, 0.0, 0);
 
 	/**
-	 * Sums up the partitions of an instance. They share its slots, so they share the
-	 * pace.
-	 * @param views the partitions
-	 * @param now current time
-	 * @return the figures
+	 * Sums up the partitions of an instance. The time left follows from their total
+	 * throughput, because they share the slots.
 	 */
 	public static BacklogFigures of(List<PartitionView> views, Instant now) {
 		long records = 0;
@@ -44,9 +41,7 @@ public record BacklogFigures(long backlog, @Nullable Double secondsLeft, double 
 	}
 
 	/**
-	 * Adds another instance. The slower one decides the time.
-	 * @param other its figures
-	 * @return those of both
+	 * Adds the figures of another instance. The time left is that of the slower instance.
 	 */
 	public BacklogFigures plus(BacklogFigures other) {
 		double age = Math.max(this.ageSeconds, other.ageSeconds);

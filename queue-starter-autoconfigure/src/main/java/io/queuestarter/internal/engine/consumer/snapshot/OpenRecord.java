@@ -39,18 +39,10 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		@Nullable WaitReason waitsFor, @Nullable Duration running, int attempt, @Nullable String error,
 		@Nullable String decision, @Nullable Instant nextAttempt, Supplier<List<String>> stack) {
 
-	/**
-	 * Offset of the record.
-	 * @return the offset
-	 */
 	public long offset() {
 		return this.record.offset();
 	}
 
-	/**
-	 * Timestamp of the record.
-	 * @return the time
-	 */
 	public Instant timestamp() {
 		return Instant.ofEpochMilli(this.record.timestamp());
 	}
@@ -73,6 +65,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);
 	}
 
+	/** Stands in for a waiting record whose content was dropped to save memory. */
 	private static ConsumerRecord<byte[], byte[]> outline(Delivery delivery) {
 		TopicPartition partition = delivery.range().partition();
 		return new ConsumerRecord<>(partition.topic(), partition.partition(), delivery.offset(), delivery.timestamp(),

@@ -21,8 +21,9 @@ import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * The records of one partition that are polled and not settled, as they are at the time
- * of a call. <em>Thread-safe.</em>
+ * Lets other threads inspect and pause the polled, unsettled records of one partition, on
+ * behalf of operators. Each call sees the records as they are at that time. A
+ * {@link Delivery} is such a record with its state. <em>Thread-safe.</em>
  */
 public final class OpenRecords {
 
@@ -30,9 +31,12 @@ public final class OpenRecords {
 
 	private final PartitionRanges ranges;
 
-	/** As of the snapshot. */
+	/** The offsets in gaps that were not polled when this object was created. */
 	private final OffsetRanges unread;
 
+	/**
+	 * The range with the newest offsets at that time. A new gap starts another range.
+	 */
 	private final PartitionRange last;
 
 	private final TimeSource time;
@@ -44,17 +48,12 @@ public final class OpenRecords {
 		this.time = time;
 	}
 
-	/**
-	 * Partition of the records.
-	 * @return topic and number
-	 */
 	public TopicPartition partition() {
 		return this.last.partition();
 	}
 
 	/**
-	 * Whether records are held back because of crashes.
-	 * @return {@code true} during the search for a deadly record
+	 * Whether records are held back by the search for a record that crashes the process.
 	 */
 	public boolean hasSuspects() {
 		return this.ranges.suspects().exist();
@@ -69,9 +68,7 @@ public final class OpenRecords {
 	}
 
 	/**
-	 * Finds a record.
-	 * @param offset offset of the record
-	 * @return the record, or {@code null} if it is settled or not polled yet
+	 * Finds the record at an offset. Returns null if it is settled or not polled yet.
 	 */
 	public @Nullable Delivery find(long offset) {
 		List<Delivery> found = new ArrayList<>(1);
@@ -84,9 +81,8 @@ public final class OpenRecords {
 	}
 
 	/**
-	 * Records that hold up the watermark or will do so next.
-	 * @param most maximum number of records
-	 * @return the records, lowest offset first
+	 * The unsettled records with the lowest offsets, in order. They hold the watermark,
+	 * or will do so next.
 	 */
 	public List<OpenRecord> first(int most) {
 		List<Delivery> first = new ArrayList<>();
@@ -99,10 +95,7 @@ public final class OpenRecords {
 			.toList();
 	}
 
-	/**
-	 * Counts the records that wait.
-	 * @param counts numbers by reason, to which they are added
-	 */
+	/** Adds the numbers of waiting records to the given counts, by reason. */
 	public void countWaiting(Map<WaitReason, Integer> counts) {
 		this.ranges.forEachOutstanding((delivery) -> {
 			WaitReason reason = delivery.waitsFor();
@@ -126,10 +119,8 @@ public final class OpenRecords {
 	}
 
 	/**
-	 * Draws the partition as a row of cells, each for the same number of offsets.
-	 * @param from first offset
-	 * @param end offset after the last one
-	 * @return the state of each cell, at most 200
+	 * Summarizes the offsets from {@code from} to {@code end}, exclusive, as a row of at
+	 * most 200 cells for display. With 1,000 offsets, each cell stands for five.
 	 */
 	public List<Cell> cells(long from, long end) {
 		int number = (int) Math.min(Math.max(0, end - from), MOST_CELLS);
@@ -152,26 +143,29 @@ public final class OpenRecords {
 
 	/**
 	 * Pauses or continues the partition. Records in flight finish, and no other starts.
-	 * @param isPaused whether to start none
 	 */
 	public void pause(boolean isPaused) {
 		this.ranges.all().forEach((range) -> range.queues().pause(isPaused));
 	}
 
-	/** From this offset on, a settled record may still lack its acknowledgement. */
+	/**
+	 * The lowest offset at which a settled record may still lack its listener's
+	 * acknowledgement.
+	 */
 	public long firstUnacknowledged() {
 		return this.ranges.unacknowledged().first();
 	}
 
 	/**
-	 * Lets copies enter the ledger without their wait, and keeps them due if they move.
+	 * Ends the retry delays of the copies that were written before a cut-off. They enter
+	 * the ledger without waiting, and stay due if they move to another topic.
 	 */
 	public void endStoredRetryDelays(RetryCutOff cutOff) {
 		this.ranges.endRetryDelays(cutOff);
 	}
 
 	/**
-	 * State of a cell: the last one that applies to any of its records.
+	 * State of a cell. If its records differ, the constant that is declared last wins.
 	 */
 	public enum Cell {
 

@@ -12,7 +12,8 @@ import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
- * Snapshot of a partition for operators.
+ * Snapshot of a partition for operators. Meters, findings and endpoints read it, because
+ * only the consumer thread may read the partition itself.
  *
  * @param partition topic and number
  * @param scheduled whether it is the partition of a schedule topic
@@ -30,12 +31,13 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param outstanding number of tracked records that are not settled
  * @param outstandingByLane outstanding records of each served lane, by index
  * @param head record that holds the watermark, or {@code null} if none does
- * @param waitsSince timestamp of the record that has waited longest for a slot, or
- * {@code null} if none waits or it is no source partition
+ * @param waitsSince timestamp of the record that has waited longest for a slot, or {@code
+ * null} if none waits or this is no source partition
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
- * @param held whether an operator has paused it
- * @param excused time of the last snapshot in which no fault held the watermark
- * @param old its old records, while new ones go first
+ * @param held whether an operator has paused the partition
+ * @param excused last time at which the watermark waited for a reason that is no fault,
+ * such as a pause; only the time after it counts as stuck
+ * @param old the old records that {@code fresh-first} has jumped over
  * @param settledAhead number of offsets from {@code next} on that an earlier owner has
  * settled
  */
@@ -45,26 +47,17 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held, Instant excused, Backlog old,
 		long settledAhead) {
 
-	/**
-	 * Last committed offset.
-	 * @return the offset, or -1 if unknown
-	 */
+	/** Last committed offset, or -1 if unknown. */
 	public long committed() {
 		return this.commit.offset();
 	}
 
-	/**
-	 * Last known end of the log.
-	 * @return the offset, or -1 if unknown
-	 */
+	/** Last known end of the log, or -1 if unknown. */
 	public long end() {
 		return this.log.end();
 	}
 
-	/**
-	 * Fill level of the window.
-	 * @return a number from 0 to 1
-	 */
+	/** Fill level of the window, from 0 to 1. */
 	public double fill() {
 		return (double) this.tracked / this.window;
 	}
@@ -78,8 +71,9 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
-	 * Records that could run now. Those settled behind a scheduled record do not count.
-	 * @return the lag without the scheduled records, or 0 if it is unknown
+	 * Number of records that could run now: the lag without the scheduled records, or 0
+	 * if the lag is unknown. If a scheduled record holds the watermark, the settled
+	 * records after it do not count either.
 	 */
 	public long backlog() {
 		boolean isHeld = this.head != null && this.head.waitsFor() == WaitReason.SCHEDULE;
@@ -87,8 +81,7 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
-	 * Records that are not settled, in memory or in the log.
-	 * @return their number, with the scheduled ones
+	 * Number of unsettled records, in memory or in the log, including scheduled records.
 	 */
 	public long unfinished() {
 		long read = Math.max(this.next, Math.max(committed(), this.log.start()));
@@ -97,17 +90,16 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
-	 * Whether an offset was reached.
-	 * @param offset the offset
-	 * @return {@code false} if it is in a gap, or beyond the last polled record
+	 * Whether an offset was polled, so that it is neither in a gap nor beyond the last
+	 * polled record.
 	 */
 	public boolean isPolled(long offset) {
 		return offset < Math.max(this.next, committed()) && !this.old.unread().contains(offset);
 	}
 
 	/**
-	 * Records that must not run yet.
-	 * @return the scheduled ones, and those that wait for the delay of their queue
+	 * Number of records that must not run yet, because they are scheduled or wait for the
+	 * delay of their queue.
 	 */
 	public long early() {
 		return (this.delayedUntil != null && !this.scheduled) ? unfinished() - this.outstanding + notDue() : notDue();
@@ -116,8 +108,6 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	/**
 	 * Time for which a fault holds the watermark. A pause, an outage, a requested delay
 	 * and a backlog are no such faults.
-	 * @param now current time
-	 * @return the time, or zero
 	 */
 	public Duration stuckFor(Instant now) {
 		Instant since = this.excused.isAfter(this.unmovedSince) ? this.excused : this.unmovedSince;
@@ -125,14 +115,14 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 				: Duration.ZERO;
 	}
 
-	/** Why the watermark stands still, if it does. */
+	/** Why the watermark does not advance, if it is stalled. */
 	public StallReason waitsFor() {
 		return StallReason.of(this.head, this.paused, this.held);
 	}
 
 	/**
-	 * Records that are not due.
-	 * @return all of a schedule topic, otherwise the scheduled records in memory
+	 * Number of scheduled records: all unfinished records of a schedule partition, and
+	 * otherwise those that wait in memory.
 	 */
 	public long notDue() {
 		return this.scheduled ? unfinished() : this.scheduledInMemory;

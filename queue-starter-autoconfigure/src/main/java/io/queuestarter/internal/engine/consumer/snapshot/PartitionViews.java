@@ -35,8 +35,10 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 
 /**
- * Takes snapshots of one consumer's partitions for operators. <em>Consumer thread
- * only</em>, except {@link #latest()} and {@link #records()}.
+ * Takes snapshots of one consumer's partitions, at most every 200 ms unless the
+ * partitions change. Meters and endpoints read the snapshots, because other threads must
+ * not use the Kafka consumer or its ledgers. <em>Consumer thread only</em>, except
+ * {@link #latest()} and {@link #records()}.
  */
 public final class PartitionViews {
 
@@ -72,7 +74,10 @@ public final class PartitionViews {
 	/** Consumer thread only. */
 	private long takenNanos;
 
-	/** Consumer thread only; when each watermark last waited without a fault. */
+	/**
+	 * Consumer thread only; when each watermark last waited for a reason that is no
+	 * fault, such as a pause. Only the time since then counts as stuck.
+	 */
 	private final Map<OwnedPartition, Instant> excused = new WeakHashMap<>();
 
 	public PartitionViews(Consumer<?, ?> consumer, Intake intake, CommitSchedule commits, FreshFirst freshFirst,
@@ -125,6 +130,7 @@ public final class PartitionViews {
 		boolean isPaused = isPaused(partition);
 		boolean isHeld = ranges.last().queues().isPaused();
 		boolean isNext = partition.gap() == null || partition.gap().range() == ranges.first();
+		// It is no fault either if the oldest gap waits while another gap is read.
 		if (!StallReason.of(head, isPaused || !isNext, isHeld).isFault()) {
 			this.excused.put(partition, this.time.now());
 		}
@@ -145,8 +151,8 @@ public final class PartitionViews {
 	}
 
 	/**
-	 * When the next record runs; a schedule topic waits in steps, which nobody needs to
-	 * see.
+	 * When the next delayed record runs, or null. A record in a schedule topic waits in
+	 * several steps, so this is its scheduled time, not the end of the current step.
 	 */
 	private @Nullable Instant delayedUntil(RangeReader partition, long nanos) {
 		ConsumerRecord<?, ?> next = partition.nextPending();
@@ -157,6 +163,10 @@ public final class PartitionViews {
 		return this.time.now().plusNanos(Math.max(nanos, scheduled));
 	}
 
+	/**
+	 * Since when the oldest record has been due without getting a slot, or null if none
+	 * waits.
+	 */
 	private @Nullable Instant waitsSince(OwnedPartition partition, boolean isBehind) {
 		Stream<Long> pending = partition.readings()
 			.stream()
@@ -174,7 +184,8 @@ public final class PartitionViews {
 		if (oldest != null && oldest > 0) {
 			return Instant.ofEpochMilli(oldest).plus(partition.role().delay());
 		}
-		// Records without a timestamp, or not fetched yet.
+		// For records that have no timestamp or are not fetched yet, use the time at
+		// which the watermark last moved.
 		boolean waits = oldest != null || (isBehind && partition.ranges().first().ledger().tracked() == 0);
 		return waits ? partition.standsSince(true, this.time.now()) : null;
 	}
@@ -191,8 +202,9 @@ public final class PartitionViews {
 	}
 
 	/**
-	 * Offset to fetch next, or the largest one if it is not known yet. Then the consumer
-	 * would ask the broker, and could swallow a wakeup.
+	 * Offset to fetch next, or {@link Long#MAX_VALUE} if it is not known yet. The lag is
+	 * checked first, because the consumer would ask the broker for an unknown position,
+	 * and could swallow a wakeup.
 	 */
 	private long position(TopicPartition partition) {
 		try {

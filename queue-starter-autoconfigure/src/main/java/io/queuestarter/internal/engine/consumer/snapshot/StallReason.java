@@ -5,18 +5,24 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
- * Why the watermark of a partition stands still. Meters, findings and the page all read
- * it here.
+ * Why the watermark of a partition does not advance. The "first record" is the unsettled
+ * record at the watermark. Meters, findings and the web page all use this classification,
+ * so that they agree.
  */
 public enum StallReason {
 
 	/** An operator or the application has paused the partition or its first record. */
 	PAUSE,
 
-	/** The first record waits for a time that somebody has asked for. */
+	/**
+	 * The first record waits on purpose: for its scheduled time, a requested retry delay,
+	 * or its own zone.
+	 */
 	DELAY,
 
-	/** The same, but the records behind it are no longer fetched. */
+	/**
+	 * Like {@link #DELAY}, but a limit also stops the later records from being fetched.
+	 */
 	BLOCKING_DELAY,
 
 	/** The first record waits for the end of an outage. */
@@ -51,12 +57,12 @@ public enum StallReason {
 		};
 	}
 
-	/** Whether the time counts as stuck, in the meter and on the page. */
+	/** Whether the partition counts as stuck, in the meter and on the web page. */
 	public boolean isFault() {
 		return this == RECORD || this == FETCH;
 	}
 
-	/** Whether it may last for any time without a finding. */
+	/** Whether the stall may last for any time without causing a finding. */
 	public boolean isIntended() {
 		return this == PAUSE || this == DELAY;
 	}
