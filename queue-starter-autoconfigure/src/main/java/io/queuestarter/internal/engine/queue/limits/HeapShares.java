@@ -14,18 +14,20 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
  * Divides the heap equally among the queues of a process. There may be hundreds, whose
- * default limits would add up to gigabytes. A limit that is configured stays as it is.
+ * default limits would add up to gigabytes. With a heap of 1,200 MB and 50 queues, the
+ * buffer of each gets 2 MB. For <em>push queues</em>, which deliver to an endpoint, the
+ * heap also limits the requests in flight. A limit that is configured stays as it is.
  * <em>Thread-safe.</em>
  */
 public final class HeapShares {
 
 	/**
-	 * The shares add up to this part of the heap. A queue with a backlog takes about
-	 * three.
+	 * The shares add up to a twelfth of the heap. A queue with a backlog takes about
+	 * three times its share.
 	 */
 	private static final int SHARES_PART = 12;
 
-	/** The requests of push queues get this part of the heap. */
+	/** The requests of all push queues get an eighth of the heap. */
 	private static final int REQUESTS_PART = 8;
 
 	/** What a request and its connection take, besides the record. */
@@ -52,8 +54,8 @@ public final class HeapShares {
 	}
 
 	/**
-	 * Sets the queues that deliver to an endpoint. Running ones follow within a second.
-	 * @param ids their ids
+	 * Sets the ids of the push queues. Running queues adjust their limits within a
+	 * second.
 	 */
 	public synchronized void pushQueues(Collection<String> ids) {
 		this.pushQueues = OrderedCopy.of(ids);
@@ -89,7 +91,10 @@ public final class HeapShares {
 		this.shareBytes = this.heapBytes / SHARES_PART / Math.max(1, queues);
 	}
 
-	/** Most records in flight of a queue or lane. */
+	/**
+	 * Maximum number of records in flight of a queue or lane. Only the default of a push
+	 * queue is lowered to fit the heap.
+	 */
 	int maxInFlight(QueueSettings lane) {
 		int configured = lane.properties().dispatch().maxInFlight();
 		return lane.isDefault("dispatch.max-in-flight")

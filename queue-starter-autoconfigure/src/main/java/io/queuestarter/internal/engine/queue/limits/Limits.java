@@ -13,16 +13,19 @@ import io.queuestarter.setting.QueueProperties;
  * @param maxInFlight maximum number of records in flight on this instance
  * @param timeout maximum duration of an attempt
  * @param rate limits per second
- * @param rateOwner the lane that has the rate to itself; empty for that of the queue
- * @param freshFirst age from which records are a backlog, or {@code null} if the oldest
- * go first; the same in all lanes
+ * @param rateOwner name of the lane if it has its own rate; empty if it shares the rate
+ * of the queue
+ * @param freshFirst age of a waiting record from which its partition jumps to the newest
+ * records, or {@code null} if the oldest go first; the same in all lanes
  */
 public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rate, String rateOwner,
 		@Nullable Duration freshFirst) {
 
 	/**
 	 * The limits without changes by operators.
-	 * @param concurrency that of an adopted listener's container at its last start
+	 * @param concurrency for a {@code @KafkaListener} that was adopted as a queue, the
+	 * concurrency of its container at the last start; slots that were derived from the
+	 * concurrency scale with it
 	 */
 	public static Limits of(QueueSettings settings, HeapShares shares, int concurrency) {
 		long slots = shares.maxInFlight(settings);

@@ -10,25 +10,29 @@ import java.util.concurrent.TimeUnit;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 /**
- * The part of a group's rate that this instance may use. It has the part of its
- * partitions, lends what it does not need, and borrows what others lend.
- * <em>Thread-safe.</em>
+ * The part of a group-wide rate limit that this instance may use, from 0 to 1. Its own
+ * part is its share of the partitions. Through the reports between instances, it lends
+ * what it does not need, and borrows what others lend.
+ * <p>
+ * For example, two instances own 0.5 each. If the first needs only 0.2, it keeps 0.25 and
+ * lends 0.25, so the second may use 0.75. <em>Thread-safe.</em>
  */
 /*
- * A loan names its borrower and lasts for a fixed time. The lender does without that part
- * before it tells anybody, and until the time is over. So the parts never add up to more
- * than the rate, whichever reports are late or lost. Only a rebalance can give a lent
- * part to a third instance before its loan has ended.
+ * A loan names its borrower and lasts for a fixed time. The lender stops using that part
+ * before it reports the loan, and until the time is over. So the parts never add up to
+ * more than the rate, whichever reports are late or lost. Only a rebalance can give a
+ * lent part to a third instance before its loan has ended.
  */
 public final class RateShare {
 
 	private static final long LOAN_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-	/** An instance keeps this much more than it uses. */
+	/** An instance keeps 25% more than it uses. */
 	private static final double MARGIN = 1.25;
 
 	/**
-	 * It keeps at least this much of its own part, for the first records after a silence.
+	 * An instance keeps at least 5% of its own part, for the first records after an idle
+	 * time.
 	 */
 	private static final double RESERVE = 0.05;
 
@@ -38,21 +42,22 @@ public final class RateShare {
 	@GuardedBy("this")
 	private List<Loan> borrowed = List.of();
 
-	/** What it lent at the last exchange, by instance. */
+	/** What this instance lent at the last exchange, by borrower. */
 	@GuardedBy("this")
 	private Map<String, Double> offered = Map.of();
 
-	/** Its own part at the last exchange. */
+	/** The own part of this instance at the last exchange. */
 	@GuardedBy("this")
 	private double own;
 
-	/** When its own part last changed. */
+	/** When the own part last changed. */
 	@GuardedBy("this")
 	private long changedNanos;
 
 	/**
-	 * The part that applies now. After a rebalance, its lender may have nothing left to
-	 * lend.
+	 * The part that applies now: the own part, minus what is lent, plus what is borrowed.
+	 * Borrowed parts do not count if a rebalance has changed the own part, because the
+	 * lender may have nothing left to lend.
 	 */
 	synchronized double of(double ownNow, long nowNanos) {
 		if (this.lent.isEmpty() && this.borrowed.isEmpty()) {
@@ -63,8 +68,8 @@ public final class RateShare {
 	}
 
 	/**
-	 * A later loan between two instances replaces an earlier one, but may not have
-	 * arrived.
+	 * Adds up the largest active loan of each instance. A later loan between two
+	 * instances replaces an earlier loan, but its report may not have arrived.
 	 */
 	private static double sum(List<Loan> loans, long nowNanos) {
 		Map<String, Double> parts = new HashMap<>();
@@ -74,7 +79,10 @@ public final class RateShare {
 		return parts.values().stream().mapToDouble(Double::doubleValue).sum();
 	}
 
-	/** Takes the loans of the others, and decides what to lend them. */
+	/**
+	 * Takes the loans of the other instances, and lends them the spare part in proportion
+	 * to what they lack. Returns what to report to them.
+	 */
 	synchronized Use exchange(String self, double ownNow, double need, List<Peer> peers, long nowNanos) {
 		this.borrowed = (ownNow != this.own) ? List.of()
 				: peers.stream()
@@ -106,8 +114,8 @@ public final class RateShare {
 	}
 
 	/**
-	 * For a borrower, a loan starts when the broker has its report, however long the
-	 * write took.
+	 * Renews the offered loans once the broker has stored the report. A borrower counts
+	 * the time of a loan from then, however long the write took.
 	 */
 	synchronized void reported(long nowNanos) {
 		this.offered.forEach((instance, part) -> this.lent.add(new Loan(instance, part, nowNanos)));

@@ -18,8 +18,10 @@ import io.queuestarter.setting.QueueProperties.Rate;
 import io.queuestarter.setting.QueueProperties.Scope;
 
 /**
- * The limits per second of one queue. Lanes share one unless they set their own.
- * <em>Thread-safe.</em>
+ * The rate limiters of one queue, in records and bytes per second. Lanes share a limiter
+ * unless they set their own rate. A rate for the whole consumer group is divided among
+ * the instances by their share of the partitions, and they lend each other what they do
+ * not use. <em>Thread-safe.</em>
  */
 public final class Rates {
 
@@ -40,9 +42,9 @@ public final class Rates {
 	}
 
 	/**
-	 * Sets or changes the limit of a lane's dispatcher.
-	 * @return lets more records start; to be run several times a second; null if the lane
-	 * has no rate
+	 * Sets, changes or removes the rate limit of a lane's dispatcher.
+	 * @return a task that refills the limiter and must run several times a second, or
+	 * null if the lane has no rate
 	 */
 	public synchronized @Nullable Runnable limit(Dispatcher<Delivery> dispatcher, Limits lane) {
 		Limit limit = (lane.rate().records() != null || lane.rate().size() != null) ? limitOf(lane) : null;
@@ -84,7 +86,10 @@ public final class Rates {
 		return this.limits.values().stream().filter(Limit::isShared).distinct();
 	}
 
-	/** Whether this instance has no part of a shared rate. */
+	/**
+	 * Whether a rate applies to the whole group, and this instance has no part of it
+	 * because it owns no source partition.
+	 */
 	public boolean hasNoShare() {
 		return shared().findAny().isPresent() && this.share.getAsDouble() == 0;
 	}
@@ -101,9 +106,9 @@ public final class Rates {
 	/**
 	 * Borrows from other instances, and lends to them.
 	 * @param self id of this instance
-	 * @param peers their reports on the rate of a lane, or on that of the queue for an
-	 * empty name
-	 * @return what to report to them, by that name
+	 * @param peers returns the reports of the other instances for the name of a lane; the
+	 * empty name stands for the rate of the queue
+	 * @return what to report to the other instances, by that name
 	 */
 	public Map<String, RateShare.Use> exchange(String self, Function<String, List<RateShare.Peer>> peers) {
 		Map<String, RateShare.Use> uses = new HashMap<>();
