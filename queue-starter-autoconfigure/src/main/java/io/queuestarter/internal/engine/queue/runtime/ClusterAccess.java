@@ -12,12 +12,14 @@ import io.queuestarter.internal.base.cluster.PendingDescriptions;
 import io.queuestarter.internal.engine.deadletter.CopyTopics;
 
 /**
- * All that the engine asks of its cluster, beside its consumers.
+ * Everything that the engine of a queue needs from its Kafka cluster, apart from
+ * consumers. Tests replace it to run without a broker.
  *
  * @param producers write copies
- * @param targets checks and creates the topics of copies
- * @param sightings asks for topic ids, or {@code null} if topics have none
- * @param groups describes a group without waiting
+ * @param targets checks and creates the topics that copies are written to
+ * @param sightings requests topic descriptions with their ids without waiting, or {@code
+ * null} if topics have no ids
+ * @param groups describes a consumer group without waiting
  */
 public record ClusterAccess(CopyProducers producers, CopyTopics targets,
 		@Nullable Function<Collection<String>, PendingDescriptions> sightings,

@@ -30,11 +30,15 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.spread.Spread;
 
 /**
- * Shared by all queues of an application: timer, Kafka clients and circuit breaker
- * registry. <em>Thread-safe.</em>
+ * The components that all queues of an application share, such as the clock, the timer,
+ * the Kafka clients and the circuit breaker registry. It also creates the workers,
+ * circuit breakers and copy writer of each queue, so that tests can replace threads and
+ * cluster in one class. <em>Push queues</em> deliver to an endpoint; a process may have
+ * hundreds, so they take turns on the processors. <em>Thread-safe.</em>
  */
 public class QueueRuntime implements AutoCloseable {
 
+	/** First delay before a failed write of a copy is tried again. */
 	private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
 	private static final Duration MAX_PAUSE = Duration.ofSeconds(30);
@@ -93,18 +97,10 @@ public class QueueRuntime implements AutoCloseable {
 		return timer;
 	}
 
-	/**
-	 * Time source of all queues.
-	 * @return the time source
-	 */
 	public TimeSource time() {
 		return this.time;
 	}
 
-	/**
-	 * Creates the threads of all queues.
-	 * @return the factory
-	 */
 	public QueueThreads threads() {
 		return this.threads;
 	}
@@ -118,50 +114,47 @@ public class QueueRuntime implements AutoCloseable {
 	}
 
 	/**
-	 * Makes room for urgent work beside busy push queues; see
-	 * {@link CpuLimiter#reserve()}.
+	 * Reserves processors for urgent work while push queues are busy. Run the result to
+	 * give them back.
 	 */
 	public Runnable reserveProcessors() {
 		return this.cpuLimiter.reserve();
 	}
 
-	/** Null for a queue whose handler may block. */
+	/**
+	 * The limiter for the workers of a push queue. Null for any other queue, because its
+	 * handler may block.
+	 */
 	public @Nullable CpuLimiter cpuLimiter(QueueSettings settings) {
 		return this.shares.isPushQueue(settings) ? this.cpuLimiter : null;
 	}
 
 	/**
-	 * Notes a new consumer. Returns the test of whether it should wait until further
-	 * queues have started.
+	 * Notes a new consumer. Returns a condition that is true while the consumer should
+	 * delay its first poll, because many push queues are still starting.
 	 */
 	public BooleanSupplier addConsumer(QueueSettings settings) {
 		return this.shares.isOneOfManyPushQueues(settings) ? this.starting.addConsumer() : () -> false;
 	}
 
+	/**
+	 * Lets a record that may have crashed the process run while no other such record
+	 * does.
+	 */
 	public SuspectLock suspectLock() {
 		return this.suspectLock;
 	}
 
-	/**
-	 * Memory of the queues.
-	 * @return their shares
-	 */
+	/** Divides the heap among the queues. */
 	public HeapShares shares() {
 		return this.shares;
 	}
 
-	/**
-	 * Placement of the queues that deliver to an endpoint.
-	 * @return their memberships
-	 */
+	/** Balances the queues between the instances. */
 	public Spread spread() {
 		return this.spread;
 	}
 
-	/**
-	 * Clusters of the queues.
-	 * @return the clusters
-	 */
 	public Clusters clusters() {
 		return this.clusters;
 	}
@@ -175,7 +168,10 @@ public class QueueRuntime implements AutoCloseable {
 				(group) -> cluster.get().groups().requestDescription(group));
 	}
 
-	/** Writes the copies of all queues; null if each has threads for that. */
+	/**
+	 * The executor that writes the copies of all queues in tests, or null if each queue
+	 * has its own threads for that.
+	 */
 	@Nullable ScheduledExecutorService sharedWriter() {
 		return null;
 	}

@@ -5,15 +5,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Tells whether the process is still starting its queues. One thread starts them in turn.
- * If the first ones worked off their backlog meanwhile, that thread would get ever less
- * processor time. <em>Thread-safe.</em>
+ * Delays the first poll of consumers while the process is still starting its queues, for
+ * at most 15 seconds. One thread starts the queues in turn. If the first queues processed
+ * their backlog meanwhile, that thread would get ever less processor time.
+ * <em>Thread-safe.</em>
  */
 public final class StartingQueues {
 
 	/**
-	 * Starting a queue takes some milliseconds, so after this time no further one
-	 * follows.
+	 * If no consumer was added for this long, all queues count as started, because
+	 * starting a queue takes only milliseconds.
 	 */
 	private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -29,8 +30,8 @@ public final class StartingQueues {
 	}
 
 	/**
-	 * Notes a new consumer. Returns the test of whether it should still wait before it
-	 * joins its group.
+	 * Notes a new consumer. Returns a condition that is true while the consumer should
+	 * wait before it joins its group.
 	 */
 	public BooleanSupplier addConsumer() {
 		long added = this.nanoTime.getAsLong();

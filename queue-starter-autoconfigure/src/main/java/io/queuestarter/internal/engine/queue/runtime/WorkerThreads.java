@@ -17,8 +17,9 @@ import io.queuestarter.internal.base.thread.UntracedPool;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
- * Threads that process the records of one queue. Not a bean, because Spring shuts down
- * executors before listener containers. The dispatcher limits the number of threads.
+ * The threads that run the handler of one queue or lane, and the thread that checks its
+ * timeouts. This is not a bean, because Spring shuts down executors before listener
+ * containers. The dispatcher limits the number of threads.
  */
 public final class WorkerThreads implements Executor, AutoCloseable {
 
@@ -49,8 +50,8 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 		ScheduledExecutorService lookout = Executors
 			.newSingleThreadScheduledExecutor(factory.named(prefix + "timeouts"));
 		if (settings.isVirtual()) {
-			// Tracing agents would carry a trace through Spring's executor; see
-			// UntracedPool.
+			// Threads are started directly, because tracing agents would carry the
+			// caller's trace through Spring's executor into the worker.
 			ThreadFactory virtual = factory.virtual(prefix);
 			return new WorkerThreads((worker) -> {
 				if (lookout.isShutdown()) {
