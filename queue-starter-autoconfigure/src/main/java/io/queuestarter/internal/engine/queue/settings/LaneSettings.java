@@ -48,9 +48,8 @@ public record LaneSettings(ContextRules rules, String defaultLane, Map<String, Q
 	}
 
 	/**
-	 * Whether the consumer group stands for a lane.
-	 * @param lane a served lane
-	 * @return {@code true} for the default lane, or the only one
+	 * Whether the consumer group alone identifies a served lane, so that record ids need
+	 * not contain its name. That holds for the default lane, and for the only lane.
 	 */
 	public boolean isImplied(String lane) {
 		return lane.equals(this.defaultLane) || this.served.size() <= 1;
@@ -62,12 +61,18 @@ public record LaneSettings(ContextRules rules, String defaultLane, Map<String, Q
 				: ", lanes " + this.served.keySet() + ", others: " + this.foreign.name().toLowerCase(Locale.ROOT);
 	}
 
-	/** Target topics for records of other lanes. */
+	/**
+	 * The forward topics of all lanes for a source topic. Empty unless records of other
+	 * lanes are forwarded.
+	 */
 	public List<String> forwardTopics(String source) {
 		return forwardTopics(source, Set.of());
 	}
 
-	/** The same without the lanes that this instance serves, and so never forwards. */
+	/**
+	 * The forward topics that this instance writes to: those of the lanes that it does
+	 * not serve.
+	 */
 	public List<String> writtenForwardTopics(String source) {
 		return forwardTopics(source, this.served.keySet());
 	}
@@ -84,9 +89,8 @@ public record LaneSettings(ContextRules rules, String defaultLane, Map<String, Q
 	}
 
 	/**
-	 * Settings by lane. A queue without lanes has one entry, for the default lane.
-	 * @param queue settings of the queue
-	 * @return settings in index order
+	 * Settings by lane, in index order. A queue without lanes has one entry: its own
+	 * settings, for the default lane.
 	 */
 	public Map<String, QueueSettings> settings(QueueSettings queue) {
 		return this.served.isEmpty() ? Map.of(this.defaultLane, queue) : new LinkedHashMap<>(this.served);

@@ -15,18 +15,21 @@ import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Effective settings of one queue or lane, and the rules that are built from them.
+ * Effective settings of one queue or lane, and the rules that are built from them. An
+ * <em>adopted listener</em> is a plain {@code @KafkaListener} method that runs as a
+ * queue.
  *
  * @param id id of the queue
  * @param properties the value of each setting
- * @param rateOwner the lane that has its rate to itself; empty for the rate of the queue
+ * @param rateOwner name of the lane if it has its own rate; empty for the rate of the
+ * queue
  * @param outage circuit breakers and pauses
  * @param retry how failed records are retried
  * @param lanes lane settings
  * @param origins value and source of every setting, by key
  * @param adopted further limits of an adopted listener, or {@code null} for any other
  * queue
- * @param readsLetters whether its records are the dead letters of another queue
+ * @param readsLetters whether the records are the dead letters of another queue
  */
 public record QueueSettings(String id, QueueProperties properties, String rateOwner, OutageSettings outage, Retry retry,
 		LaneSettings lanes, Map<String, Origin> origins, @Nullable Adopted adopted, boolean readsLetters) {
@@ -36,38 +39,28 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 */
 	public static final boolean HAS_VIRTUAL_THREADS = ClassUtils.hasMethod(Thread.class, "ofVirtual");
 
-	/**
-	 * Returns a copy with other lane settings.
-	 * @param others the lane settings
-	 * @return the copy
-	 */
+	/** Returns a copy with other lane settings. */
 	public QueueSettings with(LaneSettings others) {
 		return new QueueSettings(this.id, this.properties, this.rateOwner, this.outage, this.retry, others,
 				this.origins, this.adopted, this.readsLetters);
 	}
 
-	/**
-	 * The same settings with other rules for failures.
-	 * @param otherOutage the circuit breaker
-	 * @param otherRetry the retries
-	 * @return the settings
-	 */
+	/** Returns a copy with other rules for outages and retries. */
 	public QueueSettings with(OutageSettings otherOutage, Retry otherRetry) {
 		return new QueueSettings(this.id, this.properties, this.rateOwner, otherOutage, otherRetry, this.lanes,
 				this.origins, this.adopted, this.readsLetters);
 	}
 
 	/**
-	 * Part of a record that identifies it in the inbox.
-	 * @return the part, or {@code null} without an inbox
+	 * The part of a record that identifies it in the inbox, or null without an inbox.
 	 */
 	public @Nullable String inbox() {
 		return this.properties.inbox().equals("none") ? null : this.properties.inbox();
 	}
 
 	/**
-	 * Name of the topic for reports.
-	 * @return the name, which may contain <code>{group}</code>; or {@code null} for none
+	 * Name of the report topic, which may contain <code>{group}</code>, or null if
+	 * reports are off.
 	 */
 	public @Nullable String reportTopic() {
 		String topic = this.properties.reports().topic();
@@ -80,10 +73,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 		return (topic != null) ? topic.replace("{group}", TopicState.legal(group)) : null;
 	}
 
-	/**
-	 * Limits of buffered records.
-	 * @return the limits
-	 */
+	/** Limits of buffered records. */
 	public IntakeLimits limits() {
 		QueueProperties.Buffer buffer = this.properties.buffer();
 		return new IntakeLimits(this.properties.ledger().capacity(), buffer.maxRecords(), buffer.maxSize().toBytes(),
@@ -91,21 +81,24 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	}
 
 	/**
-	 * Default of {@code dispatch.max-leaked}.
-	 * @param slots maximum number of records in flight
-	 * @return maximum number of stuck handlers whose slot is released
+	 * Default of {@code dispatch.max-leaked}, the maximum number of stuck handlers whose
+	 * slot is released.
 	 */
 	public static int defaultMaxLeaked(int slots) {
 		return Math.max(1, slots / 4);
 	}
 
-	/** The value that is set, or else the default for this number of slots. */
+	/**
+	 * The configured {@code dispatch.max-leaked}, or else its default for this number of
+	 * slots.
+	 */
 	public int maxLeaked(int slots) {
 		return isDefault("dispatch.max-leaked") ? defaultMaxLeaked(slots) : this.properties.dispatch().maxLeaked();
 	}
 
 	/**
-	 * The concurrency of an adopted listener, if its slots follow from that; otherwise 0.
+	 * The concurrency of an adopted listener if its number of slots is derived from that;
+	 * otherwise 0.
 	 */
 	public int concurrency() {
 		return (this.adopted != null) ? this.adopted.concurrency() : 0;
@@ -124,22 +117,25 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	}
 
 	/**
-	 * Puts the id of a queue into the name of a topic.
-	 * @param name the name, with <code>{id}</code>
-	 * @param id id of the queue
-	 * @return the name, with '_' for characters of the id that Kafka does not allow
+	 * Replaces <code>{id}</code> in the name of a topic by the id of a queue. Characters
+	 * of the id that Kafka does not allow become '_'.
 	 */
 	public static String topicName(String name, String id) {
 		return name.replace("{id}", TopicState.legal(id));
 	}
 
-	/** Whether the header of a schedule counts. A plain listener does not know it. */
+	/**
+	 * Whether a record waits for the time in its schedule header. Dead letters do not. An
+	 * adopted listener without a side topic ignores the header, too, as a plain listener
+	 * does.
+	 */
 	public boolean followsSchedules() {
 		return !this.readsLetters && (this.adopted == null || this.retry.sideTopic() != null);
 	}
 
 	/**
-	 * Limits that an adopted listener keeps, and that no key expresses.
+	 * Limits that an adopted listener keeps from its container, and for which a queue has
+	 * no setting.
 	 *
 	 * @param concurrency the container's concurrency from which the slots were derived,
 	 * or 0 if they are configured
@@ -164,12 +160,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 */
 	public record Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic, List<String> formerTopics) {
 
-		/**
-		 * Creates settings that name no former topics.
-		 * @param rule decides which records are dead-lettered
-		 * @param backoff delay between attempts
-		 * @param sideTopic name of the side topic, or {@code null}
-		 */
+		/** Creates settings that name no former topics. */
 		public Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic) {
 			this(rule, backoff, sideTopic, List.of());
 		}
