@@ -1,15 +1,19 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * Decides whether the next slot belongs to the queues that yield. The
+ * Decides whether the next free slot goes to the backlog of {@code fresh-first}. The task
+ * queues of that backlog <em>yield</em>, which means that they let new records go first.
+ * This class gives them a fifth of the slots, so that the backlog does not starve. The
  * {@link Dispatcher}'s lock guards all state.
  */
 /*
- * Their share is a fifth of the slots in use, because a rate limit may leave most slots
- * empty. If that is less than a whole slot, they get every fifth start instead.
+ * The share is a fifth of the slots in use and not of all slots, because a rate limit may
+ * leave most slots empty. With 20 slots in use, the backlog gets 4. With 3 in use, its
+ * share is less than a whole slot, so it gets every fifth start instead.
  */
 final class BacklogShare {
 
+	/** The yielding queues get one in this many slots. */
 	private static final int PARTS = 5;
 
 	private int running;
@@ -17,7 +21,9 @@ final class BacklogShare {
 	/** Running tasks of the queues that yield. */
 	private int yielding;
 
-	/** Other tasks that have started since the last of those. */
+	/**
+	 * Tasks of other queues that have started since the last task of a yielding queue.
+	 */
 	private int passed;
 
 	void started(TaskQueue<?> queue) {
@@ -35,6 +41,7 @@ final class BacklogShare {
 		this.yielding += queue.yields ? change : 0;
 	}
 
+	/** Sets whether a queue yields, and counts its running tasks accordingly. */
 	void set(TaskQueue<?> queue, boolean yields) {
 		int tasks = queue.running;
 		count(queue, -tasks);
@@ -42,6 +49,7 @@ final class BacklogShare {
 		count(queue, tasks);
 	}
 
+	/** Whether a yielding queue should get the next slot. */
 	boolean isDue() {
 		int slots = this.running + 1;
 		return PARTS * (this.yielding + 1) <= slots || (PARTS * this.yielding < slots && this.passed >= PARTS - 1);

@@ -8,15 +8,16 @@ import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workers of a {@link Dispatcher} that run tasks in batches. Retries run alone. The
- * dispatcher's lock guards all state.
+ * The loop that the worker threads of a {@link Dispatcher} run if the handler takes
+ * batches. Tasks of regular queues, which hold first attempts, share batches; retries run
+ * alone. The dispatcher's lock guards all state.
  *
  * @param <T> type of the tasks
  */
 /*
- * A worker takes the waiting tasks, up to the batch size, and then lingers for more.
- * Tasks that arrive meanwhile should join its batch. Therefore no other worker starts for
- * them or takes them while the batch has room.
+ * A worker takes the waiting tasks, up to the batch size, and then lingers for more, like
+ * a Kafka producer with linger.ms. Tasks that arrive meanwhile should join its batch.
+ * Therefore no other worker starts for them or takes them until the batch is full.
  *
  * Each task occupies its own slot. Slots of tasks that finish with their worker are
  * released together. If they were released one by one, the next batches would have one
@@ -41,7 +42,6 @@ final class BatchWorkers<T> {
 	/** Number of further batches that may run now. */
 	private int permits;
 
-	/** Most batches that run at a time. */
 	private int atOnce;
 
 	BatchWorkers(SlotAllocator<T> allocator, Batching<T> batching, Condition more) {
@@ -64,6 +64,8 @@ final class BatchWorkers<T> {
 	/**
 	 * Number of workers needed for the waiting tasks that do not fit into lingering
 	 * batches.
+	 * @param alone waiting tasks that need a worker each
+	 * @param together waiting tasks that can share batches
 	 */
 	int workers(int alone, int together, int free) {
 		int left = Math.min(free, Math.max(0, together - this.open));
@@ -100,7 +102,12 @@ final class BatchWorkers<T> {
 		}
 	}
 
-	/** Releases the slots of finished tasks and takes the next batch. */
+	/**
+	 * Releases the slots of finished tasks and takes the next batch.
+	 * @param reservations 1 in the first call of a new worker, which was counted as
+	 * reserved until now; otherwise 0
+	 * @return the batch; if it is empty, the worker ends
+	 */
 	private List<TaskInSlot<T>> next(Collection<TaskInSlot<T>> ended, int reservations) {
 		List<TaskInSlot<T>> batch = new ArrayList<>();
 		boolean room = false;
@@ -109,7 +116,8 @@ final class BatchWorkers<T> {
 		this.allocator.lock.lock();
 		try {
 			this.allocator.ended(ended, reservations);
-			// A worker without a reservation comes from a batch.
+			// A worker without a reservation has just run a batch, and returns its
+			// permit.
 			this.permits += 1 - reservations;
 			TaskQueue<T> queue = (this.permits > 0 && this.allocator.mayTake())
 					? this.allocator.queues.nextBeside(this.open) : null;
@@ -177,7 +185,11 @@ final class BatchWorkers<T> {
 		}
 	}
 
-	/** Adds tasks with the same keys first, then tasks of all queues in turn. */
+	/**
+	 * Fills a batch, first with tasks that wait for the keys in the batch, then with
+	 * tasks of all regular queues in turn.
+	 * @return whether so few tasks are left that the low-mark listener must be called
+	 */
 	private boolean fill(List<TaskInSlot<T>> batch) {
 		boolean room = false;
 		for (int member = 0; member < batch.size(); member++) {
@@ -196,11 +208,13 @@ final class BatchWorkers<T> {
 		return batch.size() < this.size && this.allocator.mayTake();
 	}
 
+	/** Adds the next task of a queue, and returns whether a low mark was reached. */
 	private boolean take(TaskQueue<T> queue, List<TaskInSlot<T>> batch) {
 		batch.add(taken(this.allocator.take(queue)));
 		return this.allocator.queues.isRoom(queue);
 	}
 
+	/** Adds the tasks that wait for the key of {@code task}, as far as they fit. */
 	private void follow(List<TaskInSlot<T>> batch, T task) {
 		TaskInSlot<T> next = hasPlace(batch) ? follower(task) : null;
 		while (next != null) {

@@ -5,13 +5,13 @@ package io.queuestarter.internal.engine.dispatch;
  *
  * @param <T> type of the tasks
  * @param size maximum number of tasks in a batch, at least 1
- * @param lingerNanos how long a worker waits for more tasks
+ * @param lingerNanos how long a worker waits for more tasks if its batch is not full
  * @param runner runs the batches
- * @param atOnce most batches that run at a time
+ * @param atOnce maximum number of batches that run at a time
  */
 public record Batching<T>(int size, long lingerNanos, BatchRunner<T> runner, int atOnce) {
 
-	/** Only the slots limit the batches. */
+	/** Creates settings in which only the slots limit how many batches run at a time. */
 	public Batching(int size, long lingerNanos, BatchRunner<T> runner) {
 		this(size, lingerNanos, runner, Integer.MAX_VALUE);
 	}

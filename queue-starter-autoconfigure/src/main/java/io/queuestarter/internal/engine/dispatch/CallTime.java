@@ -3,27 +3,31 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Time for which the tasks of a tenant or lane keep their slot.
+ * The average time for which the handler calls of a tenant or lane occupy a slot. The
+ * queue compares these times to find slow tenants and lanes that delay quick ones.
  *
- * @param recentNanos over the last seconds; at most two seconds
- * @param usualNanos over the last half minute, so that a hiccup hardly shows; at most
- * that long
+ * @param recentNanos average over the last seconds; at most two seconds
+ * @param usualNanos average over the last half minute, in which a brief slowdown hardly
+ * shows; at most 30 seconds
  */
 public record CallTime(double recentNanos, double usualNanos) {
 
-	/** Of somebody without a task so far. */
+	/** The call time of a tenant that has not run a task yet. */
 	public static final CallTime NONE = new CallTime(0, 0);
 
-	/** Calls are quick beside others that take this many times as long. */
+	/**
+	 * Calls count as quicker if the other calls take more than this many times as long.
+	 */
 	private static final int FACTOR = 4;
 
-	/** Differences among shorter calls are mostly noise. */
+	/** Shorter calls never count as slow, because their differences are mostly noise. */
 	private static final long LEAST_SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
 	/**
-	 * Whether these calls are much quicker than others.
-	 * @param other the others
-	 * @return {@code true} if they are now, or usually are and are not much slower now
+	 * Whether these calls are much quicker than the other calls, such as 20 ms against
+	 * 100 ms.
+	 * @return {@code true} if they are quicker now, or are usually quicker and not much
+	 * slower now
 	 */
 	public boolean isQuickerThan(CallTime other) {
 		return isQuicker(this.recentNanos, other.recentNanos)

@@ -10,9 +10,17 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.dispatch.TaskQueue.Buffer;
 
 /**
- * Runs tasks of several queues on worker threads, with a fixed maximum in flight. Queues
- * take turns, one task each, so a long queue does not delay the others. With a
- * {@link Tenancy}, tenants share the slots instead. <em>Thread-safe.</em>
+ * Runs tasks on worker threads, and limits how many are in flight. Each lane has one
+ * dispatcher, whose tasks are the polled records. <em>Thread-safe.</em>
+ * <p>
+ * Tasks wait for a slot in a {@link TaskQueue}, usually one for each partition. These
+ * queues take turns, one task each, so a long queue does not delay the others. With a
+ * {@link Tenancy}, tenants share the slots instead.
+ * <p>
+ * A <em>regular</em> queue holds first attempts and may use all slots. A
+ * <em>secondary</em> queue, such as that of the retries, may use only a quota of the
+ * slots while regular tasks wait. When the number of waiting tasks falls to a <em>low
+ * mark</em>, a listener is called, so that the consumer can add more records.
  *
  * @param <T> type of the tasks
  */
@@ -27,16 +35,10 @@ public final class Dispatcher<T> {
 
 	private final Share retries;
 
+	/** The quota of the queues that run only while no regular task waits. */
 	private final Share none = new Share(0);
 
-	/**
-	 * Creates a dispatcher for unordered tasks without batches.
-	 * @param maxInFlight number of slots
-	 * @param lowMark number of waiting tasks at which the listener is called
-	 * @param workers starts a worker
-	 * @param runner runs a task
-	 * @param roomListener called when the number of waiting tasks drops to a low mark
-	 */
+	/** Creates a dispatcher without key order, batches or tenants. */
 	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener) {
 		this(maxInFlight, lowMark, workers, runner, roomListener, null, null, null);
 	}
@@ -68,100 +70,81 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * Opens a queue.
+	 * Opens a regular queue.
 	 * @param queueLowMark number of its waiting tasks at which the listener is called
-	 * @return the queue, for this dispatcher only
 	 */
 	public TaskQueue<T> open(int queueLowMark) {
 		return open(queueLowMark, 0);
 	}
 
 	/**
-	 * Opens a queue with a priority.
+	 * Opens a regular queue with a priority.
 	 * @param queueLowMark number of its waiting tasks at which the listener is called
-	 * @param rank its priority; its tasks run when no queue of a higher rank has one
-	 * @return the queue, for this dispatcher only
+	 * @param rank its priority; its tasks run when no task of a higher rank waits
 	 */
 	public TaskQueue<T> open(int queueLowMark, int rank) {
 		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.COMMON, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
-	 * Opens a queue whose tasks are not included in {@link #buffered()}.
-	 * @param rank its priority
-	 * @return the queue
+	 * Opens a regular queue whose tasks are not included in {@link #buffered()}, so that
+	 * they do not stop the intake of new records.
 	 */
 	public TaskQueue<T> openUnbuffered(int rank) {
 		return new TaskQueue<>(this.allocator, -1, true, Buffer.NONE, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
-	 * Opens a queue whose tasks are included in {@link #backlog()}, not in
-	 * {@link #buffered()}.
-	 * @param queueLowMark number of its waiting tasks at which the listener is called
-	 * @param rank its priority
-	 * @return the queue
+	 * Opens a regular queue for a gap of {@code fresh-first}. Its tasks are included in
+	 * {@link #backlog()}, not in {@link #buffered()}.
 	 */
 	public TaskQueue<T> openForBacklog(int queueLowMark, int rank) {
 		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.BACKLOG, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
-	 * Whether queues take turns by their priority.
-	 * @param isRanked {@code false} to let all queues take turns
+	 * Sets whether queues of a higher rank go first. Otherwise all queues take turns.
 	 */
 	public void rank(boolean isRanked) {
 		this.allocator.change(() -> this.allocator.queues.rank(isRanked));
 	}
 
 	/**
-	 * Tenants that were recently active.
-	 * @return all that have a slot, and a limited number of others
+	 * The load of each tenant that has a slot, and of a limited number of tenants that
+	 * had a slot recently.
 	 */
 	public List<TenantLoad> tenants() {
 		return this.allocator.ofTenants(TenantsInTurn::loads, List.of());
 	}
 
-	/**
-	 * Number of free slots that are kept for small tenants.
-	 * @return the number, 0 without tenants
-	 */
+	/** Number of free slots that are kept for small tenants; 0 without tenants. */
 	public int reserved() {
 		return this.allocator.ofTenants((tenants) -> tenants.used().reserved(), 0);
 	}
 
-	/**
-	 * Returns the rate that a task has used, because it did not start after all.
-	 * @param task a task that has a slot
-	 */
+	/** Refunds the rate limit for a task that got a slot but did not start after all. */
 	public void refund(T task) {
 		this.allocator.refund(task);
 	}
 
 	/**
-	 * Opens an uncounted queue: its tasks are not included in {@link #waiting()}. While
-	 * counted tasks wait, it uses a limited number of slots.
-	 * @param share maximum number of slots while counted tasks wait; with 0, its tasks
-	 * run only if no counted task waits
-	 * @return the queue
+	 * Opens a secondary queue. Its tasks are not included in {@link #waiting()}.
+	 * @param share maximum number of slots while regular tasks wait; with 0, its tasks
+	 * run only if no regular task waits
 	 */
 	public TaskQueue<T> openAside(int share) {
 		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, (share > 0) ? new Share(share) : this.none, 0);
 	}
 
-	/**
-	 * Opens an uncounted queue for retries. All these queues share one limit of slots.
-	 * @return the queue
-	 */
+	/** Opens a secondary queue for retries. All such queues share one quota of slots. */
 	public TaskQueue<T> openForRetries() {
 		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retries, 0);
 	}
 
 	/**
-	 * Opens an uncounted queue that shares the slots of retries, but has a priority. Its
-	 * tasks form batches of their own, if they are submitted together.
-	 * @param rank its priority
-	 * @return the queue
+	 * Opens a secondary queue for dead letters that a job runs again. It shares the quota
+	 * of the retries, but has a priority. Its tasks form batches of their own, if they
+	 * are submitted together.
 	 */
 	public TaskQueue<T> openForReruns(int rank) {
 		TaskQueue<T> queue = new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retries, rank);
@@ -205,56 +188,46 @@ public final class Dispatcher<T> {
 	/**
 	 * Pauses or continues, independently of {@link #stop()}. Running tasks continue and
 	 * waiting tasks are kept.
-	 * @param isPaused whether to take no tasks
 	 */
 	public void pause(boolean isPaused) {
 		this.allocator.change(() -> this.allocator.pause(isPaused));
 	}
 
-	/**
-	 * Whether the dispatcher is paused.
-	 * @return {@code true} after {@link #pause(boolean)} with {@code true}
-	 */
 	public boolean isPaused() {
 		return this.allocator.locked(() -> this.allocator.isPaused() ? 1 : 0) == 1;
 	}
 
 	/**
-	 * Number of tasks in counted queues that wait for a slot.
-	 * @return the number; may be slightly outdated
+	 * Number of tasks in regular queues that wait for a slot; may be slightly outdated.
 	 */
 	public int waiting() {
 		return this.allocator.queues.counted();
 	}
 
 	/**
-	 * Number of waiting tasks that take room in the common buffer.
-	 * @return the number; may be slightly outdated
+	 * Number of waiting tasks that count towards the common record buffer, which limits
+	 * how far polling runs ahead; may be slightly outdated.
 	 */
 	public int buffered() {
 		return this.allocator.queues.buffered();
 	}
 
 	/**
-	 * Number of waiting tasks that take room in the buffer of the backlog.
-	 * @return the number; may be slightly outdated
+	 * Number of waiting tasks that count towards the separate buffer of the gaps of
+	 * {@code fresh-first}; may be slightly outdated.
 	 */
 	public int backlog() {
 		return this.allocator.queues.backlog();
 	}
 
 	/**
-	 * Number of tasks that wait for another task with the same key.
-	 * @return the number, 0 if tasks are not ordered
+	 * Number of tasks that wait for another task with the same key; 0 without an order.
 	 */
 	public int waitingForTurn() {
 		return this.allocator.ofTurns(KeyOrdering::waiting);
 	}
 
-	/**
-	 * Whether some tasks must run one after the other.
-	 * @return {@code true} if the dispatcher has an order
-	 */
+	/** Whether tasks with the same key must run one after the other. */
 	public boolean isOrdered() {
 		return this.allocator.isOrdered();
 	}
@@ -264,18 +237,12 @@ public final class Dispatcher<T> {
 		return this.allocator.ofTurns(KeyOrdering::keys);
 	}
 
-	/**
-	 * Number of occupied slots.
-	 * @return the number of tasks in flight
-	 */
+	/** Number of occupied slots. */
 	public int inFlight() {
 		return this.allocator.locked(this.allocator.slots::occupied);
 	}
 
-	/**
-	 * Number of slots, which is the highest possible limit.
-	 * @return the number; never falls
-	 */
+	/** Number of slots, which is the highest possible limit. It never falls. */
 	public int size() {
 		return this.allocator.slots.size();
 	}
@@ -284,23 +251,19 @@ public final class Dispatcher<T> {
 		return this.allocator.batchSize();
 	}
 
-	/** Changes how many batches may run at a time. */
 	public void batchesAtOnce(int count) {
 		this.allocator.change(() -> this.allocator.batchesAtOnce(count));
 	}
 
 	/**
-	 * Adds slots. The limit stays.
+	 * Adds slots, without changing the limit.
 	 * @param size number of slots; a smaller number changes nothing
 	 */
 	public void grow(int size) {
 		this.allocator.change(() -> this.allocator.slots.grow(size));
 	}
 
-	/**
-	 * Current maximum number of tasks in flight.
-	 * @return the number
-	 */
+	/** Current maximum number of tasks in flight. */
 	public int limit() {
 		return this.allocator.locked(this.allocator.slots::limit);
 	}
@@ -329,17 +292,13 @@ public final class Dispatcher<T> {
 		return this.allocator.ofTenants((tenants) -> tenants.used().inFlight(tenant), 0);
 	}
 
-	/**
-	 * Visits the tasks in flight. Tasks that start or end meanwhile may be missed.
-	 * @param visitor called for each task
-	 */
+	/** Visits the tasks in flight. Tasks that start or end meanwhile may be missed. */
 	public void forEachInFlight(Consumer<? super T> visitor) {
 		this.allocator.slots.forEach(visitor);
 	}
 
 	/**
-	 * Visits the next task of each queue that waits for a slot. During a pause, none
-	 * does.
+	 * Visits the next waiting task of each queue. Visits nothing during a pause.
 	 * @param visitor gets the task and the rank of its queue; called under the lock
 	 */
 	public void forEachNext(ObjIntConsumer<? super T> visitor) {

@@ -9,11 +9,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs tasks with the same key one after the other. The first task owns the key until it
- * is finished and its slots are free. The others wait in order of arrival.
+ * Runs tasks with the same key one after the other. The first task <em>owns</em> the key
+ * until it is finished, including its retries, and its slots are free. Later tasks are
+ * <em>followers</em>: they wait here in order of arrival, and enter their task queue when
+ * they become the owner.
  * <p>
- * In a batch, waiting tasks may join the owner as companions and run together with it.
- * Companions that must run again do so one after the other, before the waiting tasks.
+ * With batches, followers may join the owner's batch as <em>companions</em>. For example,
+ * tasks 1, 2 and 3 of a key run in one batch while task 4 waits. If the batch fails, 1, 2
+ * and 3 run again one after the other, and only then does 4 start.
  * <p>
  * A key is stored only while one of its tasks is unfinished. The {@link Dispatcher}'s
  * lock guards all state.
@@ -88,8 +91,8 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Lets the next waiting task join the batch of another one. This is possible only if
-	 * the owner and all its companions have a slot and do not run yet.
+	 * Lets the next follower of a key join the batch of the given task. This is possible
+	 * only if the owner and all its companions have a slot and do not run yet.
 	 * @param task a task that has a slot and does not run yet
 	 * @return the task that joined, or null if none may
 	 */
@@ -131,7 +134,7 @@ final class KeyOrdering<T> {
 		}
 	}
 
-	/** A task may be finished. */
+	/** Passes the key on if the task is its owner and is finished. */
 	void ended(T task) {
 		Turn<T> turn = turnOf(task);
 		// Companions wait for the owner, not the other way round.
@@ -146,6 +149,9 @@ final class KeyOrdering<T> {
 		}
 	}
 
+	/**
+	 * The state of a task's key, or null unless the task is the owner or a companion.
+	 */
 	private @Nullable Turn<T> turnOf(T task) {
 		Object key = this.order.keyOf(task);
 		Turn<T> turn = (key != null) ? this.turns.get(key) : null;
@@ -153,11 +159,14 @@ final class KeyOrdering<T> {
 	}
 
 	/**
-	 * Returns the next task that may run with this key, or null. Tasks of closed queues
-	 * are skipped.
+	 * Passes the key on if its owner is finished: to the next unfinished companion, or
+	 * else to the next follower. Tasks of closed queues are skipped.
+	 * @return the task to queue now, which may be the owner for its retry; or null
 	 */
 	private @Nullable Follower<T> passOn(Turn<T> turn) {
 		boolean over = this.order.isOver(turn.task);
+		// A finished owner keeps the key until all slots are free. An unfinished owner
+		// is queued only if it was submitted again and no companion still runs.
 		if (over ? turn.slots > 0 : turn.queue == null || turn.companionSlots > 0) {
 			return null;
 		}
@@ -282,8 +291,8 @@ final class KeyOrdering<T> {
 		}
 
 		/**
-		 * Whether the owner and all companions have exactly one slot each. The owner may
-		 * have a second slot from a timed-out attempt.
+		 * Whether the owner and all companions have exactly one slot each. That is not so
+		 * while the owner has a second slot from a timed-out attempt.
 		 */
 		boolean isAboutToRun() {
 			int waiting = (this.companions != null) ? this.companions.size() - this.companionSlots : 0;

@@ -1,7 +1,8 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * What keeps a submitted task from starting.
+ * The reason why a task that was submitted to the {@link Dispatcher} has not started yet.
+ * Operators see it as the wait reason of a record.
  */
 public enum Obstacle {
 
@@ -11,7 +12,7 @@ public enum Obstacle {
 	/** An earlier task with its key is not finished. */
 	KEY,
 
-	/** Its tenant has as many slots as one may have. */
+	/** Its tenant has reached its limit of slots. */
 	TENANT,
 
 	/** The limit per second is used up. */

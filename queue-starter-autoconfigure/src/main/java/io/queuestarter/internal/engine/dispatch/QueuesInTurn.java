@@ -8,13 +8,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues of a {@link Dispatcher} without tenants that have waiting tasks, in
- * round-robin order. The dispatcher's lock guards all state.
+ * Chooses the next task for a {@link Dispatcher} without tenants. The task queues,
+ * usually one for each partition, take turns with one task each.
+ * <p>
+ * There are three exceptions. Queues of a higher rank go first. Queues that yield, which
+ * hold the backlog of {@code fresh-first}, mostly go last. And while regular tasks (first
+ * attempts) wait, a queue that has used up its quota of slots is skipped. The
+ * dispatcher's lock guards all state.
  *
  * @param <T> type of the tasks
  */
 final class QueuesInTurn<T> extends WaitingTasks<T> {
 
+	/**
+	 * The queues that have waiting tasks and are not paused; the next queue comes first.
+	 */
 	private final ArrayDeque<TaskQueue<T>> turn = new ArrayDeque<>();
 
 	QueuesInTurn(int lowMark, BacklogShare share) {
@@ -108,6 +116,7 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 		return queue;
 	}
 
+	/** Removes the eligible queue with the highest precedence from the ring. */
 	private @Nullable TaskQueue<T> removeFirst(Predicate<TaskQueue<T>> may) {
 		TaskQueue<T> first = null;
 		for (TaskQueue<T> queue : this.turn) {

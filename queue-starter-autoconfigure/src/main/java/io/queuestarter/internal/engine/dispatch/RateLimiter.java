@@ -9,18 +9,23 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits how many tasks, and how much data, one or several {@link Dispatcher}s start per
- * second. <em>Thread-safe.</em>
+ * A token bucket that limits how many tasks, and how many bytes, one or several
+ * {@link Dispatcher}s start per second. Each start is deducted from a balance, and
+ * {@link #refill} adds to it. At 200 tasks a second, a refill after 100 ms adds 20, and
+ * the balance is capped at 50. <em>Thread-safe.</em>
  *
  * @param <T> type of the tasks
  */
 /*
- * Each dispatcher checks and takes under its own lock, so two may take the last task. The
- * balance is then negative, and the next refill pays the debt.
+ * Each dispatcher checks and deducts under its own lock, so two dispatchers may both take
+ * the last token. The balance is then negative, and the next refill makes up for it.
  */
 public final class RateLimiter<T> {
 
-	/** What is not used is saved for this time, so that a late refill loses nothing. */
+	/**
+	 * The balance holds the rate of this many seconds, so that a late refill loses
+	 * nothing.
+	 */
 	private static final double SAVED_SECONDS = 0.25;
 
 	private static final double NANOS = 1_000_000_000;
@@ -44,23 +49,24 @@ public final class RateLimiter<T> {
 	@GuardedBy("this")
 	private int turn;
 
-	/** Time since {@link #need()}. */
+	/** Time since the last call of {@link #need()}. */
 	@GuardedBy("this")
 	private double watchedSeconds;
 
-	/** How much of that time tasks waited for the rate. */
+	/** The part of {@code watchedSeconds} in which tasks waited for the rate. */
 	@GuardedBy("this")
 	private double waitedSeconds;
 
-	/** How long the tasks of that time would have taken at the full rate. */
+	/**
+	 * How long the tasks that started in {@code watchedSeconds} would have taken at the
+	 * full rate.
+	 */
 	@GuardedBy("this")
 	private double usedSeconds;
 
 	/**
-	 * Creates a limit. No task starts before the first refill.
-	 * @param rate the limits
+	 * Creates a limiter. No task starts before the first refill.
 	 * @param sizeOf size of a task in bytes
-	 * @param nowNanos current time
 	 */
 	public RateLimiter(Rate rate, ToLongFunction<? super T> sizeOf, long nowNanos) {
 		this.rate = rate;
@@ -68,19 +74,15 @@ public final class RateLimiter<T> {
 		this.filledNanos = nowNanos;
 	}
 
-	/**
-	 * Limits a dispatcher.
-	 * @param dispatcher a dispatcher without a limit
-	 */
+	/** Applies this limiter to a dispatcher that has no other. */
 	public void limit(Dispatcher<T> dispatcher) {
 		dispatcher.allocator.change(() -> dispatcher.allocator.slots.throttle(this));
 		this.dispatchers.add(dispatcher);
 	}
 
 	/**
-	 * Ends the limit of a dispatcher.
-	 * @param dispatcher the dispatcher
-	 * @param next the limit that replaces this one, or {@code null}
+	 * Removes this limiter from a dispatcher.
+	 * @param next the limiter that replaces it, or {@code null}
 	 */
 	public void release(Dispatcher<T> dispatcher, @Nullable RateLimiter<T> next) {
 		this.dispatchers.remove(dispatcher);
@@ -93,8 +95,11 @@ public final class RateLimiter<T> {
 	}
 
 	/**
-	 * Part of the limits that the tasks need, judged by the time since the last call.
-	 * @return 1 if they mostly waited for the rate, otherwise the part that they used
+	 * Returns the fraction of the rate that tasks have needed since the last call, and
+	 * starts a new measurement. An instance uses it to lend unused rate to other
+	 * instances.
+	 * @return 1 if tasks waited for the rate at least half of the time, otherwise the
+	 * fraction that they used
 	 */
 	public synchronized double need() {
 		double need = (2 * this.waitedSeconds >= this.watchedSeconds) ? 1 : this.usedSeconds / this.watchedSeconds;
@@ -123,20 +128,25 @@ public final class RateLimiter<T> {
 	}
 
 	/**
-	 * Lets more tasks start. Call it several times a second.
-	 * @param share part of the limits that applies, from 0 to 1
-	 * @param nowNanos current time
+	 * Adds the rate of the time since the last refill, and starts waiting tasks. Call it
+	 * several times a second.
+	 * @param share this instance's fraction of the rate, from 0 to 1
 	 */
 	public void refill(double share, long nowNanos) {
 		List<Dispatcher<T>> all = List.copyOf(this.dispatchers);
 		int first = fill(share, nowNanos, all.stream().anyMatch((each) -> each.waiting() > 0 && !each.isPaused()));
+		// The empty change makes each dispatcher start workers for the new balance.
 		for (int index = 0; index < all.size(); index++) {
 			all.get((first + index) % all.size()).allocator.change(() -> {
 			});
 		}
 	}
 
-	/** Dispatchers take turns only when there is something to take. */
+	/**
+	 * Refills the balances, and returns the index of the dispatcher that goes first. That
+	 * index advances only if an empty balance now allows a start, so that no dispatcher
+	 * loses its turn to a refill that allows none.
+	 */
 	private synchronized int fill(double share, long nowNanos, boolean isWanted) {
 		boolean wasEmpty = left() == 0;
 		double seconds = Math.max(0, nowNanos - this.filledNanos) / NANOS;
@@ -171,10 +181,10 @@ public final class RateLimiter<T> {
 
 		private final AtomicLong bits = new AtomicLong();
 
-		/** The balance after the last fill; guarded by the throttle. */
+		/** The balance after the last fill; guarded by the rate limiter's lock. */
 		private double filled;
 
-		/** Returns how much was used since the last fill. */
+		/** Adds an amount, and returns how much was used since the last fill. */
 		double fill(double amount, double most) {
 			double used = Math.max(0, this.filled - get());
 			add(amount, most);

@@ -1,8 +1,9 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * Limits the slots that one or several queues may use while counted tasks wait. The
- * {@link Dispatcher}'s lock guards all state.
+ * The maximum number of slots that one or several task queues may use while first
+ * attempts wait. For example, all retries share a quota of an eighth of the slots, so
+ * that they cannot crowd out new records. The {@link Dispatcher}'s lock guards all state.
  */
 final class Share {
 

@@ -1,7 +1,9 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * Workers of a {@link Dispatcher} that run one task at a time.
+ * The loop that the worker threads of a {@link Dispatcher} run if there are no batches. A
+ * worker runs one task after the other, and ends when it can take no further task. All
+ * workers share this object.
  *
  * @param <T> type of the tasks
  */
@@ -25,6 +27,10 @@ final class SingleTaskWorkers<T> implements Runnable {
 		}
 	}
 
+	/**
+	 * Runs the task in a slot. Returns false if the task continues asynchronously and
+	 * keeps the slot.
+	 */
 	private boolean ends(int slot) {
 		try {
 			return this.runner.run(this.allocator.slots.task(slot), slot);
@@ -35,7 +41,13 @@ final class SingleTaskWorkers<T> implements Runnable {
 		}
 	}
 
-	/** Releases the slot of the finished task, if any, and takes the next task. */
+	/**
+	 * Releases the slot of the finished task, if any, and takes the next task. If few
+	 * tasks are left, it calls the low-mark listener, so that the consumer adds more.
+	 * @param reservations 1 in the first call of a new worker, which was counted as
+	 * reserved until now; otherwise 0
+	 * @return the slot of the next task, or {@link Slots#NONE}
+	 */
 	private int next(int ended, int reservations) {
 		int slot;
 		int start;

@@ -34,7 +34,7 @@ final class SlotAllocator<T> {
 
 	final WaitingTasks<T> queues;
 
-	/** The same object if tasks have tenants, otherwise null. */
+	/** The same object as {@code waitingTasks} if tasks have tenants, otherwise null. */
 	private final @Nullable TenantsInTurn<T> tenants;
 
 	final Slots<T> slots;
@@ -47,6 +47,7 @@ final class SlotAllocator<T> {
 	/** Guarded by the lock. */
 	private boolean paused;
 
+	/** Is called when so few tasks wait that the consumer should add more. */
 	private final Runnable roomListener;
 
 	/** Guarded by the lock; null if tasks are not ordered. */
@@ -115,7 +116,8 @@ final class SlotAllocator<T> {
 	}
 
 	/**
-	 * Reads a number of the keys' turns, or 0 if tasks are not ordered. Takes the lock.
+	 * Reads a number from the key ordering, or 0 if tasks are not ordered. Takes the
+	 * lock.
 	 */
 	int ofTurns(ToIntFunction<KeyOrdering<T>> number) {
 		KeyOrdering<T> order = this.turns;
@@ -150,7 +152,8 @@ final class SlotAllocator<T> {
 			}
 			queue.closed = true;
 			room = this.queues.clear(queue);
-			// Its rank may have kept others out of the reserve.
+			// Tasks of the closed queue may have kept tasks of a lower priority out of
+			// the slots that are reserved for small tenants.
 			start = (this.tenants != null) ? reserve() : 0;
 		}
 		finally {
@@ -159,7 +162,6 @@ final class SlotAllocator<T> {
 		tell(room, start);
 	}
 
-	/** Adds tasks. */
 	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
 		if (this.turns == null) {
 			this.queues.add(queue, tasks);
@@ -188,7 +190,7 @@ final class SlotAllocator<T> {
 		}
 	}
 
-	/** What a task of a running queue waits for. */
+	/** What a task waits for, given that its task queue is not paused. */
 	Obstacle obstacle(T task) {
 		if (this.paused) {
 			return Obstacle.PAUSE;
@@ -211,7 +213,10 @@ final class SlotAllocator<T> {
 		return this.slots.unused() > 0 && !mayStart(task);
 	}
 
-	/** Asks the tenants, if there are any. Takes the lock. */
+	/**
+	 * Reads a value from the tenants, or returns {@code otherwise} without tenants. Takes
+	 * the lock.
+	 */
 	<R> R ofTenants(Function<TenantsInTurn<T>, R> question, R otherwise) {
 		if (this.tenants == null) {
 			return otherwise;
@@ -229,7 +234,10 @@ final class SlotAllocator<T> {
 		Objects.requireNonNull(this.tenants).limit(tenant, limit);
 	}
 
-	/** A task has a slot, but does not start after all. Takes the lock. */
+	/**
+	 * Takes a start back from the rate limit and the tenant's usage, because the task got
+	 * a slot but does not run after all. Takes the lock.
+	 */
 	void refund(T task) {
 		this.slots.refund(task);
 		TenantsInTurn<T> all = this.tenants;
@@ -238,7 +246,10 @@ final class SlotAllocator<T> {
 		}
 	}
 
-	/** Updates what depends on time, and reserves workers. */
+	/**
+	 * Recalculates the slots that are reserved for small tenants.
+	 * @return the number of workers that the caller must start
+	 */
 	int look() {
 		if (this.tenants != null) {
 			this.tenants.used().look();
@@ -271,7 +282,7 @@ final class SlotAllocator<T> {
 		this.workers.tryStart(start);
 	}
 
-	/** Whether it takes no tasks. */
+	/** Whether the dispatcher is stopped or paused, and so starts no tasks. */
 	boolean isStopped() {
 		return this.stopped || this.paused;
 	}
@@ -280,7 +291,10 @@ final class SlotAllocator<T> {
 		return !isStopped() && this.slots.available() > 0;
 	}
 
-	/** Releases the slot of a finished task, if any. Its worker is new or continues. */
+	/**
+	 * Releases the slot of a finished task, if any, before a worker takes its next task.
+	 * @param reservations 1 if the worker has just started, otherwise 0
+	 */
 	void ended(int slot, int reservations) {
 		this.workers.arrived(reservations);
 		if (slot != Slots.NONE) {
@@ -295,8 +309,8 @@ final class SlotAllocator<T> {
 	}
 
 	/**
-	 * Calls the listener and starts workers, as decided under the lock. Called without
-	 * it.
+	 * Calls the listener and starts workers, as decided under the lock. The caller must
+	 * not hold the lock.
 	 */
 	void tell(boolean room, int start) {
 		if (room) {
@@ -307,6 +321,7 @@ final class SlotAllocator<T> {
 
 	/**
 	 * Takes the next task with the same key, if it may join the batch of the given task.
+	 * @return its slot, or {@link Slots#NONE}
 	 */
 	int takeBehind(T task) {
 		KeyOrdering.Follower<T> next = (this.turns != null) ? this.turns.join(task, this::mayStart) : null;
@@ -339,7 +354,11 @@ final class SlotAllocator<T> {
 		}
 	}
 
-	/** Reserves workers for waiting tasks, as far as slots are free. */
+	/**
+	 * Reserves workers for waiting tasks, as far as slots are free.
+	 * @return the number of workers that the caller must start after it has released the
+	 * lock
+	 */
 	int reserve() {
 		return isStopped() ? 0 : this.workers.reserve(workersWanted());
 	}

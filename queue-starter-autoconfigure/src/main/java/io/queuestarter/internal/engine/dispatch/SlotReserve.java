@@ -1,12 +1,17 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * The slots that large tenants leave to small ones. Tasks arrive in bursts, so without a
- * reserve a slow tenant would take the slots of a quick one between two bursts.
+ * The slots that large tenants must leave free for small tenants. Tasks arrive in bursts,
+ * so without a reserve a slow tenant would take the slots of a quick tenant between two
+ * bursts.
+ * <p>
+ * With 160 slots, the reserve is a sixteenth, or 10 slots. If the largest tenant has slow
+ * calls, the reserve grows with the use by small tenants: if they use 20 slots, it is 20
+ * plus half of 10, or 25.
  *
  * @param large number of tenants that use an equal share of the slots, or want to
  * @param hasSmall whether any other tenant was recently active
- * @param usedBySmall slots that those use together, on average
+ * @param usedBySmall slots that the small tenants use together, on average
  * @param isSlow whether the calls of the largest tenant are slow
  */
 record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSlow) {
@@ -16,19 +21,20 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 	/** At least one in this many slots is reserved. */
 	private static final int PARTS = 16;
 
-	/** Of fewer slots, one is no small reserve. */
+	/**
+	 * Below this limit nothing is reserved, because even one slot would be a large part.
+	 */
 	private static final int LEAST_SLOTS = 4;
 
 	/** A tenant that would reach its share by growing this much counts as large. */
 	private static final double GROWTH = 1.1;
 
 	/**
-	 * Divides the tenants. From the smallest on, each leaves the rest of its share to the
-	 * larger ones. The largest always counts as large.
+	 * Divides the tenants into small and large. Starting with the smallest, a tenant is
+	 * small if it uses clearly less than an equal share of the slots that the smaller
+	 * tenants leave. The largest always counts as large.
 	 * @param used average slots of each tenant, in ascending order
 	 * @param usedByOthers average slots of all small tenants that are not listed
-	 * @param limit number of slots
-	 * @param isSlow whether the calls of the largest tenant are slow
 	 */
 	static SlotReserve of(double[] used, double usedByOthers, int limit, boolean isSlow) {
 		double sum = usedByOthers;
@@ -56,7 +62,10 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 		return (int) Math.min(limit - 1.0, Math.max(least, this.usedBySmall + least / 2.0));
 	}
 
-	/** A tenant may take a free slot if it has fewer than this number. */
+	/**
+	 * A tenant may take a free slot if it has fewer slots than this number. There is no
+	 * bound while more slots are free than reserved.
+	 */
 	int bound(int limit, int free) {
 		int reserved = slots(limit);
 		return (free > reserved) ? Integer.MAX_VALUE : Math.max(1, (limit - reserved) / this.large);

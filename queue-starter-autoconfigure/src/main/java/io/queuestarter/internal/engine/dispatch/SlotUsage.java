@@ -3,8 +3,9 @@ package io.queuestarter.internal.engine.dispatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The use of slots by a tenant or lane, as averages that fade with time. <em>Not
- * thread-safe.</em>
+ * Measures how many slots a tenant or lane occupies and how many tasks it starts, as
+ * exponential moving averages. The duration of its calls follows from these two: 10
+ * occupied slots at 50 starts a second mean 200 ms per call. <em>Not thread-safe.</em>
  */
 public final class SlotUsage {
 
@@ -16,19 +17,14 @@ public final class SlotUsage {
 
 	private long updatedNanos;
 
-	/**
-	 * Starts without a task.
-	 * @param nowNanos current time
-	 */
 	public SlotUsage(long nowNanos) {
 		this.updatedNanos = nowNanos;
 	}
 
 	/**
-	 * Notes the time since the last call, and what has changed at its end.
+	 * Adds the time since the last update to the averages.
 	 * @param occupied number of occupied slots from now on
-	 * @param started number of tasks that have started
-	 * @param nowNanos current time
+	 * @param started number of tasks that have started since the last update
 	 */
 	public void update(int occupied, long started, long nowNanos) {
 		long nanos = Math.max(0, nowNanos - this.updatedNanos);
@@ -38,7 +34,7 @@ public final class SlotUsage {
 		this.updatedNanos = nowNanos;
 	}
 
-	/** Lets time pass without a change. */
+	/** Brings the averages up to the given time, and returns this object. */
 	SlotUsage at(long nowNanos) {
 		update(this.inFlight, 0, nowNanos);
 		return this;
@@ -48,40 +44,29 @@ public final class SlotUsage {
 		this.recent.slots += slots;
 	}
 
-	/**
-	 * Occupied slots.
-	 * @return the number at the last update
-	 */
+	/** Occupied slots at the last update. */
 	public int inFlight() {
 		return this.inFlight;
 	}
 
-	/**
-	 * Occupied slots on average, over the last seconds.
-	 * @return the number
-	 */
+	/** Occupied slots on average, over the last seconds. */
 	public double slots() {
 		return this.recent.slots;
 	}
 
-	/**
-	 * Time for which a task keeps its slot. Running tasks count, too.
-	 * @return the time
-	 */
+	/** Time for which a task keeps its slot. Running tasks count, too. */
 	public CallTime callTime() {
 		return new CallTime(this.recent.nanosPerTask(), this.usual.nanosPerTask());
 	}
 
-	/**
-	 * Rate of starts, over the last seconds.
-	 * @return the tasks per second
-	 */
+	/** Tasks started per second, over the last seconds. */
 	public double perSecond() {
 		return this.recent.starts * TimeUnit.SECONDS.toNanos(1) / this.recent.fadingNanos;
 	}
 
 	private static final class Average {
 
+		/** After this time, a value has 1/e of its weight. */
 		private final long fadingNanos;
 
 		private double slots;
@@ -98,7 +83,10 @@ public final class SlotUsage {
 			this.starts = this.starts * kept + started;
 		}
 
-		/** Little's law. */
+		/**
+		 * By Little's law, the occupied slots divided by the rate of starts; at most
+		 * {@code decayNanos}.
+		 */
 		double nanosPerTask() {
 			return this.slots * this.fadingNanos / Math.max(Double.MIN_NORMAL, Math.max(this.starts, this.slots));
 		}

@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slots of a {@link Dispatcher} and the tasks in them. The dispatcher's lock guards all
- * state; tasks can be read without it.
+ * The numbered slots of a {@link Dispatcher} and the tasks in them. A slot is available
+ * if fewer than the limit are occupied, and the rate limit allows a start. The
+ * dispatcher's lock guards all state; tasks can be read without it.
  *
  * @param <T> type of the tasks
  */
@@ -58,7 +59,7 @@ final class Slots<T> {
 		return this.tasks.length();
 	}
 
-	/** Adds slots until there are as many. */
+	/** Adds slots until there are {@code size} in total. */
 	void grow(int size) {
 		int added = size - size();
 		if (added <= 0) {
@@ -115,7 +116,7 @@ final class Slots<T> {
 		return this.throttle != null && occupied() < this.limit;
 	}
 
-	/** Needs no lock. */
+	/** Refunds the rate limit for a task that did not start after all. Needs no lock. */
 	void refund(T task) {
 		RateLimiter<T> limits = this.throttle;
 		if (limits != null) {

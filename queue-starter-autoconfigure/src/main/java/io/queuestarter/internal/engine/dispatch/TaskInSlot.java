@@ -1,7 +1,7 @@
 package io.queuestarter.internal.engine.dispatch;
 
 /**
- * A task and its slot.
+ * A task of a batch, and the slot of the {@link Dispatcher} that it occupies.
  *
  * @param <T> type of the task
  * @param task the task

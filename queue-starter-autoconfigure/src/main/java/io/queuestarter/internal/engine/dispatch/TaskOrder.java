@@ -12,7 +12,6 @@ public interface TaskOrder<T> {
 
 	/**
 	 * Key of a task. Tasks with equal keys run one after the other.
-	 * @param task the task
 	 * @return an immutable key, or {@code null} if the task is not ordered
 	 */
 	@Nullable Object keyOf(T task);
@@ -20,8 +19,6 @@ public interface TaskOrder<T> {
 	/**
 	 * Whether a task is finished and will not be submitted again. The next task with its
 	 * key may then run.
-	 * @param task a submitted task
-	 * @return {@code true} if it is finished
 	 */
 	boolean isOver(T task);
 

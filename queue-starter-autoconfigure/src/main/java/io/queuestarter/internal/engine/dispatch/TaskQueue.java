@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tasks of one source, usually a partition, that wait for a slot. Queues take turns. The
- * lock of the {@link Dispatcher} guards all state.
+ * Tasks of one source, usually the records of a partition, that wait for a slot. The task
+ * queues of a {@link Dispatcher} take turns. The dispatcher's lock guards all state.
  *
  * @param <T> type of the tasks
  */
@@ -18,13 +18,18 @@ public final class TaskQueue<T> {
 
 	private final SlotAllocator<T> allocator;
 
-	/** Empty if the dispatcher has tenants. */
+	/**
+	 * Empty if the dispatcher has tenants, because {@link TenantsInTurn} then holds the
+	 * tasks.
+	 */
 	final ArrayDeque<T> tasks = new ArrayDeque<>();
 
-	/** Number of waiting tasks at which the room listener is called. */
+	/**
+	 * Number of waiting tasks at which the dispatcher's listener is called, so that the
+	 * consumer adds more; -1 for never.
+	 */
 	final int lowMark;
 
-	/** The buffer in which its tasks take room. */
 	final Buffer buffer;
 
 	/** Whether the queue is in the ring of queues with waiting tasks. */
@@ -33,21 +38,24 @@ public final class TaskQueue<T> {
 	volatile boolean closed;
 
 	/**
-	 * Whether its tasks must wait, and do not count as waiting. Written under the lock,
-	 * read without it.
+	 * Whether its tasks must not start. The dispatcher then does not count them as
+	 * waiting. Written under the lock, read without it.
 	 */
 	volatile boolean paused;
 
-	/** Whether its tasks may share a batch, and limit the slots of uncounted queues. */
+	/**
+	 * Whether this is a regular queue, whose tasks may use all slots and share batches.
+	 * Other queues, such as that of the retries, are secondary.
+	 */
 	final boolean counted;
 
 	/**
-	 * Whether its tasks share batches with each other, although it is not counted. Set
-	 * before its first task.
+	 * Whether its tasks share batches with each other, although the queue is secondary.
+	 * Set before its first task.
 	 */
 	boolean batched;
 
-	/** Limits its slots while counted tasks wait. */
+	/** Limits the slots of a secondary queue while regular tasks wait. */
 	final Share share;
 
 	/** Priority; queues with the highest number go first. */
@@ -57,8 +65,8 @@ public final class TaskQueue<T> {
 	int following;
 
 	/**
-	 * Whether its tasks go after those of other queues, beyond their share of the slots.
-	 * Written under the lock, read without it.
+	 * Whether other queues go first; see {@link #yieldToOthers}. Written under the lock,
+	 * read without it.
 	 */
 	volatile boolean yields;
 
@@ -95,10 +103,7 @@ public final class TaskQueue<T> {
 		this.allocator.workers.start(start);
 	}
 
-	/**
-	 * Adds one task, like {@link #submit(Collection)}.
-	 * @param task the task
-	 */
+	/** Adds one task, like {@link #submit(Collection)}. */
 	public void submit(T task) {
 		submit(List.of(task));
 	}
@@ -106,7 +111,6 @@ public final class TaskQueue<T> {
 	/**
 	 * Adds a task that must run again. If no worker can be started,
 	 * {@link Dispatcher#catchUp()} tries again.
-	 * @param task the task
 	 */
 	public void giveBack(T task) {
 		try {
@@ -120,16 +124,12 @@ public final class TaskQueue<T> {
 	/**
 	 * Reports that a task is finished, so that the next task with its key may run. Not
 	 * needed if the task finished before its last slot was released.
-	 * @param task the task
 	 */
 	public void ended(T task) {
 		this.allocator.ended(task);
 	}
 
-	/**
-	 * Task that has waited longest for a slot.
-	 * @return the task, or {@code null} if none waits
-	 */
+	/** The task of this queue that gets a slot next, or {@code null} if none waits. */
 	public @Nullable T first() {
 		this.allocator.lock.lock();
 		try {
@@ -140,27 +140,20 @@ public final class TaskQueue<T> {
 		}
 	}
 
-	/**
-	 * Number of tasks that wait for a slot, or for the limit of their tenant.
-	 * @return the number of tasks
-	 */
+	/** Number of tasks that wait for a slot, or for the limit of their tenant. */
 	public int waiting() {
 		return this.allocator.locked(() -> this.allocator.queues.size(this));
 	}
 
 	/**
-	 * Number of tasks that take room in a buffer.
-	 * @return the waiting tasks, without those of tenants at their limit
+	 * Number of waiting tasks that count towards a buffer. Tasks of tenants at their
+	 * limit do not count.
 	 */
 	public int buffered() {
 		return this.allocator.locked(() -> this.allocator.queues.sizeBelowLimit(this));
 	}
 
-	/**
-	 * What a task waits for.
-	 * @param task a task that was submitted and has no slot
-	 * @return the first obstacle that applies
-	 */
+	/** The first reason that keeps a submitted task from getting a slot. */
 	public Obstacle obstacle(T task) {
 		this.allocator.lock.lock();
 		try {
@@ -179,10 +172,7 @@ public final class TaskQueue<T> {
 		this.allocator.change(() -> this.allocator.queues.drop(this, over));
 	}
 
-	/**
-	 * Pauses or continues the queue. Its running tasks continue.
-	 * @param isPaused whether to take none of its tasks
-	 */
+	/** Pauses or continues the queue. Its running tasks continue. */
 	public void pause(boolean isPaused) {
 		if (isPaused != this.paused) {
 			AtomicBoolean room = new AtomicBoolean();
@@ -191,10 +181,6 @@ public final class TaskQueue<T> {
 		}
 	}
 
-	/**
-	 * Whether the queue is paused.
-	 * @return {@code true} after {@link #pause(boolean)} with {@code true}
-	 */
 	public boolean isPaused() {
 		return this.paused;
 	}
@@ -205,9 +191,9 @@ public final class TaskQueue<T> {
 	}
 
 	/**
-	 * Sets whether the tasks of other queues of its rank go first. All queues that yield
-	 * still get every free slot, and together at least a fifth of all.
-	 * @param isYielding whether to let them go first
+	 * Sets whether the tasks of other queues of its rank go first, as new records do
+	 * before the backlog of {@code fresh-first}. Queues that yield still get the slots
+	 * that no other task wants, and together at least a fifth of the slots in use.
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {
@@ -227,7 +213,10 @@ public final class TaskQueue<T> {
 		return !this.closed && !this.paused;
 	}
 
-	/** Where waiting tasks take room. */
+	/**
+	 * The record buffer towards which waiting tasks count. A buffer limits how far
+	 * polling runs ahead. The gaps of {@code fresh-first} count towards {@code BACKLOG}.
+	 */
 	enum Buffer {
 
 		COMMON, BACKLOG, NONE

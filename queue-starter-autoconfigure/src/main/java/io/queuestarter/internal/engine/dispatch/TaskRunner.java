@@ -10,10 +10,8 @@ public interface TaskRunner<T> {
 
 	/**
 	 * Runs a task. Must not throw.
-	 * @param task the task
-	 * @param slot the slot that the task occupies
-	 * @return {@code true} if the task is finished and its slot can be released;
-	 * {@code false} if it continues asynchronously and keeps its slot until
+	 * @return {@code true} if the task is finished and its slot can be released; {@code
+	 * false} if it continues asynchronously and keeps its slot until
 	 * {@link Dispatcher#release(int)}
 	 */
 	boolean run(T task, int slot);

@@ -4,7 +4,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Lets the tenants of a {@link Dispatcher} share its slots.
+ * The settings with which a {@link Dispatcher} shares its slots fairly between tenants,
+ * instead of between partitions.
  *
  * @param <T> type of the tasks
  * @param tenantOf the tenant of a task, which never changes; called under the lock

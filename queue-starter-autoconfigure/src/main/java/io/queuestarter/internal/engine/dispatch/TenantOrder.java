@@ -9,18 +9,23 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The tenants that wait in queues of equal standing, in the order in which they get a
- * slot. The {@link Dispatcher}'s lock guards all state.
+ * Keeps tenants with waiting tasks in the order in which they get a slot. One instance
+ * covers all task queues of the same kind and priority.
+ * <p>
+ * There are two orders. Usually the tenant with the fewest occupied slots goes first.
+ * While the rate limit is the bottleneck, the tenant that has waited longest for a start
+ * goes first. The {@link Dispatcher}'s lock guards all state.
  *
  * @param <T> type of the tasks
  */
 /*
- * Tenants with the same number of slots share a bucket. So the work depends on how many
- * different numbers there are, which is at most 22 with 250 slots.
+ * Tenants with the same number of slots share a bucket. So the cost depends on the number
+ * of buckets, not of tenants. With 250 slots there are at most 22 buckets, because 0 + 1
+ * + ... + 22 exceeds 250.
  */
 final class TenantOrder<T> {
 
-	/** By name; the one that has waited longest for a start comes first. */
+	/** Tenants by name; the tenant that has waited longest for a start comes first. */
 	private final Map<String, Waiter<T>> byStart = new LinkedHashMap<>();
 
 	private final NavigableMap<Integer, Bucket<T>> bySlots = new TreeMap<>();
@@ -41,6 +46,10 @@ final class TenantOrder<T> {
 		count(waiter, count);
 	}
 
+	/**
+	 * Subtracts waiting tasks of a tenant.
+	 * @param isAll whether the tenant has no further waiting task in that queue
+	 */
 	void remove(TenantTasks<T> tasks, int count, boolean isAll) {
 		Waiter<T> waiter = Objects.requireNonNull(this.byStart.get(tasks.tenant));
 		count(waiter, -count);
@@ -101,13 +110,14 @@ final class TenantOrder<T> {
 		return this.bySlots.firstKey();
 	}
 
-	/** The next tasks of that tenant. */
+	/** The next tasks of the tenant that has the fewest slots. */
 	TenantTasks<T> nextBySlots() {
 		return this.bySlots.firstEntry().getValue().waiters.iterator().next().next();
 	}
 
 	/**
-	 * The next tasks among the tenants with fewer slots than a bound. There must be one.
+	 * The next tasks of the tenant that has waited longest, among the tenants with fewer
+	 * than {@code bound} slots. Such a tenant must exist.
 	 */
 	TenantTasks<T> nextByStart(int bound) {
 		return this.byStart.values()
@@ -118,7 +128,10 @@ final class TenantOrder<T> {
 			.next();
 	}
 
-	/** Estimated number of tasks that can start before their tenants reach a bound. */
+	/**
+	 * Estimated number of tasks that can start before their tenants have {@code bound}
+	 * slots.
+	 */
 	int startable(int bound) {
 		int sum = 0;
 		for (Map.Entry<Integer, Bucket<T>> entry : this.bySlots.entrySet()) {
@@ -149,7 +162,7 @@ final class TenantOrder<T> {
 		/** Its tasks by queue, the next first. */
 		private final Set<TenantTasks<T>> queues = new LinkedHashSet<>(2);
 
-		/** Number of its last start, or of its arrival. */
+		/** Sequence number of the tenant's last start, or of its arrival. */
 		private long turn;
 
 		private int inFlight;

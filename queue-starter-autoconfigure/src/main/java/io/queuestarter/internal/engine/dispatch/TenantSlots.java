@@ -13,21 +13,28 @@ import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 
 /**
- * Counts the slots of each tenant that was recently active, and derives the
- * {@link SlotReserve}. The {@link Dispatcher}'s lock guards all state.
+ * Counts the slots of each tenant that was recently active. From that usage it derives
+ * the {@link SlotReserve}, the slots that large tenants must leave free for small
+ * tenants. The {@link Dispatcher}'s lock guards all state.
  */
 final class TenantSlots {
 
 	/** A tenant without a task in flight for this time is forgotten. */
 	private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-	/** The first calls of a tenant may be slow, because they connect. */
+	/**
+	 * A tenant counts as new for this time. Its first calls may be slow, because they
+	 * open connections.
+	 */
 	private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	/** Beside quicker calls, a slot is soon free anyway. */
+	/**
+	 * Calls of this duration count as slow. With quicker calls the reserve need not grow,
+	 * because a slot is soon free anyway.
+	 */
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-	/** Of further tenants without a task, only the sum of their usage is kept. */
+	/** Maximum number of remembered tenants that have no task in flight. */
 	private static final int MOST_IDLE = 256;
 
 	private final Slots<?> slots;
@@ -39,9 +46,12 @@ final class TenantSlots {
 	/** Since when tenants have no task in flight, the longest first. */
 	private final Map<String, Long> idle = new LinkedHashMap<>();
 
+	/** The summed usage of the idle tenants that are no longer remembered by name. */
 	private final SlotUsage forgotten;
 
-	/** Call time of the largest tenant at the last look. */
+	/**
+	 * Call time of the tenant with the most slots, at the last update of the reserve.
+	 */
 	private double largestNanos;
 
 	private SlotReserve reserve = SlotReserve.NONE;
@@ -71,7 +81,8 @@ final class TenantSlots {
 			forgetIdle(now);
 		}
 		if (wasAlone && this.tenants.size() > 1) {
-			// A slow tenant could take all slots before the next look.
+			// Reserve slots at once, or a slow tenant could take them all before the
+			// next update.
 			this.reserve = new SlotReserve(1, true, 0, false);
 		}
 		return usage.inFlight();
@@ -90,7 +101,7 @@ final class TenantSlots {
 		}
 	}
 
-	/** Lets the reserve follow the usage. Call it several times a second. */
+	/** Recalculates the reserve from the usage. Call it several times a second. */
 	void look() {
 		long now = this.nanoTime.getAsLong();
 		forgetIdle(now);
@@ -104,19 +115,21 @@ final class TenantSlots {
 	}
 
 	/**
-	 * Only beside slow calls does a quicker tenant need its slots kept between two
-	 * bursts.
+	 * The slots that a tenant needs. A tenant without a task in flight needs none, unless
+	 * the largest tenant has slow calls that take over twice as long. Then its average
+	 * slots must be kept free between two bursts.
 	 */
 	private double needOf(SlotUsage usage) {
 		boolean isKept = this.largestNanos >= SLOW_NANOS && 2 * usage.callTime().recentNanos() < this.largestNanos;
 		if (isKept) {
 			return usage.slots();
 		}
-		// Slow calls end in waves, which do not make their tenant small.
+		// Slow calls often end together. The average keeps their tenant from seeming
+		// small at that moment.
 		return (usage.inFlight() > 0) ? Math.max(usage.inFlight(), usage.slots()) : 0;
 	}
 
-	/** A tenant may take a free slot if it has fewer than this number. */
+	/** A tenant may take a free slot if it has fewer slots than this number. */
 	int bound() {
 		return this.reserve.bound(this.slots.limit(), this.slots.unused());
 	}

@@ -12,8 +12,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a free slot to the waiting tenant that has the fewest. Rank, backlog and the
- * share of retries decide before that. The {@link Dispatcher}'s lock guards all state.
+ * Chooses the next task for a {@link Dispatcher} with tenants. A free slot goes to the
+ * waiting tenant that occupies the fewest: if A has 8 slots and B has 2, it goes to B.
+ * <p>
+ * Three things decide before the tenant does: the rank (priority) of a task queue,
+ * whether it yields to new records as the backlog of {@code fresh-first}, and the quota
+ * of secondary queues, such as that of the retries. Queues that are equal in all three
+ * form a category, which has its own order of tenants. The dispatcher's lock guards all
+ * state.
  *
  * @param <T> type of the tasks
  */
@@ -35,19 +41,25 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	/** Limits of the tenants whose service is busy. */
 	private final Map<String, Integer> ownLimits = new HashMap<>();
 
-	/** Only queues with tasks. */
+	/** The waiting tasks by queue. A queue without tasks has no entry. */
 	private final Map<TaskQueue<T>, Content<T>> contents = new LinkedHashMap<>();
 
-	/** The tasks of all queues that are not paused. */
+	/** The order of the waiting tenants in each category. Paused queues are left out. */
 	private final Map<Standing, TenantOrder<T>> orders = new LinkedHashMap<>();
 
-	/** Numbers arrivals and starts, so that equals of different orders take turns. */
+	/**
+	 * A sequence number for arrivals and starts. It breaks ties between tenants of
+	 * different categories, so that they take turns.
+	 */
 	private long turns;
 
 	/** Set from the choice of a queue until its task is taken. */
 	private @Nullable TenantTasks<T> chosen;
 
-	/** Whether the last start took buffered tasks out of the counts. */
+	/**
+	 * Whether the last start brought a tenant to its limit, so that its waiting tasks no
+	 * longer count towards the record buffer.
+	 */
 	private boolean hasMadeRoom;
 
 	TenantsInTurn(int lowMark, BacklogShare share, Slots<T> slots, Tenancy<T> tenancy) {
@@ -74,7 +86,10 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		return slotsOf(tenant) >= this.tenancy.maxInFlight();
 	}
 
-	/** A tenant that has reached its own limit counts as having all slots. */
+	/**
+	 * The slots that a tenant occupies, or the highest integer if it has reached its own
+	 * limit.
+	 */
 	private int slotsOf(String tenant) {
 		int inFlight = this.used.inFlight(tenant);
 		Integer limit = this.ownLimits.get(tenant);
@@ -87,16 +102,23 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		reorder(tenant, wasAtLimit);
 	}
 
-	/** Whether limit and reserve let a task have a free slot. */
+	/**
+	 * Whether the tenant's limit and the reserve for small tenants let a task have a free
+	 * slot.
+	 */
 	boolean mayStart(T task) {
 		return slotsOf(tenantOf(task)) < bound();
 	}
 
+	/** A tenant may take a free slot if it has fewer slots than this number. */
 	private int bound() {
 		return Math.min(this.tenancy.maxInFlight(), this.used.bound());
 	}
 
-	/** A task has occupied a slot, with 1, or has released it, with -1. */
+	/**
+	 * Counts a slot of a task's tenant.
+	 * @param change 1 if the task has occupied the slot, -1 if it has released it
+	 */
 	void occupied(T task, int change) {
 		String tenant = tenantOf(task);
 		boolean wasAtLimit = isAtLimit(tenant);
@@ -169,7 +191,10 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		tasksOf(queue).forEach((own) -> order(own, isIncluded ? own.tasks.size() : -own.tasks.size(), !isIncluded));
 	}
 
-	/** Adds tasks to their order and to the counts, or removes them. */
+	/**
+	 * Adds tasks to the order of their category and to the counts. A negative change
+	 * removes them.
+	 */
 	private void order(TenantTasks<T> own, int change, boolean removesAll) {
 		if (own.queue.paused) {
 			return;
@@ -247,7 +272,10 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		return sum;
 	}
 
-	/** Slots that a tenant leaves in reserve do not go to a lower rank. */
+	/**
+	 * The lowest rank that may get a slot. If tenants wait only because they must leave
+	 * the reserve free, those slots must not go to a lower rank.
+	 */
 	private int lowestRank(int bound) {
 		int lowest = Integer.MIN_VALUE;
 		for (Map.Entry<Standing, TenantOrder<T>> order : this.orders.entrySet()) {
@@ -274,7 +302,11 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		return hasShareLeft(queue) && choose(queue::equals) != null;
 	}
 
-	/** While the rate binds, a quick tenant would always have the fewest slots. */
+	/**
+	 * Chooses the next tenant, and returns its queue. While the rate limit is the
+	 * bottleneck, tenants take turns by starts, because a quick tenant would always have
+	 * the fewest slots and use up the rate.
+	 */
 	private @Nullable TaskQueue<T> choose(Predicate<TaskQueue<T>> may) {
 		boolean isByStart = this.slots.isRateScarcer();
 		int bound = bound();
@@ -319,12 +351,12 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	/**
-	 * What decides before the tenant.
+	 * The properties of a task queue that decide before the tenant does.
 	 *
-	 * @param kind null for counted queues; otherwise their share, or the queue if it
-	 * forms batches of its own
+	 * @param kind null for regular queues; otherwise their quota, or the queue itself if
+	 * it forms batches of its own
 	 * @param rank priority of the queues
-	 * @param yields whether they are a backlog
+	 * @param yields whether they let new records go first
 	 */
 	private record Standing(@Nullable Object kind, int rank, boolean yields) {
 

@@ -9,6 +9,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tasks of a {@link Dispatcher} that have no slot. This class counts them, and a
  * subclass decides which goes next. The dispatcher's lock guards all state.
+ * <p>
+ * A <em>regular</em> task queue holds first attempts. A <em>secondary</em> queue, such as
+ * that of the retries, has only a quota of the slots while regular tasks wait. A queue
+ * that <em>yields</em> holds the backlog of {@code fresh-first}, and lets new records go
+ * first. When the number of waiting tasks falls to a <em>low mark</em>, the consumer
+ * should add more.
  *
  * @param <T> type of the tasks
  */
@@ -24,23 +30,24 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	/** Number of tasks that wait for a slot, in all queues. */
 	private int waiting;
 
-	/** Those of them in counted queues. Written under the lock, read without it. */
+	/** Waiting tasks in regular queues. Written under the lock, read without it. */
 	private volatile int counted;
 
-	/** Those of them that take room in the buffer. Written and read in the same way. */
+	/**
+	 * Waiting tasks that count towards the common record buffer. Written under the lock,
+	 * read without it.
+	 */
 	private volatile int buffered;
 
-	/** The same for the buffer of the backlog. */
+	/**
+	 * Waiting tasks that count towards the buffer of the backlog. Written under the lock,
+	 * read without it.
+	 */
 	private volatile int backlog;
 
 	/** Number of waiting tasks in queues that yield. */
 	private int yielding;
 
-	/**
-	 * Starts without tasks.
-	 * @param lowMark number of waiting tasks at which there is room for more
-	 * @param share tells when the queues that yield go first
-	 */
 	WaitingTasks(int lowMark, BacklogShare share) {
 		this.share = share;
 		this.lowMark = lowMark;
@@ -53,13 +60,16 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	/** Drops matching tasks of a queue. */
 	abstract void drop(TaskQueue<T> queue, Predicate<? super T> over);
 
-	/** Lets the tasks of a queue that is not paused take turns, or ends that. */
+	/**
+	 * Adds the tasks of a queue to the rotation and the counts, or removes them. The
+	 * queue must not be marked as paused.
+	 */
 	abstract void include(TaskQueue<T> queue, boolean isIncluded);
 
 	/** Number of the tasks of a queue. */
 	abstract int size(TaskQueue<T> queue);
 
-	/** The same without those of tenants at their limit. */
+	/** Number of the tasks of a queue, without the tasks of tenants at their limit. */
 	int sizeBelowLimit(TaskQueue<T> queue) {
 		return size(queue);
 	}
@@ -70,16 +80,19 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	abstract void forEachNext(ObjIntConsumer<? super T> visitor);
 
 	/**
-	 * Next queue in turn, or null if there is none. While counted tasks wait, queues that
-	 * have used up their share are skipped. The caller must {@link #take} its task.
+	 * Next queue in turn, or null if there is none. While regular tasks wait, queues that
+	 * have used up their quota are skipped. The caller must {@link #take} its task.
 	 */
 	abstract @Nullable TaskQueue<T> next();
 
-	/** The same among the counted or the uncounted queues. */
+	/**
+	 * Next queue in turn among only the regular or only the secondary queues, or null.
+	 * Quotas are not checked.
+	 */
 	abstract @Nullable TaskQueue<T> next(boolean ofCounted);
 
 	/**
-	 * Gives the queue whose task was just taken another turn, if its share allows that.
+	 * Gives the queue whose task was just taken another turn, if its quota allows that.
 	 */
 	abstract boolean again(TaskQueue<T> queue);
 
@@ -87,29 +100,33 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	abstract T take(TaskQueue<T> queue);
 
 	/**
-	 * Next queue in turn. Counted queues are skipped if lingering batches have room for
-	 * all their tasks.
+	 * Next queue in turn for a new batch. Regular queues are skipped if all their tasks
+	 * fit into batches that are still waiting to be filled.
+	 * @param left number of tasks that those batches can still take
 	 */
 	final @Nullable TaskQueue<T> nextBeside(int left) {
 		return (startable(true) > left) ? next() : next(false);
 	}
 
-	/** Number of counted or uncounted tasks that may have a free slot. */
+	/** Number of regular or of secondary tasks that may take a free slot. */
 	int startable(boolean ofCounted) {
 		return ofCounted ? this.counted : this.waiting - this.counted;
 	}
 
-	/** Number of waiting tasks in counted queues. Needs no lock. */
+	/** Number of waiting tasks in regular queues. Needs no lock. */
 	final int counted() {
 		return this.counted;
 	}
 
-	/** Number of waiting tasks that take room in the buffer. Needs no lock. */
+	/** Number of waiting tasks that count towards the common buffer. Needs no lock. */
 	final int buffered() {
 		return this.buffered;
 	}
 
-	/** The same for the buffer of the backlog. */
+	/**
+	 * Number of waiting tasks that count towards the buffer of the backlog. Needs no
+	 * lock.
+	 */
 	final int backlog() {
 		return this.backlog;
 	}
@@ -173,7 +190,10 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		return this.ranked || (this.yielding > 0 && this.yielding < this.waiting);
 	}
 
-	/** The rank decides, then whether a queue yields. */
+	/**
+	 * Whether a queue has precedence over another. The higher rank goes first. At equal
+	 * rank, a yielding queue goes last, unless the backlog's share of the slots is due.
+	 */
 	final boolean goesBefore(TaskQueue<T> queue, TaskQueue<T> other) {
 		if (this.ranked && queue.rank != other.rank) {
 			return queue.rank > other.rank;
@@ -182,7 +202,8 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	}
 
 	/**
-	 * Changes the number of tasks that wait for a slot. Those of a paused queue do not.
+	 * Changes the number of tasks that wait for a slot. Tasks of a paused queue are not
+	 * counted.
 	 */
 	final void count(TaskQueue<T> queue, int change) {
 		if (queue.paused) {

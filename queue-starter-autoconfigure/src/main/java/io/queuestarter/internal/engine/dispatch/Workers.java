@@ -4,8 +4,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Starts the workers of a {@link Dispatcher}, a few at a time. The dispatcher's lock
- * guards all state.
+ * Starts the worker threads of a {@link Dispatcher}, a few at a time. No thread may be
+ * started under the dispatcher's lock. So workers are first <em>reserved</em> under the
+ * lock, which keeps other threads from starting workers for the same tasks, and are
+ * started afterwards. The dispatcher's lock guards all state.
  */
 final class Workers {
 
@@ -22,7 +24,7 @@ final class Workers {
 
 	private final Runnable worker;
 
-	/** Number of reserved workers that have not looked for a task yet. */
+	/** Number of reserved workers that have not tried to take a task yet. */
 	private int reserved;
 
 	Workers(ReentrantLock lock, Executor executor, Runnable worker) {
@@ -45,7 +47,7 @@ final class Workers {
 		return count;
 	}
 
-	/** Removes reservations: the workers now look for tasks or could not be started. */
+	/** Removes the reservations of workers that now run, or could not be started. */
 	void arrived(int reservations) {
 		this.reserved -= reservations;
 	}
@@ -78,7 +80,8 @@ final class Workers {
 			start(count);
 		}
 		catch (Throwable ex) {
-			// The caller must complete its own work; catchUp() starts the workers later.
+			// The caller must complete its own work; Dispatcher.catchUp() starts the
+			// workers later.
 		}
 	}
 
