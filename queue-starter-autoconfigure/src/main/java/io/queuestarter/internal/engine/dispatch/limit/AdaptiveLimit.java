@@ -7,10 +7,11 @@ import org.jspecify.annotations.Nullable;
  * <em>Not thread-safe.</em>
  */
 /*
- * After the doubling, time is divided into windows. The limit is low in even windows and
- * a quarter higher in odd ones. After each pair, both limits rise if the higher one
- * processed more, else they fall. Near the best limit the two windows are on either side
- * of it.
+ * At the start, the limit doubles until tasks get slower. After that, time is divided
+ * into measuring windows of a second or more. The limit is low in even windows and a
+ * quarter higher in odd windows, for example 40 and 50. If clearly more tasks succeed per
+ * second with 50, both limits rise; otherwise they fall. In the end they lie on either
+ * side of the best limit.
  *
  * Windows follow the time of day, so all instances have their high limit at the same
  * time. If each instance tried alone, it would take throughput from the others, mistake
@@ -19,26 +20,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class AdaptiveLimit {
 
-	/** Windows without a higher limit after timeouts. */
+	/** Number of windows in which no higher limit is tried after timeouts. */
 	private static final int REST = 10;
 
+	/** The high limit divided by the low limit. */
 	private static final double STEP = 1.25;
 
+	/** Scales how far a measured difference in throughput moves the limits. */
 	private static final double GAIN = 2;
 
 	/**
-	 * The larger the limit, the more a higher one must process. This also makes the
-	 * limits of several instances alike.
+	 * Sets the gain in throughput that a higher limit must bring. The required gain grows
+	 * with the limit, which also makes the limits of several instances converge.
 	 */
 	private static final double PRICE = 0.05;
 
-	/** With fewer tasks in a window, chance decides, and the limit moves less. */
+	/**
+	 * With fewer tasks in a window, the measurement is noisy, so the limit moves less.
+	 */
 	private static final double ENOUGH_TASKS = 100;
 
 	private static final long SHORTEST_MILLIS = 1000;
 
+	/** Tasks below this mean duration count as quick. */
 	private static final long QUICK_MILLIS = 200;
 
+	/** The shortest window, tripled six times. */
 	private static final long LONGEST_MILLIS = 729_000;
 
 	private static final double NANOS_PER_MILLI = 1_000_000;
@@ -50,10 +57,10 @@ final class AdaptiveLimit {
 
 	private int limit;
 
-	/** Null once it is over. */
+	/** The first phase of the search; null once it is over. */
 	private @Nullable LimitDoubling doubling;
 
-	/** Whether tasks are quick enough to count them. */
+	/** Whether tasks are quick enough to measure the throughput by counting them. */
 	private boolean isCounted;
 
 	private long brakedNanos;
@@ -67,10 +74,10 @@ final class AdaptiveLimit {
 
 	private long startNanos;
 
-	/** Tasks that ended in this window or round. */
+	/** Tasks that succeeded in this window, or in this round of the doubling. */
 	private final Durations ended = new Durations();
 
-	/** Those of them that started in it, too. */
+	/** Tasks that both started and succeeded in this window. */
 	private final Durations inside = new Durations();
 
 	/** Whether tasks were waiting all the time since the window started. */
@@ -103,6 +110,7 @@ final class AdaptiveLimit {
 		}
 	}
 
+	/** Scales the first limit by this instance's fraction of the group's partitions. */
 	void share(double share) {
 		if (this.doubling != null) {
 			this.doubling.share(share);
@@ -127,8 +135,11 @@ final class AdaptiveLimit {
 	}
 
 	/**
-	 * Timeouts have lowered the limit, so the search takes a step back and rests. A few
-	 * timeouts may be the fault of their tasks, and older tasks ran with another limit.
+	 * Lowers the limit by one step and suspends the search, because timeouts have pushed
+	 * the overload limit clearly below it. A small drop is ignored, because a few
+	 * timeouts may be the fault of their tasks. So is a task that started before the last
+	 * step down, because it ran with another limit.
+	 * @param allowed the limit that the timeouts allow
 	 */
 	void braked(int allowed, long startedNanos, long nowNanos) {
 		if (allowed <= this.limit - Math.max(2, this.limit / 10)
@@ -149,9 +160,9 @@ final class AdaptiveLimit {
 	/**
 	 * Returns the limit to use from now on. Call it several times in each window.
 	 * @param clockMillis time of day
-	 * @param nowNanos current time
 	 * @param hasBacklog whether tasks wait for a slot
-	 * @param allowed number of tasks that may be in flight in any case
+	 * @param allowed the limit that timeouts and slow start allow; while it is lower than
+	 * this limit, measurements are discarded
 	 */
 	int look(long clockMillis, long nowNanos, boolean hasBacklog, int allowed) {
 		this.hadBacklog &= hasBacklog;
@@ -197,7 +208,8 @@ final class AdaptiveLimit {
 	}
 
 	/**
-	 * Stays close to the maximum if that is best, since half of the time is spent here.
+	 * The limit of even windows. If the maximum is best, this limit stays only 5% below
+	 * it, because half of the time is spent in these windows.
 	 */
 	private int low() {
 		int belowMost = this.most - (this.most + 19) / 20;
@@ -230,7 +242,10 @@ final class AdaptiveLimit {
 		}
 	}
 
-	/** A count would mislead for slow tasks: those that start together end together. */
+	/**
+	 * Successes per nanosecond. For slow tasks it is derived from their duration, because
+	 * tasks that start together end together, so that a count would mislead.
+	 */
 	private double rate(long nanos) {
 		return this.isCounted ? (double) this.ended.count() / nanos : this.limit / this.inside.meanNanos();
 	}

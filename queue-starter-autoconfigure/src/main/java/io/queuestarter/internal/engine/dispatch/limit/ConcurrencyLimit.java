@@ -8,13 +8,23 @@ import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
- * Limits the number of tasks in flight, to the lower of two limits. One follows timeouts,
- * by the {@link OverloadLimit}. The other falls while a service refuses tasks, and rises
- * again one by one, or as {@link AdaptiveLimit} finds best. <em>Thread-safe.</em>
+ * Sets how many tasks the dispatcher of a lane may have in flight, so that the queue does
+ * not overload the services that its handler calls. The lower of two limits applies:
+ * <ul>
+ * <li>The {@link OverloadLimit} falls with timeouts and rises with successes. It also
+ * provides the slow start.</li>
+ * <li>The target limit falls while a busy service refuses tasks. It rises again one by
+ * one, or follows the search of {@link AdaptiveLimit} for the best throughput.</li>
+ * </ul>
+ * <p>
+ * <em>Thread-safe.</em>
  */
 public final class ConcurrencyLimit {
 
-	/** Time for which successes are ignored after one that could not raise the limit. */
+	/**
+	 * After a success that could not raise the limit, further successes skip the lock for
+	 * this time.
+	 */
 	private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
 	/** Guards all state but the successes and the volatile fields. */
@@ -33,24 +43,27 @@ public final class ConcurrencyLimit {
 	/** Null unless the limit is adaptive. */
 	private final @Nullable AdaptiveLimit search;
 
-	/** The limit without the overload limit. */
+	/** The limit that applies unless the overload limit is lower. */
 	private final RefusalLimit wanted;
 
 	private LimitReason reason = LimitReason.THROUGHPUT;
 
-	/** Volatile, so that a success of a queue at full pace needs no lock. */
+	/**
+	 * Whether the limit is at its maximum and not adaptive. Volatile, so that a success
+	 * needs no lock then.
+	 */
 	private volatile boolean isFull;
 
-	/** Volatile, for the same reason. */
+	/**
+	 * Until this time, successes do not try to raise the limit. Volatile, so that they
+	 * need no lock.
+	 */
 	private volatile long idleUntilNanos;
 
 	private int limit;
 
 	/**
-	 * Starts at full pace, or with a low limit if it is adaptive.
-	 * @param dispatcher runs the tasks
-	 * @param isAdaptive whether to search for the best limit
-	 * @param nowNanos current time
+	 * Starts with all slots of the dispatcher, or with a low limit if it is adaptive.
 	 */
 	public ConcurrencyLimit(Dispatcher<?> dispatcher, boolean isAdaptive, long nowNanos) {
 		this.dispatcher = dispatcher;
@@ -78,7 +91,9 @@ public final class ConcurrencyLimit {
 		});
 	}
 
-	/** Takes back what refusals have lowered, unless the limit is adaptive. */
+	/**
+	 * Restores the target limit that refusals have lowered, unless the limit is adaptive.
+	 */
 	public void forgetRefusals() {
 		change(() -> want((this.search != null) ? this.wanted.tasks() : this.most, this.reason));
 	}
@@ -110,20 +125,16 @@ public final class ConcurrencyLimit {
 	}
 
 	/**
-	 * Whether a task hangs by itself, because a later one has succeeded in less time.
-	 * @param startedNanos its start
-	 * @param nowNanos current time
-	 * @return {@code false} if its service may hang
+	 * Whether a task that started no earlier than the given task has succeeded in clearly
+	 * less time. Then only the given task hangs, and not its service.
 	 */
 	public boolean isOvertaken(long startedNanos, long nowNanos) {
 		return this.successes.hasOvertaken(startedNanos, nowNanos);
 	}
 
 	/**
-	 * Whether a task failed so late that it has probably timed out, whatever it says.
-	 * @param startedNanos its start
-	 * @param nowNanos current time
-	 * @return {@code true} if successes became slower and slower before it
+	 * Whether a task failed so late that it has probably timed out, whatever its
+	 * exception says. That is assumed if successes became slower and slower before it.
 	 */
 	public boolean isLate(long startedNanos, long nowNanos) {
 		return this.successes.isLate(startedNanos, nowNanos) && !isOvertaken(startedNanos, nowNanos);
@@ -134,11 +145,7 @@ public final class ConcurrencyLimit {
 		change(this.overloadLimit::cancelled);
 	}
 
-	/**
-	 * A task was done. Call it before its slot is released.
-	 * @param startedNanos its start
-	 * @param nowNanos current time
-	 */
+	/** A task has succeeded. Call it before its slot is released. */
 	public void succeeded(long startedNanos, long nowNanos) {
 		if (!this.isFull && nowNanos - this.idleUntilNanos >= 0) {
 			raise(startedNanos, nowNanos);
@@ -167,10 +174,7 @@ public final class ConcurrencyLimit {
 		}
 	}
 
-	/**
-	 * A pause starts or ends, so that the next tasks start slowly.
-	 * @param nowNanos current time
-	 */
+	/** Begins a slow start, because a pause starts or ends. */
 	public void restart(long nowNanos) {
 		change(() -> this.overloadLimit.restart(this.dispatcher.inFlight(), nowNanos));
 	}
@@ -197,9 +201,8 @@ public final class ConcurrencyLimit {
 	}
 
 	/**
-	 * The partitions of this instance have changed.
-	 * @param share its part of the group's partitions, above 0 and at most 1
-	 * @param nowNanos current time
+	 * Adapts the limit after the partitions of this instance have changed.
+	 * @param share its fraction of the group's partitions, above 0 and at most 1
 	 */
 	public void share(double share, long nowNanos) {
 		change(() -> {
@@ -214,9 +217,8 @@ public final class ConcurrencyLimit {
 	}
 
 	/**
-	 * Adapts the limit. Call it several times a second.
+	 * Makes the changes to the limit that depend on time. Call it several times a second.
 	 * @param clockMillis time of day
-	 * @param nowNanos current time
 	 */
 	public void look(long clockMillis, long nowNanos) {
 		change(() -> {
@@ -233,9 +235,8 @@ public final class ConcurrencyLimit {
 	}
 
 	/**
-	 * The limit for operators. An overload limit that is far from being reached is left
-	 * out, because it would rise at once.
-	 * @return the maximum number of tasks in flight, and why it is not higher
+	 * The limit to show to operators. An overload limit that is far from being reached is
+	 * left out, because it would rise at once.
 	 */
 	public Limit limit() {
 		return this.lock.get(() -> {

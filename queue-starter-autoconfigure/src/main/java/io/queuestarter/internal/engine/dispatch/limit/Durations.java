@@ -1,7 +1,8 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 /**
- * How long some tasks took. <em>Not thread-safe.</em>
+ * Running statistics of task durations, by which the concurrency limits judge whether
+ * calls have become slower. <em>Not thread-safe.</em>
  */
 final class Durations {
 
@@ -26,12 +27,15 @@ final class Durations {
 		return this.nanos / this.count;
 	}
 
-	/** The mean in which each task counts as much as it has used its slot. */
+	/**
+	 * The mean in which each task is weighted by its own duration. For tasks of 1 ms and
+	 * 99 ms, it is 98 ms instead of 50 ms.
+	 */
 	double weightedNanos() {
 		return this.squares / this.nanos;
 	}
 
-	/** Standard error of the mean, as a part of it. */
+	/** Standard error of the mean, divided by the mean. */
 	double error() {
 		double mean = meanNanos();
 		return Math.sqrt(Math.max(0, this.squares / this.count - mean * mean) / this.count) / mean;

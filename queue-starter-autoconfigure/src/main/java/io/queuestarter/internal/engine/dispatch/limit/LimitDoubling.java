@@ -1,8 +1,13 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 /**
- * The start of a {@link AdaptiveLimit}: the limit doubles with each round of tasks, until
- * that makes them slower. <em>Not thread-safe.</em>
+ * The first phase of an {@link AdaptiveLimit}, which finds a rough limit quickly. The
+ * limit doubles after each round, until that makes tasks slower. A round is the time in
+ * which as many tasks succeed as the limit allows in flight.
+ * <p>
+ * For example, a round takes 100 ms with the limits 16 and 32, but 200 ms with 64. The
+ * service then gains nothing from 64, so the phase ends with 64 / 2 = 32. <em>Not
+ * thread-safe.</em>
  */
 final class LimitDoubling {
 
@@ -12,9 +17,13 @@ final class LimitDoubling {
 
 	private static final int LEAST_TASKS = 12;
 
-	/** Tasks that must confirm a slower round, unless they all take as long. */
+	/**
+	 * Number of tasks that must confirm a slower round, unless their durations hardly
+	 * vary.
+	 */
 	private static final int SURE_TASKS = 36;
 
+	/** Up to this relative standard error, durations count as hardly varying. */
 	private static final double SURE_ERROR = 0.03;
 
 	/** A doubled limit that makes a round this much longer was too high. */
@@ -38,7 +47,7 @@ final class LimitDoubling {
 	/** Duration of the last round; 0 before the first. */
 	private double roundNanos;
 
-	/** By how much it was longer than the one before. */
+	/** Duration of the last round, divided by that of the round before. */
 	private double slower;
 
 	/** Mean duration of the tasks that ended in the last round. */
@@ -57,27 +66,33 @@ final class LimitDoubling {
 		return this.isOver;
 	}
 
-	/** The instances divide the first limit by their share of the partitions. */
+	/** Scales the first limit by this instance's fraction of the group's partitions. */
 	void share(double share) {
 		if (this.roundNanos == 0) {
 			this.level = Math.min(this.most, Math.max(LEAST_START, Math.ceil(START * share)));
 		}
 	}
 
-	/** Returns whether the tasks of some time were enough to end a round. */
+	/**
+	 * Ends the round and sets the next limit, if enough tasks have succeeded.
+	 * @param nanos the time in which the tasks succeeded
+	 * @return {@code false} if more tasks must be measured first
+	 */
 	boolean endRound(Durations tasks, long nanos) {
 		if (tasks.count() < Math.max(this.level, LEAST_TASKS)) {
 			return false;
 		}
 		double round = nanos * this.level / tasks.count();
 		double longer = (this.roundNanos > 0) ? round / this.roundNanos : 1;
-		// Rare slow tasks gather in the slots at any limit, and lengthen a round, too.
+		// A longer round alone proves little, because rare slow tasks accumulate in the
+		// slots at any limit.
 		boolean isServiceFull = longer > NO_GAIN || tasks.meanNanos() > SLOWER_TASKS * this.taskNanos;
 		boolean isTooHigh = isServiceFull && longer > SLOWER + CHANCE * tasks.error();
 		if (isTooHigh && tasks.count() < SURE_TASKS && tasks.error() > SURE_ERROR) {
 			return false;
 		}
-		// Chance may have hidden that the last limit was too high already.
+		// Noise may have hidden that the previous limit was too high already, so its
+		// slowdown counts, too.
 		double beyond = Math.min(4, longer * Math.max(1, this.slower));
 		this.isOver = isTooHigh || this.level == this.most;
 		this.level = isTooHigh ? Math.max(1, this.level / beyond) : Math.min(this.most, 2 * this.level);

@@ -1,7 +1,7 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 /**
- * Why no more tasks may be in flight.
+ * Why the limit of tasks in flight is not higher. Operators see it beside the limit.
  */
 public enum LimitReason {
 

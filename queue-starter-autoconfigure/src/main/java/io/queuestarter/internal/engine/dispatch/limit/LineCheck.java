@@ -1,17 +1,25 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 /**
- * Finds out whether slow calls wait in a line at their service, or are slow by nature. It
- * adds a few slots in each round. If the calls get slower, they wait in a line, and all
- * added slots are taken back. <em>Not thread-safe.</em>
+ * Finds out whether slow calls are queueing at an overloaded service, or are slow by
+ * nature. Without this probe, a limit that timeouts have lowered would stay low if calls
+ * have become slower for good.
+ * <p>
+ * The probe adds a tenth to the limit after each round, which lasts about as long as a
+ * call: 20, 22, 24.2 and so on. If calls get over a tenth slower, they are queueing, and
+ * all added slots are taken back. If a single instance reaches 40 without that, the
+ * current duration becomes the usual duration. <em>Not thread-safe.</em>
  */
 final class LineCheck {
 
-	/** The part of the limit that a round adds, and by which calls may get slower. */
+	/**
+	 * The fraction of the limit that a round adds, and by which calls may get slower.
+	 */
 	private static final double STEP = 0.1;
 
 	/**
-	 * Each line that is found doubles the rounds until the next check, up to this number.
+	 * Each probe that finds queueing doubles the rounds until the next probe, up to this
+	 * number.
 	 */
 	private static final int LONGEST_WAIT = 64;
 
@@ -19,12 +27,12 @@ final class LineCheck {
 
 	private int roundsUntilCheck;
 
-	/** The slots that the running check has added, or 0 if none runs. */
+	/** The slots that the running probe has added, or 0 if no probe runs. */
 	private double added;
 
 	/**
-	 * Duration of the quickest round since the last check. The checks of other instances
-	 * slow the other rounds.
+	 * Duration of the quickest round since the last probe. It is the baseline, because
+	 * the probes of other instances slow the other rounds.
 	 */
 	private double quickestNanos = Double.MAX_VALUE;
 
@@ -49,8 +57,9 @@ final class LineCheck {
 			this.roundsUntilCheck = this.waitRounds;
 			return -end();
 		}
-		// A line can stay as it is because other instances take slots back meanwhile. So
-		// this instance must add as many calls as the whole group had.
+		// Queueing calls may keep their duration because other instances take slots back
+		// meanwhile. To rule that out, this instance must add as many calls as the whole
+		// group had.
 		if (this.added * share >= Math.max(2, limit - this.added)) {
 			rounds.takeLastAsUsual();
 			end();
@@ -61,7 +70,7 @@ final class LineCheck {
 		return step;
 	}
 
-	/** Returns the slots that the check has added. */
+	/** Ends the probe, and returns the slots that it has added. */
 	private double end() {
 		double slots = this.added;
 		this.added = 0;

@@ -1,22 +1,35 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 /**
- * Tells timeouts that come from an overload from those that a lower limit would not
- * prevent. <em>Not thread-safe.</em>
+ * Finds the cause of a timeout, so that the concurrency limit falls only if that can
+ * help. It asks two questions about recent successes. Was the task <em>overtaken</em>:
+ * has a task that started no earlier succeeded in clearly less time? And was a success
+ * <em>close</em> to timing out: did it take over half as long as the task?
+ * <p>
+ * With a timeout of 30 s, a task is itself the cause if later calls succeed in 50 ms. If
+ * calls took 20 s, and now ten in a row time out, the service is overloaded. <em>Not
+ * thread-safe.</em>
  */
 final class OverloadDetector {
 
 	/** Timeouts without a success in between that suggest an overload. */
 	private static final int IN_A_ROW = 10;
 
-	/** A service that fails less than one call in three just has a slow tail. */
+	/**
+	 * If fewer than one call in three times out, the service just has a high tail
+	 * latency.
+	 */
 	private static final int SUCCESSES_PER_TIMEOUT = 2;
 
 	private final Successes successes;
 
-	/** Timeouts that successes may make up for in advance, or later. */
+	/** Caps the credit, so that old successes cannot hide a new overload. */
 	private final double mostCredit;
 
+	/**
+	 * Each timeout costs 1, and two successful calls earn 1. A negative credit means that
+	 * too many calls time out.
+	 */
 	private double credit;
 
 	private long seenCalls;
@@ -32,6 +45,7 @@ final class OverloadDetector {
 
 	/** Notes a timeout, and finds its cause. */
 	TimeoutCause of(long startedNanos, long nowNanos) {
+		// A failure that came much sooner than a success does not indicate an overload.
 		if (this.successes.isEarly(startedNanos, nowNanos)) {
 			return TimeoutCause.TASK;
 		}
@@ -46,6 +60,8 @@ final class OverloadDetector {
 		if (!isOvertaken) {
 			return (wasClose && this.inARow >= IN_A_ROW) ? TimeoutCause.OVERLOAD : TimeoutCause.SERVICE;
 		}
+		// Tasks that returned at once may have called no service, so they do not count
+		// here.
 		if (this.successes.hasCallOvertaken(startedNanos, nowNanos)) {
 			return (wasClose && this.credit < 0) ? TimeoutCause.SERVICE : TimeoutCause.TASK;
 		}

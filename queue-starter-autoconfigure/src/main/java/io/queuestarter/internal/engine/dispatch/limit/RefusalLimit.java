@@ -3,19 +3,24 @@ package io.queuestarter.internal.engine.dispatch.limit;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A number of tasks in flight that falls with refusals, and rises by one after as many
- * successes. A lane has one, and so has each tenant that is refused. <em>Not
- * thread-safe.</em>
+ * A limit of tasks in flight that falls when a busy service refuses tasks, and rises
+ * slowly with successes. With 100 tasks in flight, a refusal lowers it to 70. After 70
+ * successes it is 71. Each lane has such a limit, and so has each tenant or circuit key
+ * that is refused. <em>Not thread-safe.</em>
  */
 public final class RefusalLimit {
 
-	/** One refusal on an idle queue must not stop all but one task. */
+	/**
+	 * The limit falls as if at least this many tasks were in flight. Otherwise one
+	 * refusal on an idle queue would lower it to 1.
+	 */
 	public static final int LEAST_USED = 10;
 
 	private static final double FACTOR = 0.7;
 
 	/**
-	 * A busy service lowers it once in this time, since many refusals arrive together.
+	 * A busy service lowers the limit only once in this time, because many refusals
+	 * arrive together.
 	 */
 	private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -40,11 +45,13 @@ public final class RefusalLimit {
 	}
 
 	/**
-	 * Returns whether a refusal has changed the number.
-	 * @param isByResource whether a bounded resource of this process has refused. That
-	 * takes no time, so the task takes its slot with it, or the whole backlog would be
-	 * tried.
+	 * Lowers the limit for a refusal.
+	 * @param isByResource whether a bounded resource of this process, such as an
+	 * executor, has refused. Each such refusal lowers the limit by one, because it takes
+	 * no time, and the whole backlog would otherwise be tried.
 	 * @param limit the limit in force, which may be lower for other reasons
+	 * @return {@code false} if the refusal was ignored, because the limit has just been
+	 * lowered
 	 */
 	public boolean refused(boolean isByResource, int limit, int inFlight, long nowNanos) {
 		if (isByResource) {
@@ -59,7 +66,7 @@ public final class RefusalLimit {
 		return true;
 	}
 
-	/** Keeps the number from rising while tasks are still refused. */
+	/** Keeps the limit from rising while tasks are still refused. */
 	public void forgetSuccesses() {
 		this.successes = 0;
 	}

@@ -1,19 +1,35 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 /**
- * Divides successes into rounds, each as long as a task, and follows how long tasks take.
- * <em>Not thread-safe.</em>
+ * Measures how long successful tasks take now, and how long they usually take. The
+ * {@link OverloadLimit} takes the difference as time that calls spend queueing at their
+ * service.
+ * <p>
+ * Successes are averaged in rounds. A round lasts about as long as a task, and at least
+ * 100 ms. The quickest round gives the usual duration: after rounds with tasks of 300,
+ * 200 and 500 ms, the usual duration is 200 ms and the latest is 500 ms. <em>Not
+ * thread-safe.</em>
  */
 final class Rounds {
 
 	static final double SHORTEST_NANOS = 100_000_000;
 
-	/** A round this much quicker than all before shows that a line is still shrinking. */
+	/**
+	 * A round below this fraction of the usual duration shows that the service is still
+	 * working off queued calls.
+	 */
 	private static final double FALLING = 0.8;
 
+	/**
+	 * A task is clearly slower if it exceeds the duration of the last round by this
+	 * factor.
+	 */
 	private static final double RISING = 1.1;
 
-	/** Tasks that return at once would make any round seem uncertain. */
+	/**
+	 * Caps the uncertainty, because tasks that return at once would make any round seem
+	 * uncertain.
+	 */
 	private static final double MOST_UNCERTAINTY = 0.1;
 
 	private long startNanos;
@@ -30,6 +46,7 @@ final class Rounds {
 
 	/** Adds a success, and returns whether it ends a round. */
 	boolean add(long startedNanos, long nowNanos) {
+		// Idle time before the first task of a round is not part of the round.
 		if (this.tasks.count() == 0 && (this.usualNanos == 0 || startedNanos - this.startNanos > 0)) {
 			this.startNanos = startedNanos;
 		}
@@ -56,17 +73,22 @@ final class Rounds {
 		return (this.tasks.count() > 0) ? Math.max(this.lastNanos, this.tasks.weightedNanos()) : this.lastNanos;
 	}
 
-	/** The same for the quickest round, in which tasks have waited least. */
+	/**
+	 * Weighted mean duration in the quickest round, in which tasks have queued least.
+	 */
 	double usualNanos() {
 		return this.usualNanos;
 	}
 
-	/** The part by which the duration of the last round may be wrong by chance. */
+	/** The fraction by which the duration of the last round may be wrong by chance. */
 	double uncertainty() {
 		return this.uncertainty;
 	}
 
-	/** The tasks have changed: they take longer now, although they do not wait. */
+	/**
+	 * Makes the last round's duration the usual duration, because tasks now take longer
+	 * without queueing.
+	 */
 	void takeLastAsUsual() {
 		this.usualNanos = this.lastNanos;
 	}
@@ -76,7 +98,10 @@ final class Rounds {
 		return this.lastNanos > 0 && nanos > Math.max(SHORTEST_NANOS, RISING * this.lastNanos);
 	}
 
-	/** Whether the usual duration is known. */
+	/**
+	 * Whether the usual duration is known: at least two rounds have ended, and durations
+	 * have stopped falling.
+	 */
 	boolean isSettled() {
 		return this.isSettled;
 	}

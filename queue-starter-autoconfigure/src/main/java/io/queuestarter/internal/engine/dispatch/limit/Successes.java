@@ -6,29 +6,38 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the latest successes say about a timeout. A service that is overloaded answers
- * late, and in the order of the calls. A task that hangs by itself is overtaken by
- * others. <em>Thread-safe; takes no lock, so it may miss a success.</em>
+ * Remembers the timing of a few recent successes, by which the cause of a timeout is
+ * judged. An overloaded service answers late, and in the order of the calls. A task that
+ * hangs by itself is <em>overtaken</em> instead: tasks that started after it succeed
+ * quickly.
+ * <p>
+ * A task of less than 2 ms is <em>instant</em>, and may have called no service. Only
+ * longer tasks count as <em>calls</em>. <em>Thread-safe; takes no lock, so it may miss a
+ * success.</em>
  */
 final class Successes {
 
-	/** Successes within this time count as one, so that quick tasks rarely write. */
+	/**
+	 * Successes within this time count as one, so that quick tasks rarely write the
+	 * shared fields.
+	 */
 	private static final long GRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+	/** A failure can count as late only if a recent success took at least this long. */
 	private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/** A slow success is remembered for this many times its duration. */
 	private static final int MEMORY = 8;
 
-	/** Volatile; any recent one will do. */
+	/** Volatile; a recent success, not necessarily the very last. */
 	private volatile @Nullable Success last;
 
-	/** Volatile; the one that started last, among those that were not instant. */
+	/** Volatile; the successful call that started last. */
 	private volatile @Nullable Success newestCall;
 
 	private final LongAdder calls = new LongAdder();
 
-	/** Volatile; the slowest that is remembered. */
+	/** Volatile; the slowest success that is remembered. */
 	private volatile @Nullable Success slowest;
 
 	/** Volatile; 0 before the first success. */
@@ -94,7 +103,7 @@ final class Successes {
 				|| hasCallOvertaken(startedNanos, nowNanos);
 	}
 
-	/** The same for a task that was not instant. */
+	/** Like {@link #hasOvertaken}, but instant tasks do not count. */
 	boolean hasCallOvertaken(long startedNanos, long nowNanos) {
 		Success success = this.newestCall;
 		return success != null && success.overtakes(startedNanos, nowNanos);
@@ -105,7 +114,10 @@ final class Successes {
 		return slowestNanos(nowNanos) > (nowNanos - startedNanos) / 2;
 	}
 
-	/** Whether successes became much slower, and a task took as long as the slowest. */
+	/**
+	 * Whether successes became over three times slower, and a failed task took at least
+	 * 90% as long as the slowest success.
+	 */
 	boolean isLate(long startedNanos, long nowNanos) {
 		long slowNanos = slowestNanos(nowNanos);
 		return slowNanos >= LATE_NANOS && slowNanos > 3 * this.quickestNanos
@@ -125,7 +137,9 @@ final class Successes {
 		}
 
 		/**
-		 * Of tasks that start together, the first in a line are somewhat quicker, too.
+		 * Whether this success started no earlier than a task, and took less than 80% of
+		 * its time. If both started together, the bound is 50%, because the calls that an
+		 * overloaded service takes first are somewhat quicker, too.
 		 */
 		boolean overtakes(long startedNanos, long nowNanos) {
 			long timeout = nowNanos - startedNanos;

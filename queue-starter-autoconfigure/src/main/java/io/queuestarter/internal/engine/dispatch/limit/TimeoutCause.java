@@ -1,20 +1,21 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 /**
- * Why a task has timed out.
+ * The likely cause of a timeout, judged by the outcomes of other tasks. It decides
+ * whether the limit of tasks in flight falls.
  */
 public enum TimeoutCause {
 
-	/** Other calls get through. */
+	/** The task itself is the cause, because other calls succeed. The limit stays. */
 	TASK,
 
-	/** Only tasks that may have called no service get through. */
+	/** Other tasks succeed, but so quickly that they may have called no service. */
 	UNKNOWN,
 
 	/** The service is slow or hangs. */
 	SERVICE,
 
-	/** It became slower and slower, and now all calls time out. */
+	/** The service became slower and slower, and now all calls time out. */
 	OVERLOAD
 
 }

@@ -1,5 +1,6 @@
 /**
- * Lowers and raises the number of tasks in flight.
+ * Adapts the number of tasks in flight to timeouts, refusals and throughput, so that the
+ * queue does not overload the services that its handler calls.
  */
 @NullMarked
 package io.queuestarter.internal.engine.dispatch.limit;
