@@ -25,10 +25,11 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Decides what happens to a record that was just polled or merged. The first rule that
- * applies decides; if none does, the record waits for a slot. {@link StartGate} checks it
- * again when it has one, and {@link PartitionUnblocker} when its partition is nearly
- * full. <em>Thread-safe; never blocks.</em>
+ * Decides whether a record that was just polled or merged runs, waits, moves to another
+ * topic or is skipped. The first rule that applies decides; if none does, the record
+ * waits for a slot. {@link StartGate} checks the record again when it has a slot, and
+ * {@link PartitionUnblocker} when its partition's window or memory is nearly full.
+ * <em>Thread-safe; never blocks.</em>
  */
 public final class Admission {
 
@@ -46,16 +47,14 @@ public final class Admission {
 	private final Map<Kind, List<Rule>> rules = new EnumMap<>(Kind.class);
 
 	/**
-	 * Volatile; also has the partitions of other instances, which this one may take over.
+	 * Volatile; the offsets up to which an operator has ended retry delays. It includes
+	 * the partitions of other instances, because this instance may take them over.
 	 */
 	private volatile Map<TopicPartition, RetryCutOff> retryCutOffs = Map.of();
 
 	/**
 	 * Creates the rules of a queue.
 	 * @param lanes lanes that this instance serves, by index
-	 * @param policy settings of the queue
-	 * @param copies writes records to other topics
-	 * @param time clock
 	 */
 	public Admission(List<Lane> lanes, Policy policy, KafkaCopyWriter copies, TimeSource time) {
 		this.lanes = lanes;
@@ -99,10 +98,11 @@ public final class Admission {
 	public boolean admits(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		if (record == null) {
-			// An operator was quicker.
+			// An operator has already skipped or dead-lettered the record.
 			return false;
 		}
-		// Records of other lanes get no further than the rule for them.
+		// A lane that is not served here has no index. Any lane will do for its records,
+		// because ForeignLaneRule stops them.
 		Lane lane = this.lanes.get(Math.max(0, delivery.context().index()));
 		lane.label(delivery, record);
 		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.range().role().kind()))) {
@@ -120,9 +120,8 @@ public final class Admission {
 	}
 
 	/**
-	 * The dead-letter topic of a record, also if its lane is not served.
-	 * @param delivery the record
-	 * @return the topic, or {@code null} if it has none
+	 * The dead-letter topic of a record, even if its lane is not served here; {@code
+	 * null} if it has none.
 	 */
 	public @Nullable Destination deadLetterOf(Delivery delivery) {
 		RecordContext context = delivery.context();
@@ -132,10 +131,7 @@ public final class Admission {
 
 	/**
 	 * Creates the unblocker of one consumer.
-	 * @param refetcher the consumer's refetcher
 	 * @param moves limits the log lines about moved records
-	 * @param nowNanos current time
-	 * @return the unblocker
 	 */
 	public PartitionUnblocker unblocker(Refetcher refetcher, LogLimit moves, long nowNanos) {
 		return new PartitionUnblocker(this.lanes, this.policy.settings().isOrdered(), this.policy.readsLetters(),
@@ -143,14 +139,17 @@ public final class Admission {
 	}
 
 	/**
-	 * Records settled without processing, because they are for another consumer group.
-	 * @return the number
+	 * Number of records that a rule has skipped, because they are meant for another
+	 * consumer group or lane.
 	 */
 	public long skipped() {
 		return this.skipped.sum();
 	}
 
-	/** Sets the copies that are due when they are polled, whatever their retry delay. */
+	/**
+	 * Sets which copies in side and schedule topics are due as soon as they are polled,
+	 * because an operator has ended their retry delays.
+	 */
 	public void endRetryDelays(Map<TopicPartition, RetryCutOff> cutOffs) {
 		this.retryCutOffs = OrderedCopy.of(cutOffs);
 	}

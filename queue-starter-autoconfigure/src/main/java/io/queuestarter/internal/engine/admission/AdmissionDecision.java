@@ -9,16 +9,12 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
- * What happens to a record that does not run now.
+ * The result of an admission rule for a polled record that must not run now: it is
+ * skipped, kept, parked until a time, or moved to another topic.
  */
 sealed interface AdmissionDecision {
 
-	/**
-	 * Carries the verdict out.
-	 * @param delivery a queued record
-	 * @param room parks records of its lane
-	 * @param copies writes records to other topics
-	 */
+	/** Carries the decision out for a record in state {@code QUEUED}. */
 	void apply(Delivery delivery, ParkedRecords room, CopyWriter copies);
 
 	/** The record is settled without processing. */
@@ -61,12 +57,12 @@ sealed interface AdmissionDecision {
 	}
 
 	/**
-	 * The record is written to another topic.
+	 * The record is copied to another topic, and is then settled in its own partition.
 	 *
 	 * @param destination the topic
-	 * @param failure why, or {@link Failure#NONE}
-	 * @param fallbackNanos time from which it runs here if writes fail, or
-	 * {@link Delivery#NOT_KNOWN} for never
+	 * @param failure the failure that the copy reports, or {@link Failure#NONE}
+	 * @param fallbackNanos time from which the record runs without the move if writes
+	 * fail, or {@link Delivery#NOT_KNOWN} for never
 	 */
 	record Move(Destination destination, Failure failure, long fallbackNanos) implements AdmissionDecision {
 

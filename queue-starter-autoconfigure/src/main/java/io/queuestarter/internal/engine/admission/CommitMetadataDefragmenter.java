@@ -9,10 +9,14 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Frees the commit metadata of a side partition in which paused records lie between
- * settled ones. The paused ones go through the schedule topic to the end of the
- * partition. There they form one range, so they do not move again. <em>Consumer thread
- * only.</em>
+ * Frees the commit metadata of a side partition in which paused and settled records
+ * alternate. The metadata lists the settled offsets above the watermark, so such a
+ * pattern fills it and stops the partition.
+ * <p>
+ * The paused records are moved through the schedule topic to the end of the partition.
+ * There they have consecutive offsets, which need little metadata, so they do not move
+ * again. A <em>dropped</em> record, whose content was removed from memory, is fetched
+ * first. <em>Consumer thread only.</em>
  */
 final class CommitMetadataDefragmenter {
 
@@ -20,14 +24,16 @@ final class CommitMetadataDefragmenter {
 
 	private final List<Lane> lanes;
 
-	/** The records that were chosen last. */
+	/** The records whose move has not finished. No others are chosen until it has. */
 	private final List<Delivery> moving = new ArrayList<>();
 
 	CommitMetadataDefragmenter(List<Lane> lanes) {
 		this.lanes = lanes;
 	}
 
-	/** Returns whether records are on their way. */
+	/**
+	 * Starts moves if the metadata is nearly full. Returns whether moves are in progress.
+	 */
 	boolean look(PartitionRange side, long nowNanos) {
 		this.moving.removeIf((delivery) -> !delivery.isDropped() && delivery.waitsFor() != WaitReason.MOVE);
 		if (this.moving.isEmpty() && side.window().isFragmented()) {
@@ -41,7 +47,10 @@ final class CommitMetadataDefragmenter {
 		return !this.moving.isEmpty();
 	}
 
-	/** A record in memory that has had no attempt is dropped instead. */
+	/**
+	 * Whether a record is paused and should move. A record that is in memory and has had
+	 * no attempt stays, because its content can be dropped instead.
+	 */
 	private static boolean isScattered(Delivery delivery) {
 		WaitReason reason = delivery.waitsFor();
 		return (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.context().isServed()

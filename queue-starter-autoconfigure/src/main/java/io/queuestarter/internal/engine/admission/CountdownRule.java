@@ -12,10 +12,13 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 
 /**
- * Moves a record of the schedule topic to a partition with a shorter wait. When at most
- * twelve seconds are left, it moves to the side partition of its source partition.
+ * The admission rule for a record that is read from the schedule topic before it is due.
+ * Each partition of that topic delays its records by a fixed time. The record moves on to
+ * the partition that fits its remaining time. When less than twelve seconds are left, it
+ * moves to the side partition of its source partition, whose owner runs it.
  *
- * @param isOrdered whether the queue is ordered, so that the record must not run here
+ * @param isOrdered whether the queue is ordered, so that the record must not run on this
+ * instance if the move fails
  * @param time clock
  */
 record CountdownRule(boolean isOrdered, TimeSource time) implements Rule {

@@ -9,10 +9,11 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 
 /**
- * Lets a record wait in memory until its due time.
+ * The admission rule that parks a record in memory until its scheduled time, or until the
+ * end of its stored retry delay.
  *
- * @param sortsLate whether late records wait a moment, too, because they arrive in any
- * order
+ * @param sortsLate whether overdue records are parked for a moment, too, so that they can
+ * be sorted. An ordered queue needs that, because they reach the side topic in any order.
  * @param time clock
  */
 record DueRule(boolean sortsLate, TimeSource time) implements Rule {
@@ -28,6 +29,7 @@ record DueRule(boolean sortsLate, TimeSource time) implements Rule {
 			boolean isRetry = delivery.history().attempts() > 0;
 			return new AdmissionDecision.WaitUntil(isRetry ? WaitReason.RETRY_AFTER : WaitReason.SCHEDULE, due);
 		}
+		// Parked records that are due must be queued before this record.
 		lane.room().wakeDue();
 		return null;
 	}

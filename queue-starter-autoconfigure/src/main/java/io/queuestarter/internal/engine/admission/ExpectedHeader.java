@@ -14,11 +14,16 @@ import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Notices that no record has the header that a setting names. <em>Thread-safe.</em>
+ * Detects that the configured tenant or circuit key header is on no record, for example
+ * because its name is misspelled. All records would then silently count as one tenant or
+ * service. <em>Thread-safe.</em>
  */
 public final class ExpectedHeader {
 
-	/** Fewer records may lack it by chance. */
+	/**
+	 * Records that must lack the header before it is reported, because a few may lack it
+	 * by chance.
+	 */
 	private static final int ENOUGH_RECORDS = 10;
 
 	private final String setting;
@@ -36,8 +41,9 @@ public final class ExpectedHeader {
 	}
 
 	/**
-	 * The tenant and circuit headers of a lane, each name once. Lanes that name one
-	 * header share it.
+	 * The tenant and circuit key headers of a lane, each name once.
+	 * @param ofAllLanes the headers so far, by name; new headers are added, so that lanes
+	 * with the same header share one object
 	 */
 	public static List<ExpectedHeader> allOf(QueueProperties lane, Map<String, ExpectedHeader> ofAllLanes) {
 		return Stream

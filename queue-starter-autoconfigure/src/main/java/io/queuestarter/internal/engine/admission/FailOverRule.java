@@ -11,9 +11,11 @@ import io.queuestarter.setting.QueueProperties.Zone;
 import io.queuestarter.setting.QueueProperties.ZoneMode;
 
 /**
- * Gives the instances of a record's own zone some time to process it. That time counts
- * from the record's timestamp in its source topic. A schedule that ends later takes its
- * place.
+ * The admission rule that parks a record from another zone in mode {@code STRICT}, so
+ * that the instances of its own zone have time to process it. The wait counts from the
+ * record's timestamp in its source topic: with a {@code fail-over-after} of 60 s, a
+ * record that is 20 s old waits 40 s. If the record is scheduled for a later time, this
+ * rule does not apply.
  *
  * @param zone what happens to records of other zones
  * @param time clock

@@ -23,10 +23,14 @@ import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.setting.QueueProperties.Lanes;
 
 /**
- * Keeps records from the handlers of lanes to which they do not belong.
+ * The admission rule for a record of a lane that this instance does not serve. The record
+ * must not reach the handler of another lane. It is skipped, held, dead-lettered or
+ * forwarded, as {@code lanes.on-foreign} says.
  *
- * @param lanes says what happens to records of lanes that are not served
- * @param routes their dead-letter topic
+ * @param group consumer group of the queue, for the log
+ * @param lanes the lane settings of the queue
+ * @param routes has the dead-letter topic of such records
+ * @param unknown limits the warnings about header values that name no lane
  */
 record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) implements Rule {
 

@@ -52,7 +52,10 @@ public final class FreezeDetector {
 		this.heldFor = this.lastTick - 1;
 	}
 
-	/** Called by one thread, much more often than the limit. */
+	/**
+	 * Notes that the JVM is running. One timer thread calls it, at intervals far below
+	 * {@link #LIMIT_NANOS}.
+	 */
 	public void tick() {
 		long now = this.time.nanoTime();
 		if (now - this.lastTick > LIMIT_NANOS) {

@@ -15,17 +15,17 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
 /**
- * The parts of one lane that the rules look at and act on.
+ * The components of one lane that the admission rules read and act on.
  *
  * @param dispatcher runs its records
  * @param circuits its circuit breakers
- * @param room parks its records
- * @param routes topics to which they can move
- * @param settler settles them
+ * @param room holds its records that wait in memory without a slot
+ * @param routes topics to which its records can move
+ * @param settler applies the outcomes of its attempts
  * @param timeout maximum duration of an attempt
  * @param sharingHeader header by which its records share the slots, or {@code null}
- * @param tenants finds the surplus of its tenants, or {@code null} without
- * {@code tenant-header}
+ * @param tenants finds the records that a tenant must move to the side topic, or {@code
+ * null} without {@code tenant-header}
  */
 public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords room, Routes routes,
 		Settler settler, Duration timeout, @Nullable String sharingHeader, @Nullable Tenants tenants) {
@@ -33,13 +33,12 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that
 	 * reading ahead is of no use.
-	 * @return {@code true} during such a pause
 	 */
 	public boolean isPaused() {
 		return this.dispatcher.isPaused() || this.circuits.isPausedForAll();
 	}
 
-	/** Reads the tenant of a record that was just polled. */
+	/** Sets the tenant of a record that was just polled, from its header. */
 	void label(Delivery delivery, ConsumerRecord<?, ?> record) {
 		if (this.sharingHeader != null) {
 			String tenant = TypedHeaders.text(record.headers(), this.sharingHeader);

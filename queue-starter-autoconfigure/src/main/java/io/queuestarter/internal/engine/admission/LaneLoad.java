@@ -6,17 +6,29 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.SlotUsage;
 
 /**
- * Samples how busy a lane is. <em>Not thread-safe.</em>
+ * Samples how busy a lane is and how long its calls take. {@link SlowLanes} compares
+ * these samples to find a lane whose records should move to the side topic. <em>Not
+ * thread-safe.</em>
  */
 final class LaneLoad {
 
-	/** The first calls of a lane may be slow, because they connect. */
+	/**
+	 * A lane does not count as slow for this time after it becomes active, because its
+	 * first calls open connections. Also the time for which free slots and activity are
+	 * remembered.
+	 */
 	private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	/** Quicker calls free the memory about as soon as a move would. */
+	/**
+	 * Calls of this duration count as slow. Quicker calls free the memory about as soon
+	 * as a move would.
+	 */
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-	/** Less than one in this many records is a trickle. */
+	/**
+	 * A lane's traffic is negligible if another lane starts over this many times as many
+	 * records.
+	 */
 	private static final int TRICKLE = 50;
 
 	private final Lane lane;
@@ -27,12 +39,15 @@ final class LaneLoad {
 
 	private int waiting;
 
-	/** Last time at which it had free slots, and no record for them. */
+	/** Last time at which the lane had free slots, and no record for them. */
 	private long roomNanos;
 
-	/** Last time at which it was paused, or had been without records for a while. */
+	/**
+	 * Last time at which the lane was paused, or had been without records for a second.
+	 */
 	private long idleNanos;
 
+	/** Last time at which the lane had waiting or running records. */
 	private long busyNanos;
 
 	LaneLoad(Lane lane, long nowNanos) {
@@ -62,7 +77,8 @@ final class LaneLoad {
 	}
 
 	/**
-	 * Its records in memory. Slow calls end in waves, so the running ones are averaged.
+	 * Number of waiting and running records. The running records are averaged, because
+	 * slow calls often end together.
 	 */
 	double size() {
 		return this.waiting + this.usage.slots();
@@ -72,7 +88,9 @@ final class LaneLoad {
 		return this.waiting + this.usage.inFlight();
 	}
 
-	/** Whether it has just had free slots, and no record for them. */
+	/**
+	 * Whether the lane had free slots, and no record for them, within the last second.
+	 */
 	boolean hasRoom(long nowNanos) {
 		return nowNanos - this.roomNanos < NEW_NANOS;
 	}
@@ -81,7 +99,10 @@ final class LaneLoad {
 		return this.waiting > this.usage.inFlight();
 	}
 
-	/** Whether its calls are slow, or its records in memory need more than a second. */
+	/**
+	 * Whether the lane's calls are slow, or its waiting and running records are more than
+	 * a second of work.
+	 */
 	boolean isSlow(long nowNanos) {
 		return nowNanos - this.idleNanos >= NEW_NANOS
 				&& (this.usage.callTime().recentNanos() >= SLOW_NANOS || unfinished() > this.usage.perSecond());
@@ -92,7 +113,8 @@ final class LaneLoad {
 	}
 
 	/**
-	 * Whether it has only a trickle of the traffic of another lane, and no quicker calls.
+	 * Whether this lane has less than a fiftieth of the traffic of another lane, and no
+	 * quicker calls.
 	 */
 	boolean isNegligibleBeside(LaneLoad other) {
 		return this.usage.perSecond() * TRICKLE < other.usage.perSecond() && !isQuickerThan(other);

@@ -1,7 +1,9 @@
 package io.queuestarter.internal.engine.admission;
 
 /**
- * Whether the records of one lane get anywhere. <em>Consumer thread only.</em>
+ * Detects that a lane makes no progress. The {@link PartitionUnblocker} then moves its
+ * waiting records out of a nearly full partition, so that other lanes can continue.
+ * <em>Consumer thread only.</em>
  */
 final class LaneWatch {
 
@@ -22,7 +24,10 @@ final class LaneWatch {
 		return this.lane;
 	}
 
-	/** An idle lane is not stuck: its time restarts with the next record. */
+	/**
+	 * Checks for progress. Time in which the lane is idle, because it has no unsettled
+	 * record, does not count as a stall.
+	 */
 	void look(boolean isIdle, long nowNanos) {
 		long current = this.lane.settler().handledCount();
 		if (isIdle || current != this.handled) {

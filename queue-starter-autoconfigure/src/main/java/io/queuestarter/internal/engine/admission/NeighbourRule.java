@@ -14,11 +14,13 @@ import io.queuestarter.internal.engine.deadletter.WriterLabel;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Skips what the queues of other groups write to topics that match the topic pattern.
+ * The admission rule that skips copies written by <em>neighbours</em>, the queues of
+ * other consumer groups. A topic pattern such as {@code trips.*} also matches their side
+ * and dead-letter topics, so this queue would process a record and then its copies.
  * <em>Thread-safe.</em>
  * <p>
- * Each record decides for itself. A topic's name does not say who writes it, and neither
- * does an empty topic.
+ * The rule checks the headers of each record, because neither a topic's name nor an empty
+ * topic shows who writes to it.
  */
 public final class NeighbourRule implements Rule {
 
@@ -34,7 +36,10 @@ public final class NeighbourRule implements Rule {
 	/** Topics from which a record was skipped. */
 	private final Set<String> skipped = ConcurrentHashMap.newKeySet();
 
-	/** Volatile; set before the start. Null if the queue names its topics. */
+	/**
+	 * Whether the group reads a topic; null if the queue has no pattern. Volatile; set
+	 * before the start.
+	 */
 	private volatile @Nullable Predicate<String> reads;
 
 	/** Volatile; set before the start. */
@@ -59,8 +64,8 @@ public final class NeighbourRule implements Rule {
 	}
 
 	/**
-	 * Also skips the records that fail a test, such as the dead letters of others in a
-	 * shared topic.
+	 * Skips the records that fail a test, such as the dead letters of other queues in a
+	 * shared topic. It applies only to a queue without a pattern.
 	 */
 	public void keepOnly(Predicate<ConsumerRecord<byte[], byte[]>> test) {
 		this.wanted = test;
@@ -83,11 +88,10 @@ public final class NeighbourRule implements Rule {
 	}
 
 	/**
-	 * Whether a record is not meant for the queue. A dead letter or a forwarded record is
-	 * meant for it, unless the queue also gets the original.
-	 * @param record a record of a source topic
-	 * @return {@code false} for all copies of the queue's own group, which may be the
-	 * only ones
+	 * Whether a record of a source topic is not meant for the queue. A neighbour's dead
+	 * letter or forwarded record is meant for the queue, unless the queue also reads the
+	 * original. Copies of the queue's own group are not skipped, because they may be all
+	 * that is left of a record.
 	 */
 	public boolean skips(ConsumerRecord<byte[], byte[]> record) {
 		Predicate<String> topics = this.reads;
@@ -100,9 +104,8 @@ public final class NeighbourRule implements Rule {
 	}
 
 	/**
-	 * Whether a topic is known to hold records for the queue.
-	 * @param topic a topic that matches the pattern
-	 * @return {@code true} once this instance has polled one
+	 * Whether this instance has polled a record for the queue from a topic that matches
+	 * the pattern.
 	 */
 	public boolean hasPassed(String topic) {
 		return this.passed.contains(topic);

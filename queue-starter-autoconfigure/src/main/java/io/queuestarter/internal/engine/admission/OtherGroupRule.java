@@ -15,8 +15,9 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Skips records that another consumer group wrote to a side or schedule topic that both
- * share. <em>Thread-safe.</em>
+ * The admission rule that skips the copies of other consumer groups in a side or schedule
+ * topic. Groups whose queues have the same id and source topic share these topics, and
+ * each group must run only its own copies. <em>Thread-safe.</em>
  */
 final class OtherGroupRule implements Rule {
 
@@ -24,6 +25,7 @@ final class OtherGroupRule implements Rule {
 
 	private final byte[] group;
 
+	/** Topics that have already been logged as shared. */
 	private final Set<String> shared = ConcurrentHashMap.newKeySet();
 
 	OtherGroupRule(String group) {

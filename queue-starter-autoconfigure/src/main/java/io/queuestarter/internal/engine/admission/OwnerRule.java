@@ -11,10 +11,12 @@ import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Sends a record to the owner of its source partition, who has its order and its rate.
+ * The admission rule that moves a due scheduled record or a merged dead letter to its
+ * side partition. The owner of the record's source partition reads it from there. That
+ * instance keeps the partition's key order, and has its share of the rate limit.
  *
- * @param applies whether the record needs that owner now
- * @param mayRunHere whether it runs here if writes fail
+ * @param applies whether the record must run on that owner now
+ * @param mayRunHere whether the record runs on this instance if the write fails
  * @param time clock
  */
 record OwnerRule(BooleanSupplier applies, boolean mayRunHere, TimeSource time) implements Rule {

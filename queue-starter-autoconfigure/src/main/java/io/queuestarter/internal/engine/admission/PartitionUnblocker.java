@@ -22,10 +22,13 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
 
 /**
- * Frees a partition whose window or memory is nearly full of records that cannot run.
- * They move to another topic, which frees both. If that would break their order, or they
- * are in the side topic already, they go to the {@link Refetcher}. <em>Consumer thread
- * only.</em>
+ * Keeps a partition readable when its window or memory is nearly full of
+ * <em>blocking</em> records, such as records in a long retry delay or in an outage pause.
+ * These records move to another topic, which frees both window and memory.
+ * <p>
+ * If a move would break their order, or they are in the side topic already, they are
+ * <em>dropped</em> instead: the {@link Refetcher} removes their content from memory, and
+ * fetches it again when they are about to run. <em>Consumer thread only.</em>
  */
 public final class PartitionUnblocker {
 
@@ -33,10 +36,12 @@ public final class PartitionUnblocker {
 
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-	/** After it has made room, more records of the same kind may follow. */
+	/**
+	 * The interval after records were dropped, because more blocking records may follow.
+	 */
 	private static final long BUSY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-	/** Records that run sooner than this stay. */
+	/** A parked record that is due within this time does not count as blocking. */
 	private static final long SOON_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private final List<LaneWatch> lanes;
@@ -47,6 +52,7 @@ public final class PartitionUnblocker {
 
 	private final CommitMetadataDefragmenter defragmentation;
 
+	/** Moves the records of tenants and lanes that delay others. */
 	private final @Nullable QueuedSurplus surplus;
 
 	private final LogLimit moves;
@@ -57,12 +63,7 @@ public final class PartitionUnblocker {
 	private long droppedNanos;
 
 	/**
-	 * Creates an unblocker that leaves the surplus of tenants and lanes alone.
-	 * @param lanes lanes by index
-	 * @param isOrdered whether the queue is ordered
-	 * @param refetcher takes records that cannot move
-	 * @param moves limits the log lines about moved records
-	 * @param nowNanos current time
+	 * Creates an unblocker that does not move the records of large tenants or slow lanes.
 	 */
 	public PartitionUnblocker(List<Lane> lanes, boolean isOrdered, Refetcher refetcher, LogLimit moves, long nowNanos) {
 		this(lanes, isOrdered, false, refetcher, moves, null, nowNanos);
@@ -80,17 +81,14 @@ public final class PartitionUnblocker {
 		this.droppedNanos = nowNanos - INTERVAL_NANOS;
 	}
 
-	/**
-	 * The refetcher, which the consumer must look after.
-	 * @return the refetcher
-	 */
+	/** The refetcher, which the consumer must poll and close. */
 	public Refetcher refetcher() {
 		return this.refetchSelector.refetcher();
 	}
 
 	/**
-	 * Drops the content of a new record at once if it is behind dropped ones.
-	 * @param delivery a record that is about to be submitted
+	 * Drops the content of a record that is about to be submitted, if it will run after
+	 * records that are dropped already.
 	 */
 	public void follow(Delivery delivery) {
 		this.refetchSelector.follow(delivery);
@@ -99,8 +97,6 @@ public final class PartitionUnblocker {
 	/**
 	 * Checks the partitions if a check is due. Nothing changes while an operator has
 	 * paused the queue or the partition.
-	 * @param ranges partitions to check
-	 * @param nowNanos current time
 	 */
 	public void lookIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
 		if (this.surplus != null) {
@@ -136,7 +132,7 @@ public final class PartitionUnblocker {
 		}
 		boolean isFull = range.window().isNearlyFull();
 		boolean drops = this.refetchSelector.helps(range);
-		// A dropped record cannot move, so those that can go first.
+		// A dropped record cannot move, so moves are tried before anything is dropped.
 		boolean moves = isFull || range.memory().isNearlySpent() || (drops && !this.isOrdered);
 		if ((!moves && !drops) || range.queues().isPaused()) {
 			return;
@@ -144,7 +140,8 @@ public final class PartitionUnblocker {
 		boolean anyRuns = !this.lanes.stream().allMatch((watch) -> watch.lane().isPaused());
 		List<Delivery> held = new ArrayList<>();
 		range.ledger().forEachOutstanding((delivery) -> {
-			// In another topic, nobody would know that a record is a suspect.
+			// A record that is suspected of a crash must stay, because its copy would
+			// not be a suspect.
 			boolean isSuspect = delivery.waitedFor(WaitReason.SUSPECT) && range.suspects().exist();
 			if (delivery.context().isServed() && !delivery.isDropped() && !isSuspect && !delivery.awaitsResult()) {
 				held.add(delivery);
@@ -167,7 +164,7 @@ public final class PartitionUnblocker {
 	}
 
 	private void move(PartitionRange range, List<Delivery> blocking, boolean isFull, long nowNanos) {
-		// A few records hold the window, and the others in it are settled.
+		// Whether the window is full although at least half of its records are settled.
 		boolean isHeldBack = isFull && range.outstanding() <= range.ledger().tracked() / 2;
 		int moved = 0;
 		for (Delivery delivery : blocking) {
@@ -184,9 +181,14 @@ public final class PartitionUnblocker {
 		}
 	}
 
+	/**
+	 * Whether a record is unlikely to be settled soon.
+	 * @param anyRuns whether any lane is not paused, so that reading further is of use
+	 */
 	private boolean isBlocking(Delivery delivery, boolean isFull, boolean anyRuns, long nowNanos) {
 		if (delivery.isWithFormerOwner()) {
-			// Its copy would run again, so it is treated like a call of this instance.
+			// The former owner may still run the record, and a copy would run it again.
+			// So it gets half of its timeout, like a call of this instance.
 			return isFull && delivery.waitsFor() == WaitReason.HANDOVER
 					&& nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
 		}
@@ -207,6 +209,7 @@ public final class PartitionUnblocker {
 		Routes routes = lane.routes();
 		Attempt attempt = delivery.attempt();
 		boolean isSource = !isMoved(delivery.range());
+		// Without a side topic, only a dead letter can free the partition.
 		if (!routes.sideTopics().exist()) {
 			boolean mayGiveUp = !lane.settler().ofListener().decidesFailures() && attempt != null
 					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
@@ -220,8 +223,10 @@ public final class PartitionUnblocker {
 	}
 
 	/**
-	 * A record leaves its side partition for the schedule topic, and comes back at the
-	 * end. That must gain something, or it would go round and round.
+	 * The schedule topic for a record of a side partition, or null if the record stays.
+	 * The record would come back at the end of the same partition. So it moves only if
+	 * that frees the window or it is not due for a while; otherwise it would be copied in
+	 * an endless loop.
 	 */
 	private @Nullable Destination onward(Delivery delivery, boolean isFull, boolean isHeldBack, long nowNanos) {
 		boolean isParked = delivery.state() == DeliveryState.BACKOFF;

@@ -15,8 +15,11 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Applies the {@link SurplusRule} again to records that wait for a slot. They can fill a
- * partition before it is known whose calls are slow. <em>Consumer thread only.</em>
+ * Moves <em>surplus</em> records that already wait for a slot to the side topic. These
+ * are the records of a large tenant or slow lane that keep the records of others from
+ * being read. The {@link SurplusRule} checks each record when it is polled, but records
+ * can fill a partition before it is known whose calls are slow. So this class applies the
+ * rule again. <em>Consumer thread only.</em>
  */
 final class QueuedSurplus {
 
@@ -70,19 +73,26 @@ final class QueuedSurplus {
 				});
 			}
 		}
-		// A few stay, for the slots that become free before the side topic is read.
+		// A few records stay, for the slots that become free before the side topic is
+		// read.
 		int kept = Math.min(lane.dispatcher().limit(), surplus.size()) / 4;
 		surplus.keySet().stream().limit(kept).toList().forEach(surplus::remove);
 		move(surplus, lane);
 	}
 
-	/** In another topic, nobody would know that a record is a suspect. */
+	/**
+	 * Whether a record waits for its first attempt. A record that is suspected of a crash
+	 * must stay, because its copy would not be a suspect.
+	 */
 	private static boolean mayMove(Delivery delivery) {
 		return delivery.state() == DeliveryState.QUEUED && delivery.attempt() == null
 				&& !(delivery.waitedFor(WaitReason.SUSPECT) && delivery.range().suspects().exist());
 	}
 
-	/** Records leave their queue first, so that none of them starts meanwhile. */
+	/**
+	 * Removes the records from their task queues first, so that none starts while it is
+	 * being moved.
+	 */
 	private void move(Map<Delivery, AdmissionDecision> surplus, Lane lane) {
 		Set<Delivery> taken = new HashSet<>();
 		surplus.keySet()

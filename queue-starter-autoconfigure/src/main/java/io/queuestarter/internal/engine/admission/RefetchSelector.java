@@ -15,8 +15,12 @@ import io.queuestarter.internal.engine.waiting.MemoryAllowance;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
- * Chooses the records that wait in their log: those that cannot move, because the queue
- * is ordered, or runs a dead-letter listener, or they are in the side topic already.
+ * Chooses the records to <em>drop</em> when a partition's memory or window fills up. A
+ * dropped record stays unsettled, but its content is removed from memory until the
+ * {@link Refetcher} fetches it again.
+ * <p>
+ * That is for records that cannot move to the side topic: because the queue is ordered,
+ * because it runs a dead-letter listener, or because they are in the side topic already.
  * <em>Consumer thread only.</em>
  */
 final class RefetchSelector {
@@ -49,15 +53,18 @@ final class RefetchSelector {
 	}
 
 	/**
-	 * A dead-letter listener retries without end, and has no topic to move letters to.
+	 * Whether a dead-letter listener has failed for a record, which now waits for its
+	 * retry. Such a listener retries without end, and has no topic to move letters to.
 	 */
 	boolean isFailedLetter(Delivery delivery) {
 		return this.dropsFailed && delivery.hasFailed() && delivery.state() == DeliveryState.BACKOFF;
 	}
 
 	/**
-	 * In a side partition or an ordered queue, a large tenant or a slow lane must not
-	 * hide the others. Each keeps its first records in memory.
+	 * Returns a test for the records that exceed the memory allowance of their lane and
+	 * tenant. In a side partition or an ordered queue, they would keep the records of
+	 * others from being read. The test counts the records that it sees, so that the first
+	 * records of each lane and tenant stay in memory.
 	 */
 	Predicate<Delivery> surplus(PartitionRange range, List<Delivery> held, Predicate<Delivery> isOfSlowLane) {
 		if (this.lanes.size() == 1 && this.lanes.get(0).tenants() == null) {
@@ -80,8 +87,9 @@ final class RefetchSelector {
 	}
 
 	/**
-	 * A record runs after the dropped ones of its lane and tenant, unless they have
-	 * failed.
+	 * Drops a new record if earlier records of its lane and tenant are dropped, because
+	 * it will run after them. That does not apply where failed letters are dropped,
+	 * because new letters do not wait for those.
 	 */
 	void follow(Delivery delivery) {
 		if (!this.dropsFailed && this.refetcher.isBehindDropped(delivery)) {
@@ -89,18 +97,22 @@ final class RefetchSelector {
 		}
 	}
 
-	/** Scheduled records of an ordered queue do not run in the order of their offsets. */
+	/** Drops the content of a record, and returns whether that was possible. */
 	boolean drop(Delivery delivery) {
 		if (isFailedLetter(delivery)) {
 			delivery.forgetAttempt();
 		}
 		else if (this.dropsFailed && delivery.hasFailed()) {
-			// It is about to be retried, and may have just been fetched for that.
+			// The letter is about to be retried, and may have just been fetched for
+			// that.
 			return false;
 		}
 		if (!this.isOrdered) {
 			return this.refetcher.put(delivery, true);
 		}
+		// The key is cached while the content is still there. A side partition must not
+		// widen its window, because scheduled records of an ordered queue do not run in
+		// the order of their offsets.
 		delivery.orderKey();
 		return this.refetcher.put(delivery,
 				!PartitionUnblocker.isMoved(delivery.range()) && this.lanes.get(0).routes().sideTopics().exist());

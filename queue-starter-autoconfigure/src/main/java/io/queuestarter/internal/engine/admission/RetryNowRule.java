@@ -16,13 +16,14 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 
 /**
- * Makes a failed copy due, because an operator has ended the retry delays since it was
- * written.
+ * The admission rule that ignores the retry delay stored in the copy of a failed record,
+ * because an operator has ended the retry delays since the copy was written.
  *
- * @param moves whether it must first go to the owner of its source partition
- * @param isOrdered whether the queue is ordered, so that a record that moves must not run
- * here
- * @param cutOffs the copies that are due, by partition
+ * @param moves whether the record must first move to its side partition, which the owner
+ * of its source partition reads
+ * @param isOrdered whether the queue is ordered, so that the record must not run on this
+ * instance if the move fails
+ * @param cutOffs the offsets that the operator's command covers, by partition
  * @param time clock
  */
 record RetryNowRule(boolean moves, boolean isOrdered, Function<TopicPartition, RetryCutOff> cutOffs,

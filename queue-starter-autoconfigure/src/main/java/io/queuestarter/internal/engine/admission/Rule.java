@@ -6,17 +6,15 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * One reason why a record does not run now.
+ * Checks a polled or merged record for one reason not to run it now. {@link Admission}
+ * asks its rules in order, and the first decision applies.
  */
 @FunctionalInterface
 interface Rule {
 
 	/**
-	 * Checks a record. Never blocks.
-	 * @param delivery a queued record
-	 * @param record its content
-	 * @param lane its lane
-	 * @return what happens to it, or {@code null} if this rule lets it pass
+	 * Checks a record in state {@code QUEUED}. Never blocks.
+	 * @return what happens to the record, or {@code null} if this rule lets it pass
 	 */
 	@Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane);
 

@@ -12,8 +12,10 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 
 /**
- * Moves a record that is not due to the schedule topic. If that is not worth a write, or
- * the queue has no such topic, it waits in memory.
+ * The admission rule that moves a record of a source topic to the schedule topic if it is
+ * scheduled for later, so that it does not hold the watermark. The record waits in memory
+ * instead if the queue has no schedule topic, or is unordered and the record is due
+ * within a second.
  *
  * @param isOrdered whether the queue is ordered
  * @param time clock
@@ -30,7 +32,8 @@ record ScheduleRule(boolean isOrdered, TimeSource time) implements Rule {
 			return null;
 		}
 		long now = this.time.now().toEpochMilli();
-		// In an ordered queue, a record that stays could pass one that has just left.
+		// In an ordered queue even a due record may have to move, or it could overtake a
+		// record that has just moved.
 		boolean leaves = this.isOrdered ? delivery.range().scheduledMoves().add(due, now) : due - now > SOON_MILLIS;
 		long dueNanos = this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(due - now);
 		Destination schedule = leaves ? lane.routes().schedule(delivery, dueNanos) : null;

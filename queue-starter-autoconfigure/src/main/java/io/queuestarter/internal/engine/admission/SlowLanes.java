@@ -8,8 +8,11 @@ import io.queuestarter.internal.engine.admission.SurplusPolicy.Standing;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Finds the lanes whose records fill window or memory, while another lane has free slots.
- * <em>Thread-safe.</em>
+ * Finds the slow lanes whose records fill the window or memory of a partition while
+ * another lane has free slots. Lanes share their partitions, so the other lane's records
+ * could not be read. Such records are <em>surplus</em>, and move to the side topic. This
+ * class compares the lanes every 50 ms, and the {@link SurplusPolicy} decides for each
+ * record. <em>Thread-safe.</em>
  */
 final class SlowLanes {
 
@@ -44,7 +47,10 @@ final class SlowLanes {
 		return this.lanes.get(lane).standing.delaysOthers();
 	}
 
-	/** Whether a record should make room. Call it on the thread of its consumer. */
+	/**
+	 * Whether a record should make way for other lanes. Call it on the thread of its
+	 * consumer.
+	 */
 	boolean isSurplus(Delivery delivery, long nowNanos) {
 		State lane = this.lanes.get(delivery.context().index());
 		Standing standing = lane.standing;
@@ -74,8 +80,9 @@ final class SlowLanes {
 		}
 		List<State> others = this.lanes.stream().filter((other) -> other != lane).toList();
 		List<State> active = others.stream().filter((other) -> nowNanos - other.polledNanos < RECENT_NANOS).toList();
-		// Records of an idle lane may lie behind a flood. Only the default lane ignores
-		// that.
+		// A lane may only seem idle, because its records lie unread behind those of the
+		// slow lane. So idle lanes count as delayed if no other lane is active, unless
+		// the slow lane is the default lane.
 		List<State> delayed = isDefault
 				? active.stream().filter((other) -> !other.load.isNegligibleBeside(load)).toList()
 				: active.isEmpty() ? others : active;

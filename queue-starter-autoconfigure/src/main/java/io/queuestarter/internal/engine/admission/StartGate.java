@@ -20,13 +20,17 @@ import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
- * Decides whether a record that has a slot starts. It checks what may have changed since
- * its {@link Admission}. A record that does not start uses no rate. <em>Thread-safe.</em>
+ * Decides whether a record that has just got a slot starts. It checks what may have
+ * changed since the record's {@link Admission}: a revoked partition, a pause, content
+ * that was dropped from memory, the limit of a busy service or an open circuit breaker. A
+ * record that must wait is parked without a slot, and does not count towards the rate
+ * limit. <em>Thread-safe.</em>
  *
  * @param dispatcher dispatcher of the lane
- * @param circuits its circuit breakers
- * @param room parks its records
- * @param order its order, or {@code null}
+ * @param circuits circuit breakers of the lane
+ * @param room holds the records that must wait
+ * @param order tells which records have the same key, or {@code null} in an unordered
+ * queue
  * @param freezeDetector delays starts after the JVM was frozen
  */
 public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords room,
@@ -42,6 +46,9 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 		return circuit;
 	}
 
+	/**
+	 * Returns the circuit that counts the attempt, or null if the record must not start.
+	 */
 	private @Nullable Circuit check(Delivery delivery) {
 		if (delivery.state() != DeliveryState.QUEUED || delivery.range().ranges().isRevoked()) {
 			return null;
@@ -70,14 +77,20 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 		return null;
 	}
 
-	/** The former owner may still run the record, or may have crashed because of it. */
+	/**
+	 * Whether the record must wait because the former owner of its partition may still
+	 * run it, or may have crashed because of it.
+	 */
 	private boolean waitsAfterAssignment(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		AwaitedCalls awaited = delivery.range().ranges().awaitedCalls();
 		return (awaited != null && !awaited.lets(delivery, record, this.room::dispatch))
 				|| !delivery.range().suspects().lets(delivery, this.room::dispatch);
 	}
 
-	/** All dropped records leave the queue, or each would cost its tenant a turn. */
+	/**
+	 * Requests the content of a dropped record. All other dropped records leave the task
+	 * queue with it, because each would otherwise cost its tenant a turn.
+	 */
 	private static void fetch(Delivery delivery) {
 		List<Delivery> dropped = new ArrayList<>(List.of(delivery));
 		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && dropped.add(other));

@@ -12,19 +12,26 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Decides whether a record moves to the side topic, because its owner is slower than
- * others. An owner is a tenant or a lane. {@link Tenants} and {@link SlowLanes} measure
- * how it compares. <em>Thread-safe.</em>
+ * Decides whether a record is <em>surplus</em>: whether it moves to the side topic, so
+ * that the records of others behind it can be read. The same policy applies to tenants
+ * and to lanes, both of which are called a <em>party</em> here. {@link Tenants} and
+ * {@link SlowLanes} measure how a party compares with the others. <em>Thread-safe.</em>
  */
 final class SurplusPolicy {
 
 	/** Time between two comparisons. */
 	static final long COMPARE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-	/** Lag that a backlog may add while another quick owner is active. */
+	/**
+	 * Lag that the backlog of a quick party may add before it moves, while another quick
+	 * party is active.
+	 */
 	private static final long SHORT_LAG_MILLIS = 5_000;
 
-	/** Lag that a backlog may add otherwise; unread owners may lie behind it. */
+	/**
+	 * Lag that such a backlog may add while no other quick party is active. The backlog
+	 * must move in the end, because records of other parties may lie unread behind it.
+	 */
 	private static final long LONG_LAG_MILLIS = 60_000;
 
 	/** Moves or a backlog have ended if they were not seen for this time. */
@@ -35,14 +42,14 @@ final class SurplusPolicy {
 	@GuardedBy("this")
 	private final Map<Object, Backlog> backlogs = new HashMap<>();
 
-	/** Time of the last surplus, by owner. */
+	/** When each party last had a surplus record. */
 	private final Map<Object, Long> moving = new ConcurrentHashMap<>();
 
 	SurplusPolicy(TimeSource time) {
 		this.time = time;
 	}
 
-	/** Whether records of an owner have moved lately. */
+	/** Whether records of a party have moved in the last two seconds. */
 	boolean isMoving(Object owner) {
 		return this.moving.containsKey(owner);
 	}
@@ -55,11 +62,13 @@ final class SurplusPolicy {
 	/**
 	 * Whether a record should move. Call it on the thread of its consumer.
 	 * @param isShortOfRoom whether window or buffer are nearly full
-	 * @param isOfSlowLane whether the lane of a tenant must make room
+	 * @param isOfSlowLane whether the party is a tenant whose whole lane delays other
+	 * lanes
 	 */
 	boolean isSurplus(Object owner, Standing standing, Delivery delivery, boolean isShortOfRoom, boolean isOfSlowLane,
 			long nowNanos) {
-		// Slow records between quick ones would hold the window.
+		// A slow party keeps moving, because its records between quick records would
+		// hold the window.
 		boolean followsMoved = standing.followsMoved() && !delivery.range().ranges().isFreshFirst();
 		boolean isOwn = standing.hasTooMany() || followsMoved || (standing.delaysOthers() && isShortOfRoom);
 		if ((!isOwn && !isOfSlowLane) || (standing.isQuick()
@@ -73,8 +82,10 @@ final class SurplusPolicy {
 	}
 
 	/**
-	 * In the side topic, the backlog of a quick owner would wait behind that of a slow
-	 * one. So it moves only if its partition keeps falling behind.
+	 * Whether the record of a quick party stays in its partition. In the side topic, it
+	 * would wait behind the backlog of a slow party. So it moves only if its partition
+	 * keeps falling behind. For example, if records were 2 s old when the backlog began
+	 * and are now 8 s old, the backlog has added 6 s of lag.
 	 */
 	private synchronized boolean stays(Object owner, Delivery delivery, boolean isBehind, boolean hasThirdParty,
 			long nowNanos) {
@@ -92,15 +103,16 @@ final class SurplusPolicy {
 	}
 
 	/**
-	 * How an owner compares with the others.
+	 * How a party compares with the others.
 	 *
 	 * @param hasTooMany whether it has more records in memory than it can start soon
-	 * @param delaysOthers whether it must make room once that is short
-	 * @param followsMoved whether its new records follow those that still wait after a
-	 * move
-	 * @param isQuick whether an overloaded owner is much slower
+	 * @param delaysOthers whether its records must move once window or buffer are nearly
+	 * full
+	 * @param followsMoved whether its new records move, too, because it has just moved
+	 * records and others still wait
+	 * @param isQuick whether an overloaded party is much slower
 	 * @param isBehind whether more of its records wait than run
-	 * @param hasThirdParty whether a further owner is active, which is not slow
+	 * @param hasThirdParty whether a further party is active, which is not slow
 	 */
 	record Standing(boolean hasTooMany, boolean delaysOthers, boolean followsMoved, boolean isQuick, boolean isBehind,
 			boolean hasThirdParty) {
@@ -109,6 +121,9 @@ final class SurplusPolicy {
 
 	}
 
+	/**
+	 * Measures the lag that a quick party adds while more of its records wait than run.
+	 */
 	private static final class Backlog {
 
 		/** Age of its first record in each partition, in milliseconds. */

@@ -11,9 +11,10 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Moves the surplus of a tenant or lane to the side topic, so that the records of the
- * others are read. Nothing moves during a pause, in which no other record could run
- * either.
+ * The admission rule that moves <em>surplus</em> records to the side topic. These are the
+ * records with which a large tenant or a slow lane would fill the window or buffer, so
+ * that the records of others could not be read. Nothing moves during a pause, in which no
+ * other record could run either.
  *
  * @param slowLanes finds the surplus of lanes
  * @param isOrdered whether the queue is ordered, so that nothing may move
@@ -34,15 +35,23 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 		return verdict;
 	}
 
-	/** A backlog hides no new record, so it stays where it is. */
+	/**
+	 * Whether records of a range may move: only those of a source topic in an unordered
+	 * queue. A gap of {@code fresh-first} is left alone, because new records are read
+	 * beside it anyway.
+	 */
 	boolean appliesTo(PartitionRange range) {
 		return !this.isOrdered && !range.isBacklog() && !PartitionUnblocker.isMoved(range);
 	}
 
-	/** Decides on a new record, or again on one that was admitted. */
+	/**
+	 * Returns the move of a surplus record, or null if the record stays.
+	 * @param isAdmitted whether the record has passed this rule before, and waits for a
+	 * slot
+	 */
 	@Nullable AdmissionDecision decide(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
 		Tenants tenants = lane.tenants();
-		// In a lane with tenants, the healthy ones must not move with the slow ones.
+		// In a lane with tenants, the quick tenants must not move with the slow tenants.
 		boolean isSurplus = (tenants != null)
 				? tenants.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), nowNanos)
 				: this.slowLanes.isSurplus(delivery, nowNanos);

@@ -13,12 +13,14 @@ import io.queuestarter.internal.engine.dispatch.CallTime;
 import io.queuestarter.internal.engine.dispatch.TenantLoad;
 
 /**
- * Which of the active tenants of a lane are slow or quick at one moment.
- * <em>Thread-safe.</em>
+ * A snapshot that compares the active tenants of a lane: which are large, slow or
+ * overloaded. The {@link SurplusPolicy} uses the result to decide whose records move to
+ * the side topic. Calls count as much quicker than others if they take less than a
+ * quarter of the time. <em>Thread-safe.</em>
  */
 final class TenantComparison {
 
-	/** A tenant with one in this many of the used slots is large. */
+	/** A tenant with more than one in this many of the used slots is large. */
 	private static final int PARTS = 50;
 
 	private final Map<String, TenantLoad> loads;
@@ -29,12 +31,15 @@ final class TenantComparison {
 
 	private final Optional<CallTime> quickest;
 
-	/** Tenants that have more records than slots. */
+	/**
+	 * Tenants whose records are being moved, large tenants with waiting records, and
+	 * small tenants with more waiting than running records.
+	 */
 	private final List<TenantLoad> overloaded;
 
 	private final double mostOverloadedSlots;
 
-	/** Results of {@link #slowerThan}. */
+	/** Caches the results of {@link #slowerThan}. */
 	private final Map<CallTime, Long> slower = new ConcurrentHashMap<>();
 
 	TenantComparison(List<TenantLoad> all, Predicate<String> isMoving, long nowNanos) {
@@ -80,13 +85,17 @@ final class TenantComparison {
 	}
 
 	/**
-	 * Whether a slow tenant takes room, with waiting records or with many running ones.
+	 * Whether a tenant is slow and fills the buffer or window, with waiting records or
+	 * with many running records.
 	 */
 	private boolean delaysOthers(TenantLoad load) {
 		return isSlow(load) && (load.waiting() > 0 || isLarge(load));
 	}
 
-	/** Whether a tenant may yet turn out to be quicker than an overloaded one. */
+	/**
+	 * Whether a tenant is too new to judge, because it may yet turn out to be quicker
+	 * than an overloaded tenant.
+	 */
 	private boolean isUndecided(TenantLoad load) {
 		return load.isNew() && (!this.loads.containsKey(load.name())
 				|| this.overloaded.stream().anyMatch((other) -> !other.name().equals(load.name())));
@@ -99,7 +108,8 @@ final class TenantComparison {
 	}
 
 	/**
-	 * Whether more of its records wait than run, although it has its share of the slots.
+	 * Whether more of a tenant's records wait than run, although it has at least half as
+	 * many slots as any overloaded tenant.
 	 */
 	private boolean isBehind(TenantLoad load) {
 		return load.waiting() > load.inFlight() && this.mostOverloadedSlots <= 2 * load.slots();

@@ -12,8 +12,13 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Finds the records by which a tenant would keep those of the others from being read.
- * <em>Thread-safe.</em>
+ * Finds the <em>surplus</em> of the tenants of one lane: the records that should move to
+ * the side topic, because they would keep the records of other tenants from being read.
+ * <p>
+ * A tenant may have as many unfinished records as it may have slots, plus a quarter of
+ * the lane's slots. With 100 slots and a {@code tenant-max-in-flight} of 10, that is 35.
+ * A slow tenant also has a surplus when the buffer or window is nearly full. The
+ * {@link SurplusPolicy} makes the final decision. <em>Thread-safe.</em>
  */
 public final class Tenants {
 
@@ -26,13 +31,20 @@ public final class Tenants {
 
 	private final SurplusPolicy policy;
 
-	/** Contains only tenants with unfinished records in source partitions. */
+	/**
+	 * Number of unfinished records in source partitions, for each tenant that has any.
+	 */
 	private final Map<String, Integer> unfinished = new ConcurrentHashMap<>();
 
-	/** Volatile; operators change it. */
+	/**
+	 * Unfinished records that one tenant may have. Volatile, because operators can change
+	 * the slots.
+	 */
 	private volatile int most;
 
-	/** Volatile; any recent one will do. */
+	/**
+	 * Volatile; threads may race to replace it, because any recent comparison will do.
+	 */
 	private volatile @Nullable TenantComparison comparison;
 
 	private Tenants(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
@@ -44,31 +56,23 @@ public final class Tenants {
 	}
 
 	/**
-	 * Creates the tenants of a lane.
-	 * @param settings settings of the lane
-	 * @param dispatcher its dispatcher
-	 * @param time clock
-	 * @return the tenants, or {@code null} without {@code tenant-header}
+	 * Creates the instance for a lane, or returns {@code null} without {@code
+	 * tenant-header}.
 	 */
 	public static @Nullable Tenants of(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
 		return (settings.dispatch().tenantHeader() != null) ? new Tenants(settings, dispatcher, time) : null;
 	}
 
 	/**
-	 * Maximum number of slots of one tenant.
-	 * @param settings settings of a lane
-	 * @return the number, or {@link Integer#MAX_VALUE}
+	 * Maximum number of slots of one tenant, or {@link Integer#MAX_VALUE} for no limit.
 	 */
 	public static int limitOf(QueueProperties settings) {
 		return Objects.requireNonNullElse(settings.dispatch().tenantMaxInFlight(), Integer.MAX_VALUE);
 	}
 
-	/**
-	 * Follows the slots of the lane.
-	 * @param slots their number
-	 */
+	/** Adapts to a new number of slots of the lane. */
 	public void resize(int slots) {
-		// With some to spare, a tenant can use all the slots that it may have.
+		// The extra records let a tenant refill all the slots that it may have.
 		this.most = Math.min(slots, this.limit) + (slots + 3) / 4;
 	}
 
@@ -85,8 +89,8 @@ public final class Tenants {
 
 	/**
 	 * Whether a record should move. Call it on the thread of its consumer.
-	 * @param isCounted whether it was counted already
-	 * @param isOfSlowLane whether its lane must make room
+	 * @param isCounted whether {@link #count} was already called for the record
+	 * @param isOfSlowLane whether the whole lane delays other lanes
 	 */
 	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
 		String tenant = delivery.tenant();

@@ -8,7 +8,9 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 
 /**
- * Leaves a record that a later version has written to an instance that can read it.
+ * The admission rule for a copy in a side or schedule topic that a later version of this
+ * library has written in an unknown format. The record stays unsettled until an instance
+ * that can read it owns the partition.
  */
 record UnreadableRule() implements Rule {
 
