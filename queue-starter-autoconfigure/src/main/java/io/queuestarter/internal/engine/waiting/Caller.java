@@ -10,19 +10,24 @@ import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.Scope;
 
 /**
- * The records of a lane that a service may refuse together.
+ * Identifies a set of records of a lane that a busy service may refuse together, and that
+ * therefore share a limit of records in flight. From narrow to wide, a caller is a tenant
+ * (within its circuit key, if there are keys), a circuit key, or the whole lane.
  *
- * @param tenant their tenant, or {@code null} for all tenants
+ * @param tenant tenant of the records, or {@code null} for all tenants
  * @param circuit the circuit of their circuit key, or {@code null} for all keys
  */
 public record Caller(@Nullable String tenant, @Nullable Circuit circuit) {
 
-	/** The smallest caller to which a record belongs. */
+	/** The narrowest caller to which a record belongs. */
 	public static Caller of(Delivery delivery, Circuit circuit) {
 		return new Caller(delivery.tenantOrNull(), (circuit.key() != null) ? circuit : null);
 	}
 
-	/** Its tenant, if all records of that tenant belong to it; otherwise null. */
+	/**
+	 * The tenant, if this caller covers all of its records; otherwise null. That is the
+	 * case without a circuit key, or if the key equals the tenant.
+	 */
 	@Nullable String wholeTenant() {
 		return (this.circuit == null || Objects.equals(this.circuit.key(), this.tenant)) ? this.tenant : null;
 	}
@@ -34,12 +39,12 @@ public record Caller(@Nullable String tenant, @Nullable Circuit circuit) {
 		return (this.tenant == null || wholeTenant() != null) ? Scope.CIRCUIT_KEY : Scope.TENANT;
 	}
 
-	/** The caller of which this one is a part: its circuit key, or else the lane. */
+	/** The next wider caller: the circuit key of a tenant, or else the lane. */
 	public Caller wider() {
 		return new Caller(null, (scope() == Scope.TENANT) ? this.circuit : null);
 	}
 
-	/** This caller, and the wider one unless that is the lane. */
+	/** This caller, and the next wider caller unless that is the lane. */
 	public List<Caller> withWider() {
 		return (wider().scope() == Scope.LANE) ? List.of(this) : List.of(this, wider());
 	}

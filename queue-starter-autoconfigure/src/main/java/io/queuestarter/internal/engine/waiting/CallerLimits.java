@@ -21,13 +21,20 @@ import io.queuestarter.internal.engine.dispatch.limit.RefusalLimit;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
- * Limits the records in flight of each {@link Caller} that was refused lately. The
- * dispatcher enforces the limit of a whole tenant. It does not know circuit keys, so
- * other callers wait in a {@link SlotGroup}. <em>Thread-safe.</em>
+ * Limits the records in flight of each {@link Caller}, which is a tenant or circuit key,
+ * whose service has lately refused records as busy. So one busy service does not slow the
+ * rest of the lane. A limit falls with refusals, rises with successes, and ends a minute
+ * after the last refusal.
+ * <p>
+ * The dispatcher enforces the limit of a whole tenant. It does not know circuit keys, so
+ * the records of other callers are parked in a {@link SlotGroup}. <em>Thread-safe.</em>
  */
 public final class CallerLimits {
 
-	/** After so many refusals in a row, a caller tries one record a second. */
+	/**
+	 * After so many refusals in a row, a caller runs only one record a second, as a
+	 * trial.
+	 */
 	private static final int MOST_IN_A_ROW = 50;
 
 	/** After this time without a refusal, a caller has no limit of its own any more. */
@@ -39,15 +46,15 @@ public final class CallerLimits {
 
 	private final Consumer<Delivery> dispatch;
 
-	/** Changed under the lock. The records of other callers need no lock. */
+	/** Changed under the lock, but can be read without it. */
 	private final Map<Caller, Limit> limits = new ConcurrentHashMap<>();
 
-	/** The same limits, in an order that is equal in each JVM. */
+	/** The values of {@code limits}, in an order that does not depend on hash codes. */
 	private final List<Limit> oldestFirst = new CopyOnWriteArrayList<>();
 
 	/**
-	 * By priority, the first attempts whose turn has come. Each queue takes turns with
-	 * the partitions.
+	 * Task queues, by priority, for first attempts that were parked and may now run. Each
+	 * takes turns with the task queues of the partitions.
 	 */
 	private final Map<Integer, TaskQueue<Delivery>> admitted = new ConcurrentHashMap<>();
 
@@ -65,8 +72,9 @@ public final class CallerLimits {
 	}
 
 	/**
-	 * Lets a queued record start, or parks it. An outage pause and a crash search choose
-	 * their records themselves.
+	 * Returns whether a queued record may start; otherwise it is parked. No limit applies
+	 * in an outage pause, or during the search for a record that crashes the process,
+	 * because both choose their records themselves.
 	 * @param otherwise decides if no limit applies here. A record waits in one group
 	 * only, or two records could each hold the slot that the other needs.
 	 */
@@ -78,8 +86,9 @@ public final class CallerLimits {
 	}
 
 	/**
-	 * The limit of a circuit key replaces that of its tenant, unless the tenant is down
-	 * to trials.
+	 * Returns whether a record may start, or nothing if no slot group limits it. The
+	 * limit of its circuit key replaces that of its tenant, unless the tenant runs only
+	 * trials.
 	 */
 	private Optional<Boolean> admitOrPark(Delivery delivery, Circuit circuit) {
 		List<Limit> own = Caller.of(delivery, circuit)
@@ -128,16 +137,22 @@ public final class CallerLimits {
 		return (tenant != null) ? this.dispatcher.inFlight(tenant) : (limit != null) ? limit.group.usedSlots() + 1 : 1;
 	}
 
-	/** Lowers the limit for a refusal that was noted. */
+	/**
+	 * Lowers the limit of a caller after {@link #noteRefusal}.
+	 * @param isByResource whether a bounded resource of this process has refused, and not
+	 * a service
+	 */
 	public void lower(Caller caller, Attempt refused, boolean isByResource, long nowNanos) {
 		int inFlight = inFlight(caller);
-		// An outage pause has its own trials, and parks only records that get a slot.
+		// The caller must keep a slot in an outage pause, because the pause has its own
+		// trials, and parks only records that get a slot.
 		boolean mayWait = !refused.circuit().isPaused();
 		change(caller, (limit) -> {
 			int used = Math.min(limit.tasks.tasks(), Math.max(RefusalLimit.LEAST_USED, inFlight));
 			limit.tasks.refused(isByResource, used, inFlight, nowNanos);
 			limit.tasks.forgetSuccesses();
-			// In a crash search, all tenants wait until the older suspects have run.
+			// The caller must also keep a slot in a crash search, because all tenants
+			// wait until the older suspects have run.
 			if (refused.delivery().range().suspects().exist()) {
 				limit.lastSuspectNanos = nowNanos;
 			}
@@ -157,7 +172,11 @@ public final class CallerLimits {
 		}
 	}
 
-	/** Lets trials start, and returns the callers that no longer have a limit. */
+	/**
+	 * Lets due trials start, and removes the limits that have expired or whose circuit is
+	 * paused.
+	 * @return the callers whose limit was removed
+	 */
 	public List<Caller> update(long nowNanos) {
 		List<Caller> forgotten = new ArrayList<>();
 		for (Limit each : this.oldestFirst) {
@@ -176,7 +195,10 @@ public final class CallerLimits {
 		return forgotten;
 	}
 
-	/** Changes the limit of a caller, if it has one, and tells the dispatcher. */
+	/**
+	 * Changes the limit of a caller, if it has a limit, and passes a tenant's limit on to
+	 * the dispatcher.
+	 */
 	private void change(Caller caller, Consumer<Limit> change) {
 		this.lock.run(() -> {
 			Limit limit = this.limits.get(caller);
@@ -200,8 +222,9 @@ public final class CallerLimits {
 	}
 
 	/**
-	 * In the queue of its partition, a record would wait behind the backlog of other
-	 * callers again, and leave its service idle.
+	 * Queues an admitted first attempt in a separate task queue. In the queue of its
+	 * partition, it would wait behind the backlog of other callers again, and leave its
+	 * service idle.
 	 */
 	private void dispatchAhead(Delivery delivery) {
 		if (delivery.attempt() != null || (this.dispatcher.isOrdered() && this.dispatcher.batchSize() > 1)) {

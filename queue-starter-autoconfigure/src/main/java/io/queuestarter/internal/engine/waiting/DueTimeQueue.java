@@ -21,12 +21,13 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
- * Wakes records at a time of day: by their due time, then by their source offset.
- * <em>Thread-safe.</em>
+ * Parks records in memory until a time of day, and then wakes them, which queues them for
+ * a slot. Records are woken in the order of their due time, then of their offset in the
+ * source topic. <em>Thread-safe.</em>
  */
 /*
- * One timer task serves all records. With one for each, the records of one due time would
- * be woken in the order of rounding errors.
+ * One timer task serves all records. With a task for each record, rounding errors would
+ * decide the order of records with the same due time.
  *
  * Records are woken under this object's lock, which is taken before the dispatcher's.
  */
@@ -36,9 +37,13 @@ final class DueTimeQueue {
 		.thenComparingLong(Entry::sourceOffset)
 		.thenComparingLong(Entry::number);
 
-	/** A late record waits this long for others that go before it. */
+	/**
+	 * After an overdue record arrives, nothing is woken for this time, because records
+	 * that must run before it may still arrive.
+	 */
 	private static final long GATHER_MILLIS = 200;
 
+	/** Further overdue records prolong that wait up to this total. */
 	private static final long MOST_GATHER_MILLIS = 1_000;
 
 	private final ScheduledExecutorService timer;
@@ -63,7 +68,7 @@ final class DueTimeQueue {
 	@GuardedBy("this")
 	private long gatherUntil;
 
-	/** Arrival of the first late record that is not woken yet, or 0. */
+	/** Arrival of the first overdue record that is not woken yet, or 0. */
 	@GuardedBy("this")
 	private long gatherSince;
 
@@ -121,6 +126,7 @@ final class DueTimeQueue {
 		}
 	}
 
+	/** Wakes the records that are due, and returns whether there were any. */
 	@GuardedBy("this")
 	private boolean wakeAll() {
 		int before = this.entries.size();
@@ -137,13 +143,19 @@ final class DueTimeQueue {
 		return this.entries.size() < before;
 	}
 
-	/** It also ends if the time of day was set back. */
+	/**
+	 * Whether overdue records are still being collected. That also ends if the clock was
+	 * set back.
+	 */
 	@GuardedBy("this")
 	private boolean isGathering(long now) {
 		return this.gatherSince > 0 && now >= this.gatherSince && now < this.gatherUntil;
 	}
 
-	/** The alarm is set again if the time of day was set back. */
+	/**
+	 * Always sets the next alarm, because no record may be due yet if the clock was set
+	 * back.
+	 */
 	private synchronized void ring() {
 		wakeAll();
 		setAlarm();
@@ -167,7 +179,10 @@ final class DueTimeQueue {
 		}
 	}
 
-	/** Number of records that wait for something other than their schedule. */
+	/**
+	 * Number of records that wait for a retry delay or for their zone, and not for a
+	 * scheduled time.
+	 */
 	synchronized int unscheduled() {
 		return this.unscheduled;
 	}

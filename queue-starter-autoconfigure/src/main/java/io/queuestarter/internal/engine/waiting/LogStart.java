@@ -9,15 +9,19 @@ import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The start of a log, as a consumer knows it from its last fetch. */
+/**
+ * Finds the log start offset of a partition without a request to the broker. It uses the
+ * consumer's metric {@code records-lead}, which is the position minus the log start at
+ * the last fetch.
+ */
 public final class LogStart {
 
 	private LogStart() {
 	}
 
 	/**
-	 * Empty if the client does not provide it. The last poll must have had records of the
-	 * partition.
+	 * The log start offset, or empty if the client does not provide the metric. The last
+	 * poll must have returned records of the partition.
 	 */
 	public static OptionalLong of(Consumer<?, ?> consumer, TopicPartition partition, long position) {
 		Metric metric = metric(consumer, partition, partition.topic());

@@ -30,9 +30,13 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
- * Parks the records of one lane in memory, and wakes them. A parked record uses neither a
- * thread nor a slot. Retried records share the dispatcher with the partitions as if they
- * were one more partition. <em>Thread-safe.</em>
+ * Holds the records of one lane that are <em>parked</em>: they wait in memory, and use
+ * neither a thread nor a slot. A record may wait for a retry delay, a due time, the end
+ * of a pause, or the limit of a busy service. Afterwards it is queued for a slot again.
+ * Retries have a task queue of their own, which takes turns with the partitions.
+ * <p>
+ * During an outage pause, single records are dispatched as <em>trials</em>, to find out
+ * whether the service is back. <em>Thread-safe.</em>
  */
 public final class ParkedRecords {
 
@@ -44,7 +48,10 @@ public final class ParkedRecords {
 
 	private final DueTimeQueue dueTimes;
 
-	/** Stored retry delays, which follow the brokers' clock. */
+	/**
+	 * Records whose retry delay was stored in their copy. Such delays follow the brokers'
+	 * clock.
+	 */
 	private final DueTimeQueue retryTimes;
 
 	private final TimeSource time;
@@ -56,25 +63,20 @@ public final class ParkedRecords {
 	private final CallerLimits callerLimits;
 
 	/**
-	 * Records by paused dependency: failed records first, then those not yet attempted.
+	 * Records in an outage pause, by circuit: failed records first, then those not yet
+	 * attempted.
 	 */
 	private final Map<Circuit, Deque<Delivery>> paused = new ConcurrentSkipListMap<>(Circuit.OLDEST_FIRST);
 
-	/** Records that were taken from there to be tried, and may wait for a slot. */
+	/** Records that were dispatched as trials, and may still wait for a slot. */
 	private final Map<Delivery, Circuit> trials = new ConcurrentHashMap<>();
 
-	/** Records that an operator's pause of their source partition has stopped. */
+	/** Records that wait because an operator has paused their partition. */
 	private final Map<TopicPartition, Deque<Delivery>> stopped = new ConcurrentHashMap<>();
 
 	/** Volatile; names of the partitions that operators have paused. */
 	private volatile Set<String> pausedPartitions = Set.of();
 
-	/**
-	 * Creates an empty room.
-	 * @param timer shared timer of the application
-	 * @param dispatcher dispatcher that runs the records
-	 * @param time clock
-	 */
 	public ParkedRecords(ScheduledExecutorService timer, Dispatcher<Delivery> dispatcher, TimeSource time) {
 		this.timer = timer;
 		this.due = dispatcher.openForRetries();
@@ -92,18 +94,18 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Lets a queued record start, or parks it because its caller or the retries of a
-	 * partial outage have used up their slots.
+	 * Returns whether a queued record may start. It is parked instead if its tenant or
+	 * circuit key has reached the limit of a busy service, or if it has timed out before
+	 * and such retries have used up their slots.
 	 */
 	public boolean admitOrPark(Delivery delivery, Circuit circuit) {
 		return this.callerLimits.lets(delivery, circuit, this.retrySlots);
 	}
 
 	/**
-	 * Parks a queued record until a time of day. If that is over, it waits a moment for
-	 * other late records.
-	 * @param delivery the record, on its consumer's thread
-	 * @param reason what it waits for
+	 * Parks a queued record until a time of day. An overdue record waits a moment, so
+	 * that it is sorted with other overdue records. Call it on the thread of the record's
+	 * consumer.
 	 * @param dueMillis the time, by the clock of this host
 	 */
 	public void parkUntil(Delivery delivery, WaitReason reason, long dueMillis) {
@@ -115,7 +117,7 @@ public final class ParkedRecords {
 		}
 	}
 
-	/** Wakes the records whose time has come, so that no later one passes them. */
+	/** Queues the records that are due, so that no later record overtakes them. */
 	public void wakeDue() {
 		this.dueTimes.wakeDue();
 		this.retryTimes.wakeDue();
@@ -130,20 +132,15 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Whether an operator has paused a partition.
-	 * @param partition the partition
-	 * @return {@code true} if none of its records may start, wherever it waits
+	 * Whether an operator has paused a partition. None of its records may start then,
+	 * even if it has moved to another topic.
 	 */
 	public boolean isPaused(TopicPartition partition) {
 		Set<String> names = this.pausedPartitions;
 		return !names.isEmpty() && names.contains(partition.toString());
 	}
 
-	/**
-	 * Parks a queued record while a partition is paused.
-	 * @param delivery the record
-	 * @param partition the partition
-	 */
+	/** Parks a queued record while a partition is paused. */
 	public void parkWhilePaused(Delivery delivery, TopicPartition partition) {
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.PAUSE, Delivery.NOT_KNOWN)) {
 			this.stopped.computeIfAbsent(partition, (key) -> new ConcurrentLinkedDeque<>()).add(delivery);
@@ -151,9 +148,8 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Dispatches a record after a delay, unless it is released or moved before.
-	 * @param delivery record in state {@code BACKOFF}
-	 * @param delay retry delay
+	 * Dispatches a record in state {@code WAITING} after a retry delay, unless it is
+	 * released or moved before.
 	 */
 	public void schedule(Delivery delivery, Duration delay) {
 		Wait wait = new Wait(delivery);
@@ -173,9 +169,7 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Holds a record until its dependency is no longer paused.
-	 * @param delivery record in state {@code BACKOFF}
-	 * @param circuit dependency of the record
+	 * Holds a record in state {@code WAITING} until the outage pause of its circuit ends.
 	 */
 	public synchronized void hold(Delivery delivery, Circuit circuit) {
 		Deque<Delivery> others = this.paused.computeIfAbsent(circuit, (key) -> new ConcurrentLinkedDeque<>());
@@ -188,8 +182,8 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Dispatches one record per pause as a trial, and all records whose pause has ended.
-	 * Must not be called concurrently.
+	 * Dispatches all records that are due or whose pause has ended, and one trial for
+	 * each outage pause. Must not be called concurrently.
 	 */
 	public void look() {
 		wakeDue();
@@ -211,7 +205,9 @@ public final class ParkedRecords {
 		this.trials.entrySet().removeIf((trial) -> !isOpenTrial(trial));
 	}
 
-	/** Its key may never be used again. */
+	/**
+	 * Removes the entry of a circuit, because its circuit key may never be used again.
+	 */
 	private synchronized void forgetIfEmpty(Circuit circuit, Deque<Delivery> records) {
 		if (records.isEmpty()) {
 			this.paused.remove(circuit);
@@ -223,6 +219,10 @@ public final class ParkedRecords {
 		return (state == DeliveryState.QUEUED || state == DeliveryState.IN_FLIGHT) && trial.getValue().isPaused();
 	}
 
+	/**
+	 * Dispatches all records, or else one trial. A record of a paused partition cannot
+	 * serve as the trial, so the next record follows it.
+	 */
 	private void wake(Deque<Delivery> records, Circuit circuit, boolean all) {
 		boolean more = all || !doTrialsFillAllSlots(circuit);
 		while (more) {
@@ -235,8 +235,9 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * A further trial would then take the next free slot. A new record of a low priority
-	 * would never get one, although it might end the pause.
+	 * Whether the trials of a circuit already need all slots. A further trial would then
+	 * take the next free slot. A new record of a low priority would never get a slot,
+	 * although it might end the pause.
 	 */
 	private boolean doTrialsFillAllSlots(Circuit circuit) {
 		return this.trials.entrySet()
@@ -248,8 +249,9 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Usually the newest record. But if the commit metadata is full, only the oldest of
-	 * the dropped records is sure to be fetched.
+	 * Takes the record for a trial, usually the newest. If its content was dropped from
+	 * memory, the oldest dropped record is taken instead, because only that is sure to be
+	 * fetched while the commit metadata is full.
 	 */
 	private static @Nullable Delivery pollTrial(Deque<Delivery> records) {
 		Delivery newest = records.peekLast();
@@ -261,8 +263,8 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Dispatches another trial, because the last one did not reach the service.
-	 * @param circuit its circuit breaker; nothing happens unless that is paused
+	 * Dispatches another trial, because the last trial did not reach the service. Does
+	 * nothing unless the circuit is paused.
 	 */
 	public void tryNext(Circuit circuit) {
 		Deque<Delivery> records = this.paused.get(circuit);
@@ -283,8 +285,8 @@ public final class ParkedRecords {
 		boolean isFirst = delivery.attempt() == null;
 		boolean isPaused = own != null && own.isPaused();
 		if (delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
-			// In its own queue a retry would join a batch, so the start gate parks it
-			// instead.
+			// In the task queue of its partition, a retry would join a batch. So if an
+			// operator has paused its source partition, StartCheck parks it instead.
 			boolean isOwn = isFirst || (isPaused && !isPaused(delivery.source()));
 			((own != null && isOwn) ? own : this.due).giveBack(delivery);
 		}
@@ -292,8 +294,8 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Records that wait for the end of an outage, or are being tried.
-	 * @return a snapshot
+	 * A snapshot of the records that wait for the end of an outage pause, including the
+	 * trials.
 	 */
 	public List<Delivery> paused() {
 		Stream<Delivery> held = this.paused.entrySet()
@@ -309,10 +311,7 @@ public final class ParkedRecords {
 		return Stream.concat(held, tried).distinct().toList();
 	}
 
-	/**
-	 * Number of parked records, without those that wait for their scheduled time.
-	 * @return the number
-	 */
+	/** Number of parked records, without those that wait for their scheduled time. */
 	public int waiting() {
 		return this.waiting.get() + this.dueTimes.unscheduled() + this.retryTimes.unscheduled()
 				+ this.retrySlots.waiting() + this.callerLimits.waiting()

@@ -10,23 +10,21 @@ import org.apache.kafka.common.KafkaException;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates consumers that connect like the members of a queue's group, but never join it.
+ * Creates the additional Kafka consumers of a queue, whose partitions are assigned
+ * manually. They connect like the members of the queue's group, but never join it.
  */
 @FunctionalInterface
 public interface Readers {
 
 	/**
-	 * For a queue without a broker. It reads no side topic and drops no record.
+	 * For a queue without a broker, which reads no side topic and fetches no record
+	 * again.
 	 */
 	Readers NONE = (purpose) -> {
 		throw new IllegalStateException("There is no broker");
 	};
 
-	/**
-	 * Creates a consumer.
-	 * @param purpose what it reads
-	 * @return the consumer, without partitions; the caller closes it
-	 */
+	/** Creates a consumer without partitions. The caller closes it. */
 	Consumer<byte[], byte[]> open(Purpose purpose);
 
 	/**
@@ -51,25 +49,25 @@ public interface Readers {
 		/** Side and schedule partitions. */
 		SIDE,
 
-		/** A few dropped records at a time. The name is part of the client id. */
+		/**
+		 * Records whose content was dropped from memory and is fetched again, a few at a
+		 * time. The name is part of the client id.
+		 */
 		SHELF,
 
-		/** The gaps of source partitions. */
+		/** The gaps that {@code fresh-first} has left in source partitions. */
 		BACKLOG;
 
-		/**
-		 * What differs from the members of the group.
-		 * @return consumer properties
-		 */
+		/** The consumer properties that differ from those of the group's members. */
 		public Map<String, String> properties() {
 			Map<String, String> properties = new HashMap<>();
 			properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
 			properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
-			// A record that is due must not wait for further ones.
+			// A record that is due must not wait for further records to fill a fetch.
 			properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, "1");
 			if (this == SHELF) {
-				// Each seek discards what was fetched ahead, and waits for the last
-				// fetch.
+				// Fetches are small and short, because each seek discards what was
+				// fetched ahead, and waits for the last fetch.
 				properties.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, "262144");
 			}
 			if (this != SIDE) {

@@ -19,25 +19,31 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
- * The dropped records of one lane and tenant in one partition. They are fetched together,
- * because they will run one after the other. <em>Consumer thread only.</em>
+ * The <em>dropped</em> records of one lane and tenant in one partition: unsettled records
+ * whose content was removed from memory. A record becomes <em>wanted</em> when it needs
+ * its content, usually because it is its turn to run. This class restores the content
+ * from records that are fetched again, as far as a memory allowance permits. The records
+ * are fetched together, because they will run one after the other. <em>Consumer thread
+ * only.</em>
  */
 final class RefetchQueue {
 
-	/** Records that may always be ready, so that a fetch is worth its time. */
+	/**
+	 * So many records may be restored even if the commit metadata is nearly full, so that
+	 * a fetch is worth its time.
+	 */
 	private static final int FEW = 16;
 
 	private final PartitionRange range;
 
 	private final NavigableMap<Long, Delivery> dropped = new TreeMap<>();
 
-	/** Records that cannot go on without their content. */
 	private final PriorityQueue<Delivery> wanted = new PriorityQueue<>(Comparator.comparingLong(Delivery::offset));
 
 	/** Wanted records that were fetched and wait for a slot. */
 	private final Fetched ready = new Fetched();
 
-	/** Records that were fetched on the way, and wait for their key. */
+	/** Records that were restored before they were wanted, and wait for their key. */
 	private final Fetched ahead = new Fetched();
 
 	RefetchQueue(PartitionRange range) {
@@ -74,7 +80,10 @@ final class RefetchQueue {
 		this.range.dropped().remove(delivery.offset());
 	}
 
-	/** The lowest wanted record that is still dropped. Wakes those before it. */
+	/**
+	 * The wanted record with the lowest offset that is still dropped, or null. Wanted
+	 * records before it are queued for a slot.
+	 */
 	@Nullable Delivery firstWanted() {
 		while (!this.wanted.isEmpty() && !this.wanted.element().isDropped()) {
 			wake(this.wanted.remove());
@@ -88,7 +97,9 @@ final class RefetchQueue {
 		}
 	}
 
-	/** Whether the records that are ready leave room for the first wanted one. */
+	/**
+	 * Whether memory and commit metadata allow the first wanted record to be restored.
+	 */
 	boolean hasRoom(MemoryAllowance portion) {
 		Delivery first = this.wanted.peek();
 		return this.ready.isBelow(portion) && !this.range.memory().bytes().isReserveSpent()
@@ -96,9 +107,11 @@ final class RefetchQueue {
 	}
 
 	/**
-	 * Takes a fetched record if it is one of this line and has room.
-	 * @param share room for wanted records, and again for those behind them
-	 * @return {@code false} if the line has no room for further wanted records
+	 * Restores a dropped record from a fetched record, if it is wanted or fits ahead of
+	 * its turn.
+	 * @param share applies to the wanted records, and separately to those ahead of their
+	 * turn
+	 * @return {@code false} if no further wanted record fits
 	 */
 	boolean offer(ConsumerRecord<byte[], byte[]> record, MemoryAllowance share) {
 		Delivery delivery = this.dropped.get(record.offset());
@@ -112,7 +125,8 @@ final class RefetchQueue {
 				&& this.range.window().mayFetch(record.offset(), this.ahead.records.size() < FEW))) {
 			remove(delivery);
 			if (!isWanted) {
-				// So it is no surplus that is dropped again.
+				// This mark keeps the record from being dropped again to make way for
+				// other tenants or lanes.
 				delivery.waits(WaitReason.FETCH, Delivery.NOT_KNOWN);
 			}
 			delivery.restore(record);
@@ -123,8 +137,9 @@ final class RefetchQueue {
 	}
 
 	/**
-	 * Settles the records in a range of offsets that the log no longer holds.
-	 * @return their number
+	 * Settles the dropped records at offsets that retention or compaction has deleted.
+	 * @param to the end offset, exclusive
+	 * @return the number of lost records
 	 */
 	int lose(long from, long to) {
 		List<Delivery> gone = List.copyOf(this.dropped.subMap(from, to).values());
@@ -136,7 +151,10 @@ final class RefetchQueue {
 		return lost;
 	}
 
-	/** Records that were fetched again, until they leave their queue. */
+	/**
+	 * Restored records that count towards the allowance until they leave their task
+	 * queue.
+	 */
 	private final class Fetched {
 
 		private final Deque<Delivery> records = new ArrayDeque<>();
@@ -148,7 +166,10 @@ final class RefetchQueue {
 			this.bytes += delivery.size();
 		}
 
-		/** They start nearly in order, so only the first ones are checked. */
+		/**
+		 * Whether a further record fits. Records start nearly in order, so only the
+		 * oldest are checked for having started.
+		 */
 		boolean isBelow(MemoryAllowance portion) {
 			while (!this.records.isEmpty() && !isQueued(this.records.element())) {
 				this.bytes -= this.records.remove().size();

@@ -19,8 +19,10 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Fetches the wanted records of one {@link RefetchQueue} at a time, with a consumer of
- * its own. <em>Consumer thread only.</em>
+ * Reads records from Kafka again whose content was dropped from memory and is now wanted.
+ * It has a consumer of its own, and serves one {@link RefetchQueue} at a time. Records
+ * that retention or compaction has deleted meanwhile are settled and reported as lost.
+ * <em>Consumer thread only.</em>
  */
 final class RefetchReader {
 
@@ -28,7 +30,10 @@ final class RefetchReader {
 
 	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	/** A partition without a leader must not keep the turn. */
+	/**
+	 * Longest time for one refetch queue, so that a partition without a leader does not
+	 * block the others.
+	 */
 	private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/** Up to this many offsets are read through instead of skipped by a seek. */
@@ -58,7 +63,9 @@ final class RefetchReader {
 		this.restUntilNanos = time.nanoTime();
 	}
 
-	/** The line whose turn it is, or null. */
+	/**
+	 * The refetch queue that is being served, or null if the caller may choose the next.
+	 */
 	@Nullable RefetchQueue line() {
 		return this.line;
 	}
@@ -116,6 +123,9 @@ final class RefetchReader {
 		this.position = offset;
 	}
 
+	/**
+	 * Offers polled records to the refetch queue, and returns the number of lost records.
+	 */
 	private int take(RefetchQueue current, List<ConsumerRecord<byte[], byte[]>> records, MemoryAllowance share) {
 		int lost = 0;
 		for (ConsumerRecord<byte[], byte[]> record : records) {
@@ -146,7 +156,10 @@ final class RefetchReader {
 		return lost;
 	}
 
-	/** Retention may have deleted the whole log. */
+	/**
+	 * After an empty poll, settles the records that the consumer's position has passed,
+	 * because retention may have deleted the whole log. Returns their number.
+	 */
 	private int loseUpToPosition(RefetchQueue current) {
 		TopicPartition partition = current.range().partition();
 		Consumer<?, ?> reader = Objects.requireNonNull(this.consumer);

@@ -15,9 +15,13 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * Lets records wait in their log. It drops their content, so that the records behind them
- * can be read, and fetches it again when they are about to run. They stay unsettled, and
- * keep their place in every line. <em>Consumer thread only.</em>
+ * Frees the memory of waiting records that cannot move to another topic. It
+ * <em>drops</em> their content, so that the records behind them can be read, and fetches
+ * it from Kafka again when they are <em>wanted</em>, usually because they are about to
+ * run. Dropped records stay unsettled, and keep their order.
+ * <p>
+ * Each combination of partition, lane and tenant has a {@link RefetchQueue}. These queues
+ * take turns on one additional consumer. <em>Consumer thread only.</em>
  */
 public final class Refetcher {
 
@@ -26,13 +30,19 @@ public final class Refetcher {
 	/** Heap that a dropped record still takes. */
 	private static final int RECORD_BYTES = 256;
 
-	/** A line takes as much heap as this many records. Each record may have its own. */
+	/**
+	 * A refetch queue takes as much heap as this many dropped records. That matters
+	 * because each record may have a tenant, and so a queue, of its own.
+	 */
 	private static final long LINE_RECORDS = 3;
 
 	/** Dropped records may take this many times the size of the buffer. */
 	private static final int BUFFERS = 4;
 
-	/** Commit metadata describes about 760 unsettled records, wherever they are. */
+	/**
+	 * Records that may keep their content. This is well below the roughly 760 unsettled
+	 * records that commit metadata can describe at any offsets.
+	 */
 	private static final int RECORDS = 256;
 
 	private static final long TIDY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -47,16 +57,17 @@ public final class Refetcher {
 
 	private static final long BUSY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+	/** Maximum number of dropped records. */
 	private final long capacity;
 
-	/** For the fetched records of all lines together. */
+	/** Limits the restored records of all refetch queues together. */
 	private final MemoryAllowance room;
 
 	private final LossCounter lost;
 
 	private final RefetchReader reader;
 
-	/** The line whose turn is next comes first. */
+	/** The refetch queue whose turn is next comes first. */
 	private final Map<Key, RefetchQueue> lines = new LinkedHashMap<>();
 
 	private final List<Delivery> dueRetries = new ArrayList<>();
@@ -69,12 +80,9 @@ public final class Refetcher {
 
 	/**
 	 * Creates an empty refetcher.
-	 * @param readers creates the consumer that fetches records again
 	 * @param bufferBytes size of the queue's buffer
-	 * @param partitionBytes part of it that one partition may use
-	 * @param heapBytes most memory for what stays of dropped records
-	 * @param lost counts records that the log no longer holds
-	 * @param time clock
+	 * @param partitionBytes part of the buffer that one partition may use
+	 * @param heapBytes maximum memory for the bookkeeping of dropped records
 	 */
 	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, long heapBytes, LossCounter lost,
 			TimeSource time) {
@@ -87,21 +95,17 @@ public final class Refetcher {
 		this.retriedNanos = this.tidiedNanos;
 	}
 
-	/**
-	 * Creates a refetcher that takes no record.
-	 * @param time the clock
-	 * @return the refetcher
-	 */
+	/** Creates a refetcher that drops no record. */
 	public static Refetcher none(TimeSource time) {
 		return new Refetcher(Readers.NONE, 0, 0, 0, (count, isCompacted) -> {
 		}, time);
 	}
 
 	/**
-	 * Drops the content of a record.
-	 * @param delivery a record of a lane that is served
+	 * Drops the content of a record of a lane that is served.
 	 * @param widensWindow whether the records of its partition can run from the lowest
-	 * offset on. Only then may more be read than a bitmap describes.
+	 * offset on. Only then may the window grow beyond the offsets that a bitmap in the
+	 * commit metadata can describe.
 	 * @return {@code false} if its content is needed, or the refetcher is full
 	 */
 	public boolean put(Delivery delivery, boolean widensWindow) {
@@ -117,32 +121,28 @@ public final class Refetcher {
 	}
 
 	/**
-	 * Runnable records that a partition keeps in memory while it drops others.
-	 * @return the room, for all its tenants together
+	 * How many runnable records a partition keeps in memory while it drops others, for
+	 * all its tenants together.
 	 */
 	public MemoryAllowance kept() {
 		return this.room;
 	}
 
 	/**
-	 * Whether records of the same partition, lane and tenant are dropped.
-	 * @param delivery a record
-	 * @return {@code true} if its turn is far away
+	 * Whether records of the same partition, lane and tenant are dropped, so that this
+	 * record will not run soon.
 	 */
 	public boolean isBehindDropped(Delivery delivery) {
 		RefetchQueue line = this.lines.isEmpty() ? null : this.lines.get(Key.of(delivery));
 		return line != null && line.size() > 0;
 	}
 
-	/**
-	 * Fetches records that are wanted. Never waits for the broker.
-	 * @param ranges partitions of the consumer
-	 * @param nowNanos current time
-	 */
+	/** Fetches records that are wanted. Never waits for the broker. */
 	public void look(Iterable<PartitionRange> ranges, long nowNanos) {
 		boolean isTidyDue = nowNanos - this.tidiedNanos >= TIDY_NANOS;
 		this.tidiedNanos = isTidyDue ? nowNanos : this.tidiedNanos;
-		// Without a line, a record is wanted only if it was restored at the same moment.
+		// Without dropped records a rare check is enough, because a record is then
+		// wanted only if it was restored at the same moment.
 		if (isTidyDue || !this.lines.isEmpty()) {
 			ranges.forEach(this::noteWanted);
 		}
@@ -191,7 +191,10 @@ public final class Refetcher {
 		}
 	}
 
-	/** A line gets its turn when half of its share has started. */
+	/**
+	 * The next refetch queue that has wanted records and uses less than half of its
+	 * allowance, or null.
+	 */
 	private @Nullable RefetchQueue next(MemoryAllowance share) {
 		for (Map.Entry<Key, RefetchQueue> entry : this.lines.entrySet()) {
 			RefetchQueue line = entry.getValue();
@@ -224,7 +227,7 @@ public final class Refetcher {
 		return (this.reader.line() != null) ? BUSY_POLL_NANOS : IDLE_POLL_NANOS;
 	}
 
-	/** Closes the connection. The next fetch opens a new one. */
+	/** Closes the consumer. The next fetch opens a new consumer. */
 	public void close() {
 		this.reader.close();
 	}

@@ -10,8 +10,10 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
- * During a partial outage, limits the records that have timed out to a quarter of the
- * slots. Their retries would otherwise take all. <em>Thread-safe.</em>
+ * Limits the retries of timed-out records to a quarter of a lane's slots during a
+ * <em>partial outage</em>, in which a service hangs for some records while others
+ * succeed. Each such retry may hold its slot until the timeout, so these retries would
+ * otherwise take all slots. <em>Thread-safe.</em>
  */
 final class RetrySlots {
 
@@ -31,14 +33,10 @@ final class RetrySlots {
 		this.dispatch = dispatch;
 	}
 
-	/**
-	 * Lets a queued record start, or parks it.
-	 * @param delivery a record that has a slot
-	 * @param circuit its circuit breaker
-	 * @return whether it starts
-	 */
+	/** Returns whether a record that has a slot may start. Otherwise it is parked. */
 	boolean lets(Delivery delivery, Circuit circuit) {
-		// A copy does not tell how it has failed.
+		// A copy from the side topic does not show how it has failed, so it is assumed
+		// to have timed out.
 		boolean mayHang = delivery.hasFailed() ? delivery.failed().hasTimedOut() : delivery.history().attempts() > 0;
 		return !mayHang || !circuit.partialOutage().affects(delivery.tenantOrNull()) || admitOrPark(delivery, circuit);
 	}

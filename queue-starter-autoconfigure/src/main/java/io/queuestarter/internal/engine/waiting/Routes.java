@@ -8,7 +8,8 @@ import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Topics to which the records of one lane can move.
+ * Chooses the topic, and for a side topic the partition, to which a record of one lane is
+ * copied when it moves or is dead-lettered.
  *
  * @param sideTopics side and schedule topics of the queue
  * @param deadLetterTopic name of the dead-letter topic, or {@code null} for none;
@@ -16,21 +17,15 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  */
 public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 
-	/**
-	 * Destination of a dead-lettered record.
-	 * @param delivery the record
-	 * @return the dead-letter topic, or {@code null} if there is none
-	 */
+	/** The dead-letter topic of a record, or {@code null} if there is none. */
 	public @Nullable Destination deadLetter(Delivery delivery) {
 		return (this.deadLetterTopic != null) ? new Destination(Destination.Kind.DEAD_LETTER,
 				this.deadLetterTopic.replace("{topic}", delivery.source().topic())) : null;
 	}
 
 	/**
-	 * Destination of a record that waits for a time.
-	 * @param delivery the record
-	 * @param dueNanos when it is due, in {@link TimeSource#nanoTime()}
-	 * @return the schedule topic, or {@code null} if the queue has none
+	 * The schedule topic of a record, or {@code null} if the queue has none.
+	 * @param dueNanos when the record is due, in {@link TimeSource#nanoTime()}
 	 */
 	public @Nullable Destination schedule(Delivery delivery, long dueNanos) {
 		return this.sideTopics.exist() ? new Destination(Destination.Kind.SCHEDULED,
@@ -38,10 +33,10 @@ public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 	}
 
 	/**
-	 * Destination from which the owner of a record's source partition runs it.
-	 * @param delivery a record that is not in a side topic, or it would go round and
-	 * round
-	 * @return its side partition, or {@code null} if that cannot be used
+	 * The side partition of a record, which the owner of its source partition reads.
+	 * @param delivery a record that is not in a side topic, or it would be copied in an
+	 * endless loop
+	 * @return {@code null} if the side topic is not known to exist, or may not be read
 	 */
 	public @Nullable Destination side(Delivery delivery) {
 		TopicPartition source = delivery.source();
@@ -51,11 +46,11 @@ public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 	}
 
 	/**
-	 * Destination of a record with a long retry delay. In the side topic, operators can
-	 * still act on it. The schedule topic serves until that is found.
-	 * @param delivery the record
-	 * @param dueNanos end of its delay
-	 * @return {@code null} if neither can be read
+	 * Destination of a record with a long retry delay. The side topic is preferred,
+	 * because operators can still act on the record there. The schedule topic is used
+	 * until the side topic is known to exist.
+	 * @param dueNanos end of the delay
+	 * @return {@code null} if neither topic can be read
 	 */
 	public @Nullable Destination delayed(Delivery delivery, long dueNanos) {
 		Destination side = side(delivery);

@@ -39,13 +39,19 @@ public final class SideTopics {
 
 	private final Predicate<String> sources;
 
-	/** Number of partitions of the side topic, by the sources whose side topic exists. */
+	/**
+	 * Number of partitions of each side topic that is known to exist, by its source
+	 * topic.
+	 */
 	private final Map<String, Integer> ready = new ConcurrentHashMap<>();
 
 	/** Side and schedule topics that hold records. */
 	private final Set<String> read = ConcurrentHashMap.newKeySet();
 
-	/** Topics that may not be read. One of them would fail every poll. */
+	/**
+	 * Topics for which the permission to read is missing. Reading any of them would fail
+	 * every poll.
+	 */
 	private final Set<String> denied = ConcurrentHashMap.newKeySet();
 
 	/** Topics that the queue wrote under other names or settings, and only reads now. */
@@ -59,7 +65,7 @@ public final class SideTopics {
 	/** Volatile; topics to read whose source does not exist. */
 	private volatile Set<String> orphans = Set.of();
 
-	/** Volatile; called when other topics are to be read. */
+	/** Volatile; called when the set of topics to read changes. */
 	private volatile Runnable listener = () -> {
 	};
 
@@ -75,45 +81,31 @@ public final class SideTopics {
 	}
 
 	/**
-	 * Whether the queue has side topics.
-	 * @return {@code false} if blocking records are dead-lettered instead
+	 * Whether side topics are configured. Without them, blocking records are
+	 * dead-lettered.
 	 */
 	public boolean exist() {
 		return this.name != null;
 	}
 
-	/**
-	 * Name of the side topic of a source.
-	 * @param source source topic
-	 * @return the name
-	 */
+	/** Name of the side topic of a source. */
 	public String nameFor(String source) {
 		return Objects.requireNonNull(this.name).replace(SOURCE, source);
 	}
 
-	/**
-	 * Name of the schedule topic of a source.
-	 * @param source source topic
-	 * @return the name
-	 */
+	/** Name of the schedule topic of a source. */
 	public String scheduled(String source) {
 		return nameFor(source) + SCHEDULED;
 	}
 
 	/**
-	 * All topics in which records of a source may wait.
-	 * @param source source topic
-	 * @return names of the side and the schedule topic; nothing if the queue has none
+	 * Names of the side and the schedule topic of a source; empty if the queue has none.
 	 */
 	public Stream<String> allFor(String source) {
 		return exist() ? Stream.of(nameFor(source), scheduled(source)) : Stream.empty();
 	}
 
-	/**
-	 * Marks the side topic of a source as existing.
-	 * @param source source topic
-	 * @param partitions number of partitions of the side topic
-	 */
+	/** Marks the side topic of a source as existing. */
 	public void ready(String source, int partitions) {
 		this.ready.put(source, partitions);
 	}
@@ -124,7 +116,8 @@ public final class SideTopics {
 	}
 
 	/**
-	 * Sets who places the topics. Call once, before the queue starts.
+	 * Sets the listener that has the topics assigned to their readers. Call once, before
+	 * the queue starts.
 	 * @param changed called by any thread when {@link #toRead()} has changed; must not
 	 * block
 	 */
@@ -133,9 +126,8 @@ public final class SideTopics {
 	}
 
 	/**
-	 * Notes that a topic holds records. Those of a schedule topic will reach the side
-	 * topic.
-	 * @param topic name of a side or schedule topic
+	 * Notes that a side or schedule topic holds records, and must be read. A schedule
+	 * topic also marks its side topic, because its records will move there.
 	 */
 	public void read(String topic) {
 		if (this.read.add(topic)) {
@@ -155,19 +147,16 @@ public final class SideTopics {
 	}
 
 	/**
-	 * Whether a topic only keeps time, for all partitions of its source.
-	 * @param topic its name
-	 * @return {@code true} for a schedule topic
+	 * Whether a topic is a schedule topic, whose partitions hold records of any partition
+	 * of the source.
 	 */
 	public boolean keepsTime(String topic) {
 		return keepsTime(role(topic));
 	}
 
 	/**
-	 * Sets the role of a topic that the queue no longer writes to.
-	 * @param topic its name
-	 * @param role its role
-	 * @param isRead whether to read it
+	 * Registers a topic that the queue no longer writes to.
+	 * @param isRead whether the topic must still be read
 	 */
 	public void former(String topic, TopicRole role, boolean isRead) {
 		this.former.put(topic, role);
@@ -179,20 +168,12 @@ public final class SideTopics {
 		}
 	}
 
-	/**
-	 * Whether a topic is known to hold records.
-	 * @param topic name of a side or schedule topic
-	 * @return {@code true} after {@link #read}
-	 */
+	/** Whether a topic is known to hold records. */
 	public boolean isRead(String topic) {
 		return this.read.contains(topic);
 	}
 
-	/**
-	 * Sets whether the permission to read a topic is missing.
-	 * @param topic name of a side or schedule topic
-	 * @param isDenied whether to stop reading it
-	 */
+	/** Sets whether the permission to read a topic is missing. */
 	public void deny(String topic, boolean isDenied) {
 		if ((isDenied ? this.denied.add(topic) : this.denied.remove(topic)) && isRead(topic)) {
 			withdrawDenied();
@@ -200,11 +181,7 @@ public final class SideTopics {
 		}
 	}
 
-	/**
-	 * Whether the permission to read a topic is missing.
-	 * @param topic a side or schedule topic
-	 * @return {@code true} if records would stay in it
-	 */
+	/** Whether the permission to read a topic is missing. */
 	public boolean isDenied(String topic) {
 		return this.denied.contains(topic);
 	}
@@ -216,22 +193,19 @@ public final class SideTopics {
 		orphans(this.orphans);
 	}
 
-	/**
-	 * Topics that hold waiting records and may be read.
-	 * @return their names
-	 */
+	/** Topics that hold waiting records and may be read. */
 	public Set<String> toRead() {
 		return this.read.stream().filter((topic) -> !this.denied.contains(topic)).collect(Collectors.toSet());
 	}
 
 	/**
-	 * Decides who reads the topics that hold records. Side partition <em>n</em> goes with
-	 * source partition <em>n</em>, and so does the <em>n</em>-th set of eight schedule
-	 * partitions.
+	 * Decides who reads the topics that hold records. The owner of source partition
+	 * <em>n</em> reads side partition <em>n</em> and the <em>n</em>-th set of eight
+	 * schedule partitions. So source partition 1 goes with side partition 1 and schedule
+	 * partitions 8 to 15.
 	 * @param partitionsOf number of partitions of these topics and their sources
 	 * @param taken partitions that the group has assigned to a member, such as an
 	 * instance of an earlier version
-	 *
 	 */
 	public synchronized void place(ToIntFunction<String> partitionsOf, Set<TopicPartition> taken) {
 		Map<TopicPartition, TopicPartition> found = new HashMap<>();
@@ -252,36 +226,27 @@ public final class SideTopics {
 	}
 
 	/**
-	 * Who reads which partition.
-	 * @return for each partition to read, the source partition whose owner reads it; the
-	 * same object until that changes
+	 * For each partition to read, the source partition whose owner reads it. Returns the
+	 * same object until that changes.
 	 */
 	public Map<TopicPartition, TopicPartition> places() {
 		return this.places;
 	}
 
-	/**
-	 * Sets the topics whose source does not exist.
-	 * @param topics topics that hold records
-	 */
+	/** Sets the topics whose source does not exist. */
 	public synchronized void orphans(Set<String> topics) {
 		this.orphans = topics.stream().filter(toRead()::contains).collect(OrderedCopy.toSet());
 	}
 
 	/**
-	 * Topics that no owner of a source partition can read, so the group subscribes to
-	 * them.
-	 * @return their names
+	 * Topics that hold records, but whose source topic does not exist. No owner of a
+	 * source partition can read them, so the group subscribes to them.
 	 */
 	public Set<String> orphans() {
 		return this.orphans;
 	}
 
-	/**
-	 * Role of a topic: source, side or schedule topic.
-	 * @param topic its name
-	 * @return its stage
-	 */
+	/** Role of a topic: source, side or schedule topic. */
 	public TopicRole role(String topic) {
 		String scheduled = sourceOf(topic, SCHEDULED);
 		if (scheduled != null) {
@@ -291,6 +256,10 @@ public final class SideTopics {
 		return (aside != null) ? TopicRole.side(aside) : this.former.getOrDefault(topic, TopicRole.source(topic));
 	}
 
+	/**
+	 * The source for which the name template, followed by a suffix, gives this topic; or
+	 * null.
+	 */
 	private @Nullable String sourceOf(String topic, String end) {
 		int start = (this.name != null) ? this.name.indexOf(SOURCE) : -1;
 		if (this.name == null || !topic.startsWith(this.name.substring(0, start))) {

@@ -21,15 +21,19 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
- * Records that may use only some of their lane's slots. Further ones are parked until it
- * is their turn. The highest priority goes first, and retries take turns with first
- * attempts. <em>Thread-safe.</em>
+ * Limits a group of records to some of their lane's slots, for example the records of a
+ * circuit key whose service is busy. Records beyond the limit are parked in memory until
+ * it is their turn. Retries alternate with first attempts, among which the highest
+ * priority goes first. <em>Thread-safe.</em>
  */
 final class SlotGroup {
 
 	private final WaitReason reason;
 
-	/** The records that may run, each with the attempt that it had before. */
+	/**
+	 * The records that count towards the limit. The value is the record's last attempt
+	 * when it was admitted; a different attempt shows that it has started since.
+	 */
 	@GuardedBy("this")
 	private final Map<Delivery, @Nullable Attempt> admitted = new LinkedHashMap<>();
 
@@ -49,8 +53,8 @@ final class SlotGroup {
 
 	/** Returns whether a queued record may start. Otherwise it is parked. */
 	synchronized boolean admitOrPark(Delivery delivery, int slots) {
-		// A record that was just fetched again has had its turn, and must not be dropped
-		// once more.
+		// A record whose dropped content was just fetched again has already waited for
+		// its turn, and must not be dropped once more.
 		boolean goesFirst = delivery.waitedFor(WaitReason.FETCH);
 		if (isAboutToRun(delivery) || ((goesFirst || waiting() == 0) && usedSlots() < slots)) {
 			this.admitted.put(delivery, delivery.attempt());
@@ -85,6 +89,7 @@ final class SlotGroup {
 		return this.admitted.size();
 	}
 
+	/** Whether a record was admitted, has not started since, and can still start. */
 	private synchronized boolean isAboutToRun(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();
 		return this.admitted.containsKey(delivery) && delivery.attempt() == this.admitted.get(delivery)

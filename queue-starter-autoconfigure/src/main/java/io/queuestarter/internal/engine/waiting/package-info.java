@@ -1,6 +1,6 @@
 /**
- * Where records wait: in memory until they are woken, in side and schedule topics, or in
- * their own log.
+ * Holds records that cannot run yet. They are parked in memory, or moved to side and
+ * schedule topics, or their content is dropped and later fetched from Kafka again.
  */
 @NullMarked
 package io.queuestarter.internal.engine.waiting;
