@@ -13,7 +13,7 @@ import java.util.function.IntFunction;
  */
 public final class Backoff {
 
-	/** By the number of failed attempts. */
+	/** Gives the delay for a number of failed attempts. */
 	private final IntFunction<Duration> delays;
 
 	private final DoubleSupplier random;
@@ -45,7 +45,7 @@ public final class Backoff {
 		return new Backoff(otherDelays, this.random);
 	}
 
-	/** A random time from zero to {@code mostNanos}. */
+	/** A random time from zero to {@code maxNanos}. */
 	Duration jitter(long mostNanos) {
 		return Duration.ofNanos((long) (mostNanos * this.random.getAsDouble()));
 	}

@@ -21,9 +21,9 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
 /**
- * Parks a failed record until its next attempt, or dead-letters it, and logs that. In
- * each method, {@code what} tells the log how the attempt has failed.
- * <em>Thread-safe.</em>
+ * Carries out the decision about a failed record: parks it in memory until its next
+ * attempt, or dead-letters it, and logs that. In each method, {@code description} is the
+ * log text for the failure, such as "timed out". <em>Thread-safe.</em>
  *
  * @param backoff the usual retry delays
  * @param parked holds records until their next attempt
@@ -42,7 +42,7 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 
 	private static final Duration LONGEST_FOR_RESOURCE = Duration.ofSeconds(5);
 
-	/** Without a dead-letter topic, the record is retried. */
+	/** Dead-letters the record, or retries it if there is no dead-letter topic. */
 	void deadLetter(Attempt attempt, AttemptFailure failure, int attempts, String what) {
 		Destination destination = this.routes.deadLetter(attempt.delivery());
 		if (destination == null) {
@@ -56,6 +56,8 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 					new Failure(failure.reason(), attempts, failure.error()));
 		}
 		attempt.concluded(AttemptOutcome.NACKED, failure.error());
+		// In an outage pause, an unreadable record has not tested the service, so
+		// another record does.
 		if (failure.kind() == Kind.UNREADABLE) {
 			this.parked.tryNext(attempt.circuit());
 		}
@@ -68,13 +70,18 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 		}
 	}
 
+	/**
+	 * The delay before the next attempt: what the handler has asked for, or else the
+	 * backoff. The endpoint of a push queue can ask for a longer delay.
+	 */
 	Duration delayOf(Attempt attempt, AttemptFailure failure) {
 		Duration asked = failure.delay();
 		if (failure.kind() == Kind.SERVICE_BUSY) {
 			return withinBusyLimits(Objects.requireNonNull(asked));
 		}
 		if (failure.kind() == Kind.RESOURCE_BUSY) {
-			// At random, or records that were refused together would collide again.
+			// The delay is random, or records that were refused together would collide
+			// again.
 			long refusedNanos = attempt.delivery().failed().refusedNanos(this.time.nanoTime());
 			return SHORTEST_AFTER_REFUSAL
 				.plus(this.backoff.jitter(Math.min(refusedNanos, LONGEST_FOR_RESOURCE.toNanos())));
@@ -94,7 +101,10 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 		return (delay.compareTo(least) < 0) ? least : Collections.min(List.of(delay, most));
 	}
 
-	/** An outage pause replaces the delay, unless the handler has chosen that. */
+	/**
+	 * Parks the record for a delay. In an outage pause it waits for the end of the pause
+	 * instead, unless the handler has asked for the delay.
+	 */
 	void retryAfter(Duration delay, Attempt attempt, AttemptFailure failure, String what) {
 		Delivery delivery = attempt.delivery();
 		WaitReason reason = (failure.kind() == Kind.DELAYED) ? WaitReason.RETRY_AFTER
@@ -116,7 +126,10 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 		attempt.concluded(AttemptOutcome.RETRIED, failure.error());
 	}
 
-	/** Logs a failure that is not retried here, unless the handler has chosen it. */
+	/**
+	 * Logs a failure that is not retried here, unless the handler has rejected the record
+	 * or asked for a delay.
+	 */
 	void tell(Attempt attempt, AttemptFailure failure, String what, String next) {
 		if (!failure.isChosen()) {
 			this.log.tell(attempt, what, failure.error(), next);

@@ -23,16 +23,19 @@ import io.queuestarter.internal.engine.failure.RecordHistory;
 import io.queuestarter.internal.engine.outage.Scope;
 
 /**
- * Takes a failed attempt through its four steps: classify the error, collect the
- * evidence, decide, and apply the decision. The caller must have claimed the attempt.
- * <em>Thread-safe; never blocks.</em>
+ * Takes a failed attempt through four steps: classify the error, collect evidence on the
+ * health of the service, decide, and apply the decision. The record is then retried or
+ * dead-lettered, and a limit may fall or an outage pause start. The caller must have
+ * claimed the attempt, so that no other outcome can be applied. <em>Thread-safe; never
+ * blocks.</em>
  *
  * @param rule classifies and decides
- * @param health has the evidence
+ * @param health collects the evidence from the outcomes of all records
  * @param limit falls after timeouts
- * @param refusals has the limits that fall after refusals
+ * @param refusals has the limits that fall when a busy service refuses records
  * @param records retries and dead-letters
- * @param ofListener tells whether the error handler of an adopted listener decides
+ * @param ofListener takes over if the error handler of an adopted {@code @KafkaListener}
+ * decides about failures
  * @param time the clock
  */
 record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit limit, Refusals refusals,
@@ -110,6 +113,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 		}
 	}
 
+	/** Adds the failure to the record's history, and counts it as the decision says. */
 	private static void addToRecord(Attempt attempt, AttemptFailure failure, RecordHistory history, Decision decision,
 			long nowNanos) {
 		FailedAttempts failures = attempt.delivery().failed();
@@ -151,7 +155,10 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 				? "failed in a batch with " + Errors.describe(failure.error()) : failure.describe();
 	}
 
-	/** The likely cause of a timeout, or an empty text. */
+	/**
+	 * A hint for the log if a timeout is due to a missing acknowledgment; otherwise an
+	 * empty text.
+	 */
 	static String missingCall(Attempt attempt) {
 		return attempt.awaitsAcknowledgment() ? ": the method returned, but acknowledge() was not called" : "";
 	}

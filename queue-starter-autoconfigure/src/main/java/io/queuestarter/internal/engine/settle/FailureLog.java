@@ -18,12 +18,18 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
  */
 final class FailureLog {
 
-	/** Logger of the other classes of this package. A released guide names it. */
+	/**
+	 * Name of the logger of the other classes in this package. It must not change,
+	 * because a released guide names it.
+	 */
 	static final String SETTLE = "io.queuestarter.settle";
 
 	private static final Logger LOGGER = LoggerFactory.getLogger("io.queuestarter.failures");
 
-	/** Causes tracked at a time; beyond that, all are logged as new. */
+	/**
+	 * Maximum number of tracked causes. When it is reached, all are forgotten, and are
+	 * logged as new again.
+	 */
 	private static final int MAX_CAUSES = 100;
 
 	private final String queue;
@@ -39,9 +45,7 @@ final class FailureLog {
 
 	/**
 	 * Logs a failure.
-	 * @param attempt the attempt
 	 * @param what what happened; the same text for all failures of one cause
-	 * @param error the exception
 	 * @param next what happens to the record next
 	 */
 	void tell(Attempt attempt, String what, Throwable error, String next) {
@@ -50,7 +54,8 @@ final class FailureLog {
 		}
 		String decision = attempt.delivery().lastDecision();
 		String reason = (decision != null) ? " (" + decision + ")" : "";
-		// As text: the log limit would keep the attempt in memory until its next line.
+		// The attempt is passed as text, because the log limit keeps its arguments in
+		// memory until its next line.
 		this.causes.computeIfAbsent(what + reason, (cause) -> new LogLimit(this.nanoTime))
 			.warn(LOGGER, "Queue '{}': {} {}; {}", this.queue, attempt.toString(), what, next + reason);
 		try {

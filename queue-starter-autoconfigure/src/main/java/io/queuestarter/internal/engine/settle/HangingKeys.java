@@ -7,8 +7,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of an ordered queue whose last record was dead-lettered for its timeouts. Such
- * a key starts few records, so its timeouts hardly show in their share.
+ * Remembers the keys of an ordered queue whose last record was dead-lettered because it
+ * timed out. If the next record of such a key times out, too, the service probably hangs
+ * for that key. That timeout then gets extra weight in the detection of outages, because
+ * a hanging key starts too few records to raise the share of timeouts.
  * <em>Thread-safe.</em>
  */
 final class HangingKeys {
@@ -28,7 +30,10 @@ final class HangingKeys {
 		}
 	}
 
-	/** Whether a record that has timed out was started soon after such a dead letter. */
+	/**
+	 * Whether an attempt that has just timed out began less than its own duration after
+	 * the dead letter of its key. Forgets the key.
+	 */
 	synchronized boolean hangsAgain(@Nullable Object key, long startedNanos, long nowNanos) {
 		Long time = (key != null) ? this.times.remove(key) : null;
 		return time != null && startedNanos - time < nowNanos - startedNanos;

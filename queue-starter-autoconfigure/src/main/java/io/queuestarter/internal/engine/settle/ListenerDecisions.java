@@ -16,9 +16,10 @@ import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
- * Carries out what an adopted listener or its error handler has decided. None of it
- * counts for circuit breakers or limits. An attempt that is decided already stays as it
- * is. <em>Thread-safe; never blocks.</em>
+ * Carries out what an adopted listener or its Spring Kafka error handler has decided
+ * about a record. An adopted listener is a plain {@code @KafkaListener} that runs as a
+ * queue. These decisions do not count for circuit breakers or limits, and have no effect
+ * on an attempt that already has an outcome. <em>Thread-safe; never blocks.</em>
  */
 public final class ListenerDecisions {
 
@@ -42,8 +43,8 @@ public final class ListenerDecisions {
 	}
 
 	/**
-	 * Whether the queue gives no record up by itself, so that it retries a timeout
-	 * without end.
+	 * Whether the listener's error handler decides about failures. The queue then does
+	 * not dead-letter a failed record by itself, and retries a timeout without end.
 	 */
 	public boolean decidesFailures() {
 		return this.decidesFailures;
@@ -59,13 +60,19 @@ public final class ListenerDecisions {
 				() -> this.records.retryAfter(delay, attempt, failureOf(cause), note(attempt, cause)));
 	}
 
-	/** For a decided attempt whose failure no error handler has seen. */
+	/**
+	 * Retries an already claimed attempt whose failure no error handler has seen, such as
+	 * a timeout.
+	 */
 	void retryWithoutEnd(Attempt attempt, AttemptFailure failure) {
 		this.records.retryAfter(this.records.delayOf(attempt, failure), attempt, failure,
 				note(attempt, failure.error()));
 	}
 
-	/** Shows the failure of an attempt that goes on with another call. */
+	/**
+	 * Records and logs a failed call of a batch listener. The attempt stays open, because
+	 * the error handler may call the listener again.
+	 */
 	public void failedCall(Attempt attempt, Throwable error) {
 		Throwable cause = Failures.unwrap(error);
 		this.records.tell(attempt, failureOf(cause), note(attempt, cause), "its error handler decides about the batch");
@@ -75,7 +82,8 @@ public final class ListenerDecisions {
 	public void nack(Attempt attempt, Duration delay) {
 		this.applier.answer(attempt, () -> {
 			attempt.delivery().failed().countNothing();
-			// As a failure, so that the page names a record that never gets further.
+			// The nack is recorded as a failure, so that the operators' page shows a
+			// record that never gets further.
 			QueueException cause = new QueueException("The listener called nack", null);
 			note(attempt, cause);
 			this.records.retryAfter(delay, attempt, failureOf(cause), "was refused with nack");
@@ -135,7 +143,10 @@ public final class ListenerDecisions {
 		}
 	}
 
-	/** Repeats the attempt under its number, so that a worker can handle the failure. */
+	/**
+	 * Queues a record again whose asynchronous result has failed, so that a worker can
+	 * handle the failure. The attempt keeps its number.
+	 */
 	public void failedLater(Attempt attempt, Throwable error) {
 		if (isAwaited(attempt)) {
 			attempt.concluded(AttemptOutcome.RETRIED, error);
@@ -145,14 +156,16 @@ public final class ListenerDecisions {
 	}
 
 	/**
-	 * Tells the journal of a record's own acknowledgement after its call has returned.
+	 * Notes in the journal of outcomes that a record was acknowledged after its call had
+	 * returned.
 	 */
 	public void acknowledgedLater(Attempt attempt) {
 		this.outcomes.acknowledgedLater(attempt);
 	}
 
 	/**
-	 * Tells the journal that a record is given up for a failure that may be another's.
+	 * Notes in the journal of outcomes that a record has failed with its batch, where
+	 * another record may be the cause.
 	 */
 	public void failedInBatch(Attempt attempt) {
 		this.outcomes.failedInBatch(attempt);
@@ -166,6 +179,7 @@ public final class ListenerDecisions {
 		return FailureClassifier.decidedElsewhere(cause, DeadLetterReason.RETRIES_EXHAUSTED);
 	}
 
+	/** Adds a failure to the record's history, and returns its text for the log. */
 	private static String note(Attempt attempt, Throwable cause) {
 		attempt.delivery().failed().decided(null);
 		attempt.delivery().failed().add(cause, attempt.circuit().workingNanos(attempt.startedNanos()));

@@ -27,7 +27,9 @@ final class OutcomeApplier {
 		this.fatal = fatal;
 	}
 
-	/** Applies the handler's result unless the attempt is already decided. */
+	/**
+	 * Applies the handler's result. Returns false if the attempt already has an outcome.
+	 */
 	boolean answer(Attempt attempt, Runnable consequence) {
 		boolean first = attempt.claim();
 		if (first) {
@@ -36,7 +38,10 @@ final class OutcomeApplier {
 		return first;
 	}
 
-	/** Ends an attempt without the handler's result, unless it is already decided. */
+	/**
+	 * Ends an attempt without the handler's result, as after a timeout. Returns false if
+	 * the attempt already has an outcome.
+	 */
 	boolean cutOff(Attempt attempt, Runnable consequence) {
 		boolean first = attempt.cutOff();
 		if (first) {
@@ -65,7 +70,10 @@ final class OutcomeApplier {
 		}
 	}
 
-	/** Stops the queue first, so that no record waiting for this one runs before it. */
+	/**
+	 * Stops the queue, and releases the record unsettled. The queue stops first, so that
+	 * no record that waits for this record's key can overtake it.
+	 */
 	void stop(Delivery delivery, Throwable error) {
 		try {
 			this.fatal.accept(error);
@@ -75,7 +83,7 @@ final class OutcomeApplier {
 		}
 	}
 
-	/** Sets who learns of each attempt that has failed or was cancelled. */
+	/** Sets the listener for each attempt that has failed or was cancelled. */
 	void onUnfinished(Consumer<Attempt> listener) {
 		this.unfinished = listener;
 	}

@@ -13,8 +13,9 @@ import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 
 /**
- * Counts the outcomes of attempts of one queue or lane since it was created.
- * <em>Thread-safe.</em>
+ * Counts the outcomes of the attempts of one queue or lane since it was created, for
+ * meters and endpoints. It also passes them to the journal, which records what happened
+ * to single records. <em>Thread-safe.</em>
  */
 public final class Outcomes {
 
@@ -45,8 +46,7 @@ public final class Outcomes {
 
 	/**
 	 * Creates counters that include the counts of others.
-	 * @param parts the others
-	 * @param journal learns how each record has ended
+	 * @param parts for a queue, the counters of its lanes
 	 */
 	public Outcomes(List<Outcomes> parts, RecordJournal journal) {
 		this.parts = parts;
@@ -70,6 +70,11 @@ public final class Outcomes {
 		this.acknowledged.increment();
 	}
 
+	/**
+	 * Writes the journal entry for a call of an adopted listener, a plain
+	 * {@code @KafkaListener} that runs as a queue.
+	 * @param error a failure that the application has handled, or null
+	 */
 	private void adoptedCallEnded(Attempt attempt, @Nullable Throwable error) {
 		if (attempt.notes().isFiltered()) {
 			filtered(attempt);
@@ -91,7 +96,11 @@ public final class Outcomes {
 		this.journal.add(delivery, RecordEvent.Kind.FILTERED);
 	}
 
-	/** A filter may drop the record's next delivery, also on another instance. */
+	/**
+	 * Notes in the journal that a record has had an attempt that did not settle it.
+	 * Otherwise it would seem never to have run if a filter drops its next delivery,
+	 * perhaps on another instance.
+	 */
 	void unfinished(Attempt attempt) {
 		if (hasPassedFilters(attempt)) {
 			this.journal.add(attempt.delivery(), RecordEvent.Kind.ATTEMPTED);
@@ -138,34 +147,22 @@ public final class Outcomes {
 		this.abandoned.increment();
 	}
 
-	/**
-	 * Records settled by their handler.
-	 * @return the number
-	 */
+	/** Records settled by their handler. */
 	public long acknowledgedCount() {
 		return sum(this.acknowledged, Outcomes::acknowledgedCount);
 	}
 
-	/**
-	 * Failed attempts that are followed by another attempt.
-	 * @return the number
-	 */
+	/** Failed attempts that are followed by another attempt. */
 	public long retriedCount() {
 		return sum(this.retried, Outcomes::retriedCount);
 	}
 
-	/**
-	 * Records skipped because the inbox contains their id.
-	 * @return the number
-	 */
+	/** Records skipped because the inbox contains their id. */
 	public long duplicateCount() {
 		return sum(this.duplicates, Outcomes::duplicateCount);
 	}
 
-	/**
-	 * Attempts that timed out.
-	 * @return the number
-	 */
+	/** Attempts that timed out. */
 	public long timedOutCount() {
 		return sum(this.timedOut, Outcomes::timedOutCount);
 	}
@@ -173,7 +170,6 @@ public final class Outcomes {
 	/**
 	 * Late results: the attempt was already cancelled, so its result was ignored and the
 	 * record runs again.
-	 * @return the number
 	 */
 	public long lateCount() {
 		return sum(this.late, Outcomes::lateCount);
@@ -182,7 +178,6 @@ public final class Outcomes {
 	/**
 	 * Attempts cancelled because their partition was revoked or the queue stopped. Their
 	 * records run again.
-	 * @return the number
 	 */
 	public long abandonedCount() {
 		return sum(this.abandoned, Outcomes::abandonedCount);

@@ -27,9 +27,10 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
 /**
- * Takes a record from where it waits, or from its running handler: because it would block
- * its partition, or because an operator says so. If the handler finishes first, its
- * result counts. <em>Thread-safe; never blocks.</em>
+ * Moves, dead-letters, skips or retries a record outside the normal course: because it
+ * would block its partition, because it crashes the process, or on an operator's command.
+ * The record's wait is ended, or its running attempt is cancelled. If the handler
+ * finishes first, its result counts. <em>Thread-safe; never blocks.</em>
  */
 public final class RecordInterventions {
 
@@ -37,7 +38,10 @@ public final class RecordInterventions {
 
 	private static final long LONG_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-	/** After a failed write, none is tried for a record that is due already. */
+	/**
+	 * Minimum time to try a write to the schedule topic. It is needed because, once
+	 * writes fail, none is tried for a record that is due already.
+	 */
 	private static final long LEAST_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	private final Routes routes;
@@ -66,10 +70,8 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * Moves a record that would block its partition to another topic. A failed record
-	 * keeps its retry delay.
-	 * @param delivery the record
-	 * @param destination a side, schedule or dead-letter topic
+	 * Moves a record that would block its partition to a side, schedule or dead-letter
+	 * topic. A failed record keeps its retry delay.
 	 * @return {@code false} if the record is already settled, released or being written,
 	 * or if its running attempt still has more than half of its time
 	 */
@@ -91,14 +93,21 @@ public final class RecordInterventions {
 		});
 	}
 
-	/** A retry delay that an operator has ended must not return with the next copy. */
+	/**
+	 * What the copy reports of a record that has had no attempt here. If an operator has
+	 * ended its stored retry delay, the copy is due now, so that the delay does not
+	 * return.
+	 */
 	private static Failure unattempted(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		return (record != null && delivery.range().ranges().hasEndedRetryDelays(record)
 				&& RetryState.of(record) != null) ? Failure.DUE_NOW : Failure.NONE;
 	}
 
-	/** Without the schedule topic, a record runs here at its time. */
+	/**
+	 * The time from which a record runs here if the schedule topic cannot be written.
+	 * Other moves have no such time.
+	 */
 	private long fallbackNanos(Destination destination) {
 		long now = this.time.nanoTime();
 		return (destination.kind() == Destination.Kind.SCHEDULED)
@@ -106,8 +115,9 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * Moves a record that has asked for a long delay to the side topic, where a restart
-	 * does not end it. If that cannot be written, it runs here at its time.
+	 * Moves a record whose handler has asked for a delay of over a minute to the side
+	 * topic, so that the delay survives a restart. If the write fails, the record waits
+	 * in memory.
 	 */
 	void storeLongDelay(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
@@ -134,6 +144,10 @@ public final class RecordInterventions {
 		}
 	}
 
+	/**
+	 * Adds the record's failure counts and the end of its retry delay, so that its copy
+	 * keeps them.
+	 */
 	private Failure withRetry(Attempt last, Failure failure) {
 		Delivery delivery = last.delivery();
 		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
@@ -146,9 +160,8 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * Dead-letters a record. A dropped one is fetched first.
-	 * @param delivery the record
-	 * @param destination its dead-letter topic
+	 * Dead-letters a record for an operator. If its content was dropped from memory, it
+	 * is fetched first.
 	 * @param why who wants this, and the reason
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
@@ -158,10 +171,8 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * Dead-letters a record that crashes the process. A dropped one is fetched first.
-	 * @param delivery the record
-	 * @param destination its dead-letter topic
-	 * @param why what happened
+	 * Dead-letters a record that crashes the process. If its content was dropped from
+	 * memory, it is fetched first.
 	 */
 	public void convict(Delivery delivery, Destination destination, String why) {
 		if (!write(delivery, destination, failure(delivery, DeadLetterReason.CRASH, why))) {
@@ -171,7 +182,6 @@ public final class RecordInterventions {
 
 	/**
 	 * Settles a record without processing it.
-	 * @param delivery the record
 	 * @param why who wants this, and the reason
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
@@ -181,7 +191,6 @@ public final class RecordInterventions {
 
 	/**
 	 * Processes a record again at once, instead of at its next retry.
-	 * @param delivery the record
 	 * @param why who wants this, and the reason
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
@@ -200,7 +209,7 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * Dead-letters all records that wait for the end of a pause.
+	 * Dead-letters all records that wait for the end of an outage pause.
 	 * @param dryRun whether to only count them
 	 * @return the number of records
 	 */
@@ -233,7 +242,10 @@ public final class RecordInterventions {
 		return take(delivery, true, ANY, failure.error(), () -> publish(delivery, destination, failure));
 	}
 
-	/** Writes the copy of a decided record. Returns false if the record was released. */
+	/**
+	 * Writes the copy of a record in state {@code DECIDING}. Returns false if the record
+	 * was released.
+	 */
 	boolean publish(Delivery delivery, Destination destination, Failure failure) {
 		boolean isOurs = delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
 		if (isOurs) {
@@ -243,8 +255,12 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * Takes a record. The consequence gets it in state {@code DECIDED}, unless it was
-	 * released meanwhile, and returns whether it had an effect.
+	 * Ends the wait of a record or cancels its running attempt, and then acts on the
+	 * record.
+	 * @param needsContent whether to leave a record alone whose content was dropped from
+	 * memory
+	 * @param consequence finds the record in state {@code DECIDING}, unless it was
+	 * released meanwhile, and returns whether it had an effect
 	 */
 	private boolean take(Delivery delivery, boolean needsContent, Predicate<Attempt> mayCancel, @Nullable Throwable why,
 			BooleanSupplier consequence) {

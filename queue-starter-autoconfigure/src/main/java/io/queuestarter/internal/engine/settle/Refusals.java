@@ -14,19 +14,22 @@ import io.queuestarter.internal.engine.waiting.Caller;
 import io.queuestarter.internal.engine.waiting.CallerLimits;
 
 /**
- * Finds out whose service is busy, and lowers only the limit of those records.
- * <em>Thread-safe.</em>
+ * Finds out which records a <em>refusal</em> concerns, and lowers only their limit. A
+ * refusal means that a service or a bounded resource was too busy for a record. The
+ * records that share a limit are a {@link Caller}: a tenant, a circuit key or the whole
+ * lane. <em>Thread-safe.</em>
  */
 /*
- * A refusal counts for the smallest scope of its record: the tenant's records with that
- * circuit key, then the circuit key, then the lane. It counts for the next wider scope if
- * many parts of that are refused.
+ * A refusal counts for the narrowest scope of its record. From narrow to wide, the scopes
+ * are the tenant's records with that circuit key, the circuit key, and the lane. If one
+ * tenant is refused, only its limit falls. If ten tenants are refused without a success
+ * in between, the refusal counts for the next wider scope.
  */
 final class Refusals {
 
 	/**
-	 * If so many parts of a scope are refused without a success in between, they share a
-	 * service.
+	 * If so many tenants or keys of a scope are refused without a success in between,
+	 * they are assumed to share a service.
 	 */
 	private static final int MANY_PARTS = 10;
 
@@ -39,7 +42,7 @@ final class Refusals {
 
 	private final CallerLimits limits;
 
-	/** For each scope, the parts that were refused since its last success. */
+	/** For each scope, the narrower callers that were refused since its last success. */
 	private final Map<Caller, Set<Caller>> refusedParts = new ConcurrentHashMap<>();
 
 	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, CallerLimits limits) {
@@ -60,11 +63,13 @@ final class Refusals {
 		return caller.scope();
 	}
 
+	/** Counts a refusal for a caller. Returns false if it concerns the wider scope. */
 	private boolean isRefusedAlone(Caller caller, long nowNanos) {
 		if (caller.scope() == Scope.TENANT && this.limits.size() >= MOST_CALLERS && !this.limits.has(caller)) {
 			return false;
 		}
-		// The trials of a caller that is always refused say nothing about the others.
+		// A caller that is always refused tries one record a second. These trials say
+		// nothing about other callers.
 		if (this.limits.noteRefusal(caller, nowNanos)) {
 			return true;
 		}
@@ -74,7 +79,7 @@ final class Refusals {
 	}
 
 	/**
-	 * Whether a scope runs no other record than this one, so that a lower limit cannot
+	 * Whether a scope runs only the record of this attempt, so that a lower limit cannot
 	 * help.
 	 */
 	boolean runsAlone(Attempt attempt, Scope scope) {

@@ -24,8 +24,11 @@ import io.queuestarter.internal.engine.outage.Scope;
 import io.queuestarter.internal.engine.outage.TimeoutShare;
 
 /**
- * Is told the outcome of each attempt of a lane, and answers a failure with
- * {@link Evidence}. <em>Thread-safe.</em>
+ * Tracks the health of the services that the handler of a lane calls. It passes the
+ * outcome of each attempt to the detectors of outages, overload and refusals by a busy
+ * service. For a failure, it returns their state as {@link Evidence}, from which the
+ * failure rule decides whether the record or its service is at fault.
+ * <em>Thread-safe.</em>
  */
 /*
  * Each scope keeps its own outcomes. The lane's are in the ConcurrencyLimit, those of a
@@ -36,7 +39,8 @@ import io.queuestarter.internal.engine.outage.TimeoutShare;
 final class ServiceHealth {
 
 	/**
-	 * A record that hangs like the one before it stands for the later ones of its key.
+	 * A timeout counts this many times if the previous record of its key hung, too,
+	 * because the records that wait for the key cannot time out.
 	 */
 	private static final int SAME_KEY_WEIGHT = 3;
 
@@ -68,7 +72,10 @@ final class ServiceHealth {
 		}
 	}
 
-	/** A filter has dropped the record, so it says nothing about the service. */
+	/**
+	 * Notes that a filter has dropped the record, which therefore says nothing about the
+	 * service.
+	 */
 	void filtered(Attempt attempt) {
 		attempt.circuit().partialOutage().notCalled(attempt.delivery().tenantOrNull());
 		this.refusals.ended(attempt, false);
@@ -80,7 +87,10 @@ final class ServiceHealth {
 		mayHang(attempt);
 	}
 
-	/** A slow attempt has ended without a result of its own. */
+	/**
+	 * Notes that a slow attempt was moved or cancelled, or timed out in a batch. It does
+	 * not count as a timeout, but must not count as a sign of recovery either.
+	 */
 	static void mayHang(Attempt attempt) {
 		attempt.circuit().partialOutage().mayHang(attempt.delivery().tenantOrNull());
 	}
@@ -96,7 +106,8 @@ final class ServiceHealth {
 		if (history.isMerged() || history.isInFailedBatch()) {
 			return new Evidence(ofLane, Scope.LANE, cause, Duration.ZERO, 0);
 		}
-		// Refusals that have become an outage still concern only their caller.
+		// After ten minutes, refusals count as an outage, but still concern only their
+		// tenant or circuit key.
 		Scope scope = (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong())
 				? this.refusals.note(attempt, nowNanos) : Scope.LANE;
 		Circuit circuit = attempt.circuit();
@@ -109,14 +120,14 @@ final class ServiceHealth {
 				? circuit.withoutSuccess().failed(idOf(attempt), circuit.workingNanos(nowNanos)) : 0;
 		int hangingKeys = (failure.kind() == Kind.TIMEOUT && circuit.canPause()) ? noteUnanswered(attempt, nowNanos)
 				: 0;
-		// The pause is read last, because its start by another record clears the counts
-		// above.
+		// The pause is read last, because another record may start a pause meanwhile,
+		// which clears the counts above.
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
 				nowNanos);
 		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), hangingKeys);
 	}
 
-	/** A record that is dead-lettered no longer speaks for an outage. */
+	/** Removes a dead-lettered record from the evidence for an outage. */
 	void gaveUp(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.kind() == Kind.OUTAGE) {
 			attempt.circuit().withoutSuccess().gone(idOf(attempt));
@@ -127,6 +138,7 @@ final class ServiceHealth {
 		}
 	}
 
+	/** Returns {@code otherwise}, unless the attempt overlaps an outage pause. */
 	private static State withPause(Attempt attempt, State otherwise, long nowNanos) {
 		if (attempt.circuit().isPaused()) {
 			return State.PAUSED;
@@ -141,9 +153,10 @@ final class ServiceHealth {
 	}
 
 	/**
-	 * A circuit pauses if one record after the other is refused, but one tenant does not
-	 * pause the others. A full executor refuses hundreds before the first succeeds, so
-	 * the refusals of a resource count only when the limit cannot fall any further.
+	 * Notes a refusal, and returns which records it concerns. It counts for the circuit
+	 * breaker unless it concerns only one tenant, which must not pause the others. A full
+	 * executor refuses hundreds of records before the first succeeds, so the refusals of
+	 * a resource count only when the limit cannot fall any further.
 	 */
 	private Scope noteRefusal(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		Scope scope = this.refusals.note(attempt, nowNanos);
@@ -156,7 +169,8 @@ final class ServiceHealth {
 	}
 
 	/**
-	 * Each record counts once, and the timeouts of one tenant must not pause the others.
+	 * Reports a failure to the circuit breaker. Each record counts once, and the timeouts
+	 * of one tenant must not pause the other tenants.
 	 */
 	private static void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		boolean isFirst = !attempt.delivery().failed().isCounted() && attempt.delivery().history().attempts() == 0;
@@ -169,14 +183,20 @@ final class ServiceHealth {
 		}
 	}
 
-	/** Returns the number of records without an answer, if others wait for their keys. */
+	/**
+	 * Returns how many records have timed out in their first attempt since the last
+	 * success, or 0 if no record waits for its key.
+	 */
 	private int noteUnanswered(Attempt attempt, long nowNanos) {
 		boolean isNew = attempt.attempt() == 1 && !this.limit.isOvertaken(attempt.startedNanos(), nowNanos);
 		int unanswered = attempt.circuit().withoutSuccess().addUnanswered(isNew ? 1 : 0);
 		return (this.dispatcher.waitingForTurn() > 0) ? unanswered : 0;
 	}
 
-	/** Returns whether many records of the circuit, or of the tenant, time out. */
+	/**
+	 * Notes a timeout, and returns whether a high share of the records of the circuit or
+	 * tenant time out.
+	 */
 	private boolean noteInShares(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
 		Circuit circuit = attempt.circuit();
@@ -185,7 +205,9 @@ final class ServiceHealth {
 		PartialOutage outage = circuit.partialOutage();
 		String tenant = delivery.tenantOrNull();
 		FailedAttempts failures = delivery.failed();
-		// Bad records are moved together, so only copies from an outage count once more.
+		// Only the first timeout of a record raises the share. A copy that failed before
+		// its move counts again only if it failed in an outage, because bad records are
+		// moved together and would look like an outage.
 		if (failures.isEmpty() ? failures.isCounted() && !failures.hasOutage() : failures.hasTimedOut()) {
 			boolean blocks = this.dispatcher.waitingForTurn() > 0;
 			outage.ofAll().timedOutAgain(blocks, took, working);
@@ -206,7 +228,11 @@ final class ServiceHealth {
 		return outage.affects(tenant);
 	}
 
-	/** A tenant with a low limit starts as few records as a key does. */
+	/**
+	 * Whether the tenant is at its limit, and the record that it started just before or
+	 * after has timed out, too. A tenant with a low limit starts as few records as a key
+	 * does, so its timeouts get the same weight.
+	 */
 	private static boolean hangsAgainAtLimit(Delivery delivery, TimeoutShare ofTenant) {
 		long number = delivery.tenantStartNumber();
 		return (ofTenant.hasTimedOut(number - 1) || ofTenant.hasTimedOut(number + 1))

@@ -29,8 +29,9 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
 /**
- * Settles, retries or dead-letters each record by the first outcome of its attempt.
- * <em>Thread-safe; never blocks.</em>
+ * Receives the outcome of each attempt of a lane, and settles, retries or dead-letters
+ * its record. It also times out overdue attempts. If a result, a timeout and a
+ * cancellation race, only the first counts. <em>Thread-safe; never blocks.</em>
  */
 public final class Settler implements AttemptResultListener {
 
@@ -71,17 +72,8 @@ public final class Settler implements AttemptResultListener {
 	/**
 	 * Creates a settler.
 	 * @param queue id of the queue
-	 * @param rule decides which failed records are dead-lettered
-	 * @param backoff retry delays
-	 * @param routes destinations of dead letters; without one, a record is retried
-	 * forever
-	 * @param deadLetters writes dead letters
-	 * @param dispatcher dispatcher that owns the slots
-	 * @param pace limits the records in flight
-	 * @param room holds records until their next attempt
-	 * @param stuckHandlers tracks stuck handlers
-	 * @param outcomes counts outcomes
-	 * @param time clock
+	 * @param routes destinations of dead letters; without a dead-letter topic, a record
+	 * is retried forever
 	 * @param fatal called on {@code OutOfMemoryError}, or if an outcome could not be
 	 * applied; the state of the record is unknown then
 	 */
@@ -170,7 +162,8 @@ public final class Settler implements AttemptResultListener {
 		Throwable cause = Failures.unwrap(error);
 		boolean first = answer(attempt, cause);
 		if (!first && !attempt.isCutOff()) {
-			// Not the exception itself: its toString() is user code and may throw.
+			// Only the class name is logged, because the exception's toString() is user
+			// code and may throw.
 			this.failedAnswered.warn(LOGGER,
 					"Handler of {} threw {} after it had settled its record; the record stays settled", attempt,
 					cause.getClass().getName());
@@ -203,7 +196,9 @@ public final class Settler implements AttemptResultListener {
 		answer(attempt, new QueueRejectException(reason));
 	}
 
-	/** Returns whether this was the first outcome. */
+	/**
+	 * Handles a failure, and returns whether it was the first outcome of the attempt.
+	 */
 	private boolean answer(Attempt attempt, Throwable cause) {
 		return this.decisions.answer(attempt, () -> this.failures.threw(attempt, cause, false));
 	}
@@ -260,7 +255,7 @@ public final class Settler implements AttemptResultListener {
 		TimeoutException timeout = new TimeoutException(
 				"Not processed before " + attempt.deadline() + FailureHandler.missingCall(attempt)
 						+ ((obstacle != null) ? "; the request was still waiting for " + obstacle : ""));
-		// Logs and dead letters then tell where the handler hangs.
+		// With the handler's stack, logs and dead letters show where it hangs.
 		timeout.setStackTrace(attempt.stack().toArray(StackTraceElement[]::new));
 		if (this.decisions.cutOff(attempt, () -> {
 			this.outcomes.timedOut();
@@ -272,30 +267,27 @@ public final class Settler implements AttemptResultListener {
 		}
 	}
 
-	/**
-	 * Whether slow records delay quick ones.
-	 * @return the watch
-	 */
+	/** Detects that slow records delay quick records. */
 	public SlowRecordWatch slowRecords() {
 		return this.slowRecords;
 	}
 
+	/**
+	 * Carries out the decisions of a plain {@code @KafkaListener} that runs as a queue.
+	 */
 	public ListenerDecisions ofListener() {
 		return this.ofListener;
 	}
 
 	/**
-	 * Takes records out of the normal course.
-	 * @return the interventions
+	 * Moves, skips, retries or dead-letters records outside the normal course, for
+	 * example for an operator.
 	 */
 	public RecordInterventions interventions() {
 		return this.interventions;
 	}
 
-	/**
-	 * Records settled by their handler.
-	 * @return the number
-	 */
+	/** Records settled by their handler. */
 	public long handledCount() {
 		return this.outcomes.acknowledgedCount();
 	}

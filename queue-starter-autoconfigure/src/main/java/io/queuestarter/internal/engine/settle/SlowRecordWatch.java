@@ -15,12 +15,14 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
- * Notices that slow records hold most slots of a lane, while quick ones wait.
+ * Detects that slow records hold most slots of a lane while quick records wait, so that
+ * the queue can report it as a finding. For example, all 100 slots are occupied, 60 of
+ * them by calls of 2 s, and a fifth of the recent calls took at most 200 ms.
  * <em>Thread-safe.</em>
  */
 /*
- * Nobody knows how long a waiting record will take. But records start in the order of
- * their offsets, so the latest ones are a sample of those that wait.
+ * The duration of a waiting record is unknown. But records start in the order of their
+ * offsets, so the latest successes are a sample of the records that wait.
  */
 public final class SlowRecordWatch {
 
@@ -28,13 +30,19 @@ public final class SlowRecordWatch {
 
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
-	/** The state must last this long, and ends after as long without it. */
+	/**
+	 * The condition must last this long to be reported, and be absent this long to be
+	 * cleared.
+	 */
 	private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-	/** A quick record takes at most one part in this many of the time of a slow one. */
+	/** A slow record takes at least this many times as long as a quick record. */
 	private static final int FACTOR = 10;
 
-	/** If calls vary by chance, about one in seven is that quick. */
+	/**
+	 * The fraction of the samples that must be quick. If calls only vary by chance, about
+	 * one in seven is that quick.
+	 */
 	private static final double LEAST_QUICK = 0.2;
 
 	private static final int LEAST_SAMPLES = 20;
@@ -43,12 +51,15 @@ public final class SlowRecordWatch {
 
 	private final TimeSource time;
 
-	/** Durations of the latest successes. */
+	/** Ring buffer with the durations of the latest successes. */
 	private final AtomicLongArray durations = new AtomicLongArray(1024);
 
 	private final AtomicLong count = new AtomicLong();
 
-	/** Volatile; a lane without slow records pays nothing. */
+	/**
+	 * Volatile; false while a lane has no slow records, so that its successes cost
+	 * nothing.
+	 */
 	private volatile boolean isSampling;
 
 	/** Volatile; written by {@link #look}. */
@@ -57,10 +68,13 @@ public final class SlowRecordWatch {
 	/** This and the following fields are confined to {@link #look}. */
 	private long lookedNanos;
 
+	/** Last time at which a slow attempt was running. */
 	private long slowNanos;
 
+	/** Last time at which the condition counted as cleared. */
 	private long clearNanos;
 
+	/** Last time at which the condition held. */
 	private long seenNanos;
 
 	SlowRecordWatch(Dispatcher<Delivery> dispatcher, TimeSource time) {
@@ -126,7 +140,10 @@ public final class SlowRecordWatch {
 				&& LongStream.of(ended).filter((nanos) -> nanos * FACTOR <= slow).count() >= LEAST_QUICK * ended.length;
 	}
 
-	/** Records of at least this duration have used half of the slots' time. */
+	/**
+	 * The median weighted by duration: records that took at least this long have used
+	 * half of the slots' time.
+	 */
 	private static long typicalOfSlot(long[] ended) {
 		long left = LongStream.of(ended).sum() / 2;
 		for (long nanos : LongStream.of(ended).sorted().toArray()) {

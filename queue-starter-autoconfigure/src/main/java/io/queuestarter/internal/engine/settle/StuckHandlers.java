@@ -36,10 +36,16 @@ public final class StuckHandlers {
 
 	private final long graceNanos;
 
-	/** Volatile; written by the thread that changes the limits. */
+	/**
+	 * Maximum number of stuck handlers whose slots are released. Volatile; written by the
+	 * thread that changes the limits.
+	 */
 	private volatile int allowed;
 
-	/** Running handlers by slot. Volatile; a longer list keeps the elements. */
+	/**
+	 * Running handlers by slot. Volatile; when slots are added, the new list reuses the
+	 * existing elements.
+	 */
 	private volatile List<AtomicReference<@Nullable Attempt>> handlers = List.of();
 
 	private final ConcurrentLinkedQueue<Cancelled> cancelled = new ConcurrentLinkedQueue<>();
@@ -57,10 +63,8 @@ public final class StuckHandlers {
 
 	/**
 	 * Creates an empty tracker.
-	 * @param dispatcher dispatcher that owns the slots
 	 * @param grace time for a cancelled handler to return
 	 * @param allowed maximum number of threads beyond the dispatcher's slots
-	 * @param time clock
 	 */
 	public StuckHandlers(Dispatcher<?> dispatcher, Duration grace, int allowed, TimeSource time) {
 		this.time = time;
@@ -73,10 +77,7 @@ public final class StuckHandlers {
 		grow(dispatcher.size());
 	}
 
-	/**
-	 * Prepares for more slots. Call it before the dispatcher gets them.
-	 * @param slots their number
-	 */
+	/** Prepares for more slots. Call it before the dispatcher gets them. */
 	public synchronized void grow(int slots) {
 		List<AtomicReference<@Nullable Attempt>> more = new ArrayList<>(this.handlers);
 		while (more.size() < slots) {
@@ -87,7 +88,6 @@ public final class StuckHandlers {
 
 	/**
 	 * Changes the maximum number of extra threads. Released slots are not taken back.
-	 * @param threads the maximum
 	 */
 	public void allow(int threads) {
 		this.allowed = threads;
@@ -144,6 +144,10 @@ public final class StuckHandlers {
 		return new Blockage((int) stuck - released, (before != null) ? before.since : this.time.now());
 	}
 
+	/**
+	 * Releases the slot of a handler whose grace period is over, if the maximum allows.
+	 * @return whether the handler has returned, and can be forgotten
+	 */
 	private boolean isOver(Cancelled handler, long nowNanos) {
 		Attempt attempt = handler.attempt;
 		if (attempt.hasLeft()) {
@@ -163,20 +167,18 @@ public final class StuckHandlers {
 		return false;
 	}
 
-	/**
-	 * Stuck handlers whose slots were released.
-	 * @return the number
-	 */
+	/** Stuck handlers whose slots were released. */
 	public int leaked() {
 		return this.leaked.get();
 	}
 
 	/**
-	 * Slots that stuck handlers keep, because no more may be released.
-	 * @return them, or {@code null} if there are none
+	 * Slots that stuck handlers keep, because no more may be released; {@code null} if
+	 * there are none.
 	 */
 	public @Nullable Blockage blockage() {
-		// Nothing looks while the queue is stopped, but its handlers may still return.
+		// The field is not updated while the queue is stopped, but its handlers may
+		// still return.
 		return this.cancelled.stream().allMatch((handler) -> handler.attempt.hasLeft()) ? null : this.blockage;
 	}
 
@@ -190,7 +192,10 @@ public final class StuckHandlers {
 
 	}
 
-	/** Changed only by the thread that calls {@code look}. */
+	/**
+	 * A cancelled handler that may still run. Changed only by the thread that calls
+	 * {@code cancelAndRelease}.
+	 */
 	private static final class Cancelled {
 
 		private final Attempt attempt;
