@@ -21,11 +21,12 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * Pauses records while the system that their handlers depend on is down.
- * <em>Thread-safe.</em>
+ * Wraps one Resilience4j circuit breaker, and pauses its records while the system that
+ * their handler depends on is down. <em>Thread-safe.</em>
  * <p>
- * A pause starts when the circuit breaker opens or when too many records in a row fail.
- * During a pause, one attempt per second is permitted. The first success ends the pause.
+ * A pause starts when the circuit breaker opens or when 200 records in a row fail. During
+ * a pause, one attempt per second is permitted as a <em>trial</em>. The first success of
+ * an attempt that began during the pause ends it.
  */
 /*
  * The circuit breaker holds the state, because applications configure it and operators
@@ -64,7 +65,10 @@ public final class Circuit {
 
 	private final LogLimit faults;
 
-	/** Learns that a pause lasts, or with {@code false} that such a pause has ended. */
+	/**
+	 * Is called with {@code true} when a pause outlasts its first trial, and with {@code
+	 * false} when such a pause ends.
+	 */
 	private final Consumer<Boolean> onChange;
 
 	private final AtomicInteger failedInARow = new AtomicInteger();
@@ -84,12 +88,12 @@ public final class Circuit {
 	/** Volatile; time of the last outcome. */
 	private volatile long lastUsed;
 
-	/** Stands still while an operator pauses the lane. */
+	/** A clock that stops while an operator pauses the lane. */
 	private final Supplier<Stopwatch> laneTime;
 
 	private final ReentrantLock changes = new ReentrantLock();
 
-	/** Volatile; written under the changes lock. */
+	/** Volatile; written under {@code stateLock}. */
 	private volatile Sight seen;
 
 	/**
@@ -147,17 +151,14 @@ public final class Circuit {
 		boolean isTrial = now - last >= TRIAL_INTERVAL_NANOS && this.breaker.getState() != State.FORCED_OPEN
 				&& this.lastTrial.compareAndSet(last, now);
 		long since = this.seen.sinceNanos;
+		// Only the first trial after two seconds of the pause calls the listener.
 		if (isTrial && last - since < LASTING_NANOS && now - since >= LASTING_NANOS) {
 			this.onChange.accept(true);
 		}
 		return isTrial;
 	}
 
-	/**
-	 * Reports a successful attempt.
-	 * @param startedNanos start of the attempt
-	 * @param nowNanos the current time
-	 */
+	/** Reports a successful attempt. */
 	public void succeeded(long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
 		this.silence.end();
@@ -180,10 +181,8 @@ public final class Circuit {
 
 	/**
 	 * Reports that the first attempt of a record failed. Failed retries are not reported.
-	 * @param startedNanos start of the attempt
-	 * @param nowNanos the current time
-	 * @param error why it failed
-	 * @param isOutage whether the exception indicates an outage
+	 * @param isOutage whether the exception indicates an outage; other failures count
+	 * only towards the failures in a row
 	 */
 	public void failed(long startedNanos, long nowNanos, Throwable error, boolean isOutage) {
 		this.lastUsed = nowNanos;
@@ -220,16 +219,15 @@ public final class Circuit {
 	}
 
 	/**
-	 * Permits the next attempt of a pause at once, because the last one did not reach the
-	 * service.
+	 * Permits the next trial at once, because the last trial did not reach the service.
 	 */
 	public void repeatTrial() {
 		this.lastTrial.set(this.time.nanoTime() - TRIAL_INTERVAL_NANOS);
 	}
 
 	/**
-	 * Never throws if predicates or event consumers of the breaker do; they are user
-	 * code.
+	 * Calls the circuit breaker. Exceptions of its predicates and event consumers, which
+	 * are user code, are only logged.
 	 */
 	private void tell(Runnable outcome) {
 		boolean alone = false;
@@ -257,8 +255,8 @@ public final class Circuit {
 	}
 
 	/**
-	 * Whether records wait, except for one attempt per second.
-	 * @return {@code true} during a pause
+	 * Whether an outage pause is in effect. It also records and logs a change of the
+	 * breaker's state, which is why some callers ignore the result.
 	 */
 	public boolean isPaused() {
 		boolean paused = switch (this.breaker.getState()) {
@@ -310,17 +308,14 @@ public final class Circuit {
 		}
 	}
 
-	/**
-	 * The records that time out.
-	 * @return their shares
-	 */
+	/** Detects that many records time out, although others succeed. */
 	public PartialOutage partialOutage() {
 		return this.partialOutage;
 	}
 
 	/**
-	 * A clock that stops during outage pauses, and during those of an operator.
-	 * @param nowNanos the current time
+	 * A clock that stops during outage pauses and operators' pauses, so that they do not
+	 * count as time in which a record fails.
 	 * @return nanoseconds since an arbitrary origin
 	 */
 	public long workingNanos(long nowNanos) {
@@ -328,9 +323,8 @@ public final class Circuit {
 	}
 
 	/**
-	 * Time since the last pause, or since the queue was created.
-	 * @param nowNanos the current time
-	 * @return the nanoseconds, 0 during a pause
+	 * Nanoseconds since the last outage pause ended, or since this circuit was created; 0
+	 * during a pause.
 	 */
 	public long workingSince(long nowNanos) {
 		Sight sight = this.seen;
@@ -349,10 +343,7 @@ public final class Circuit {
 		return Math.max(sinceResumed, known - (nowNanos - lane.at(nowNanos)));
 	}
 
-	/**
-	 * Current state, for endpoints and meters.
-	 * @return the state
-	 */
+	/** Current state, for endpoints and meters. */
 	public CircuitState state() {
 		isPaused();
 		return this.seen.state.in(this.breaker.getState().name());

@@ -27,12 +27,13 @@ import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * The circuit breakers of one queue: a common one, and one per key if keys are
- * configured. <em>Thread-safe.</em>
+ * The circuit breakers of one lane of a queue: a common breaker, and one for each circuit
+ * key if keys are configured. A circuit key names the service that a record calls, so
+ * that an outage pauses only the records of that service. <em>Thread-safe.</em>
  * <p>
  * Each circuit breaker uses the configuration of the Resilience4j instance with its name.
- * The breaker of a key, {@code <name>.<key>}, uses that of the common one. Without such
- * an instance, a breaker opens after 50 consecutive failures.
+ * The breaker of a key, {@code <name>.<key>}, uses that of the common breaker. Without
+ * such an instance, a breaker opens after 50 consecutive failures.
  */
 public final class Circuits {
 
@@ -74,7 +75,7 @@ public final class Circuits {
 
 	private final TimeSource time;
 
-	/** Volatile; stands still while an operator pauses the lane. */
+	/** Volatile; a clock that stops while an operator pauses the lane. */
 	private volatile Stopwatch laneTime;
 
 	private final LogLimit keyFaults;
@@ -88,11 +89,9 @@ public final class Circuits {
 	};
 
 	/**
-	 * Creates the circuit breakers of a queue.
-	 * @param settings name and key header
-	 * @param registry where circuit breakers are looked up and registered
-	 * @param key returns the key of a record, or {@code null} to use the settings
-	 * @param time returns the current time
+	 * Creates the circuit breakers of a lane.
+	 * @param key returns the circuit key of a record; {@code null} to use the header in
+	 * the settings
 	 */
 	public Circuits(OutageSettings settings, CircuitBreakerRegistry registry,
 			@Nullable Function<ConsumerRecord<byte[], byte[]>, @Nullable String> key, TimeSource time) {
@@ -119,7 +118,8 @@ public final class Circuits {
 
 	private CircuitBreaker breaker(String name) {
 		if (!this.settings.pauses()) {
-			// Not from the registry, where the application may use the same name.
+			// This breaker is not taken from the registry, because the application may
+			// use the same name there.
 			CircuitBreaker disabled = CircuitBreaker.of(name, DEFAULT);
 			disabled.transitionToDisabledState();
 			return disabled;
@@ -138,9 +138,9 @@ public final class Circuits {
 	}
 
 	/**
-	 * Sets what runs when all records are paused beyond the first trial, and when any
-	 * such pause ends.
-	 * @param action runs on the thread that notices it
+	 * Sets the listener for outage pauses that outlast their first trial attempt. It runs
+	 * when such a pause leaves all records paused, and when any such pause ends.
+	 * @param action runs on the thread that notices the change
 	 */
 	public void onChange(Runnable action) {
 		this.listener = action;
@@ -208,10 +208,7 @@ public final class Circuits {
 		});
 	}
 
-	/**
-	 * Whether all records are paused.
-	 * @return {@code true} if every circuit breaker in use is paused
-	 */
+	/** Whether every circuit breaker in use is paused. */
 	public boolean isPaused() {
 		return (this.common.isPaused() || (!this.keyed.isEmpty() && !this.commonUsed))
 				&& this.keyed.values().stream().allMatch(Circuit::isPaused);
@@ -219,17 +216,14 @@ public final class Circuits {
 
 	/**
 	 * Whether records that are not read yet are paused, too.
-	 * @return {@code false} if there are keys, because such a record may have a new one,
-	 * and for a dead-letter listener
+	 * @return {@code false} if there are circuit keys, because an unread record may have
+	 * a new key; and for a dead-letter listener, whose first attempts run during a pause
 	 */
 	public boolean isPausedForAll() {
 		return this.key == null && !this.common.permitsFirstAttempts() && this.common.isPaused();
 	}
 
-	/**
-	 * Current states, for endpoints and meters.
-	 * @return one state per circuit breaker
-	 */
+	/** Current states, for endpoints and meters. */
 	public List<CircuitState> states() {
 		return Stream.concat(Stream.of(this.common), this.keyed.values().stream()).map(Circuit::state).toList();
 	}
@@ -237,7 +231,7 @@ public final class Circuits {
 	/**
 	 * Removes the circuit breakers of a removed queue from the registry, unless the
 	 * application has configured them.
-	 * @param used names of those that other queues use
+	 * @param used names of the breakers that other queues use
 	 */
 	public void release(Set<String> used) {
 		states().stream()
@@ -250,8 +244,8 @@ public final class Circuits {
 	}
 
 	/**
-	 * The partial outages of all circuit breakers.
-	 * @return when each began
+	 * The start of each current partial outage, in which many records of a circuit time
+	 * out while others succeed.
 	 */
 	public Stream<Instant> partialOutages() {
 		return Stream.concat(Stream.of(this.common), this.keyed.values().stream())

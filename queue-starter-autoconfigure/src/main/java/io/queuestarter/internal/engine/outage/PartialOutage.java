@@ -13,15 +13,19 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Whether many records of a circuit breaker time out, of all or of one tenant. A tenant
- * whose calls hang starts few records, so its timeouts hardly show in the share of all.
+ * Detects a <em>partial outage</em>: a high share of the records of one circuit breaker
+ * time out, while others succeed and so keep the breaker closed. Such timeouts are not
+ * treated as the fault of their records.
+ * <p>
+ * The share is measured for all records, and also for each tenant. A tenant whose calls
+ * hang starts few records, so its timeouts would hardly show among all records.
  * <em>Thread-safe.</em>
  */
 public final class PartialOutage {
 
 	/**
-	 * Limits memory. So many tenants have a share each, and further ones share as many by
-	 * their hash.
+	 * Limits memory. So many tenants are measured on their own, and further tenants are
+	 * hashed into as many buckets.
 	 */
 	private static final int SHARES = 251;
 
@@ -31,6 +35,7 @@ public final class PartialOutage {
 
 	private final BooleanSupplier isPaused;
 
+	/** A clock that stops during pauses. */
 	private final LongSupplier workingNanos;
 
 	/**
@@ -47,18 +52,14 @@ public final class PartialOutage {
 		this.workingNanos = workingNanos;
 	}
 
-	/**
-	 * The timeouts of all records.
-	 * @return their share
-	 */
+	/** The share of timeouts among all records. */
 	public TimeoutShare ofAll() {
 		return this.all;
 	}
 
 	/**
-	 * The timeouts of a tenant, whose records have numbers of their own.
-	 * @param tenant its name
-	 * @return their share
+	 * The share of timeouts among the records of a tenant. It numbers their starts
+	 * separately.
 	 */
 	public TimeoutShare of(String tenant) {
 		boolean hasOwn = this.tenants.size() < SHARES || this.tenants.containsKey(tenant);
@@ -71,8 +72,8 @@ public final class PartialOutage {
 	}
 
 	/**
-	 * Reports that a slow attempt has ended without a result of its own: it was moved or
-	 * cancelled, or was part of a batch.
+	 * Reports that a slow attempt was moved or cancelled, or timed out in a batch. It is
+	 * not counted as a timeout, but must not count as a sign of recovery either.
 	 * @param tenant tenant of its record, or {@code null} without tenants
 	 */
 	public void mayHang(@Nullable String tenant) {
@@ -85,17 +86,17 @@ public final class PartialOutage {
 	}
 
 	/**
-	 * Since when any share is high, without a pause.
-	 * @return the time, or {@code null} if none is
+	 * The start of the oldest current partial outage; {@code null} if there is none, and
+	 * during an outage pause.
 	 */
 	public @Nullable Instant since() {
 		return highSince(Stream.concat(Stream.of(this.all), this.tenants.values().stream()));
 	}
 
 	/**
-	 * Whether a share of a record is high, without a pause.
-	 * @param tenant its tenant, or {@code null} without tenants
-	 * @return {@code true} if its timeouts are not its own fault
+	 * Whether there is a partial outage of all records or of a tenant; {@code false}
+	 * during an outage pause.
+	 * @param tenant the tenant, or {@code null} without tenants
 	 */
 	public boolean affects(@Nullable String tenant) {
 		return highSince(sharesOf(tenant)) != null;
@@ -119,12 +120,12 @@ public final class PartialOutage {
 	}
 
 	/**
-	 * Whether a timeout is no reason to pause all tenants. Those of one tenant come in
-	 * waves, without a success in between.
-	 * @param startedNanos start of the attempt
-	 * @param nowNanos its end
+	 * Whether other tenants still succeed, so that a timeout is no reason to pause them
+	 * all. The calls of one tenant often time out together, without a success in between,
+	 * and would open the circuit breaker.
+	 * @param startedNanos start of the attempt that timed out
 	 * @return {@code true} if there are several tenants, and an attempt that started in
-	 * the second half of that time has succeeded
+	 * the second half of the timed-out attempt has succeeded
 	 */
 	public boolean sparesOtherTenants(long startedNanos, long nowNanos) {
 		Long succeeded = this.succeededNanos;

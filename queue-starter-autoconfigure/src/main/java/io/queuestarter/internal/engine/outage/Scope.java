@@ -1,7 +1,8 @@
 package io.queuestarter.internal.engine.outage;
 
 /**
- * The records that a failure says something about.
+ * The records that are assumed to call the same service as a failed record. If that
+ * service is busy, only the limit of these records falls.
  */
 public enum Scope {
 
@@ -14,7 +15,7 @@ public enum Scope {
 	 */
 	TENANT,
 
-	/** The records with its circuit key. */
+	/** The records with the failed record's circuit key. */
 	CIRCUIT_KEY
 
 }

@@ -4,14 +4,17 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time since the last success in which records have met an outage. With few records
- * or keys, the circuit breaker never sees enough first attempts to open.
+ * Detects an outage in a queue with few records or keys, whose circuit breaker never sees
+ * enough first attempts to open. Since the last success or pause, it measures for how
+ * long records have failed with outage exceptions, and counts the records that have timed
+ * out. One failing record alone does not count, because it may be a bad record.
  * <em>Thread-safe.</em>
  */
 public final class TimeWithoutSuccess {
 
 	/**
-	 * Volatile, so that a success needs no lock; the first record that failed, or null.
+	 * Id of the first record that failed, or null. Volatile, so that a success needs no
+	 * lock.
 	 */
 	private volatile @Nullable Object first;
 
@@ -21,10 +24,16 @@ public final class TimeWithoutSuccess {
 	@GuardedBy("this")
 	private boolean hasSeveral;
 
-	/** Volatile for the same reason; records whose first attempt got no answer. */
+	/**
+	 * Number of records whose first attempt timed out. Volatile, so that a success needs
+	 * no lock.
+	 */
 	private volatile int unanswered;
 
-	/** Returns for how long several records have failed, or 0 while one fails alone. */
+	/**
+	 * Notes a failure. Returns the nanoseconds since the first failure, or 0 while only
+	 * one record has failed.
+	 */
 	public synchronized long failed(Object record, long nowNanos) {
 		if (this.first == null) {
 			this.first = record;
@@ -35,19 +44,23 @@ public final class TimeWithoutSuccess {
 		return this.hasSeveral ? nowNanos - this.sinceNanos : 0;
 	}
 
-	/** A record that failed alone is gone, so the next one fails alone, too. */
+	/**
+	 * Forgets a dead-lettered record if no other has failed, so that the next failing
+	 * record also counts as the only one.
+	 */
 	public synchronized void gone(Object record) {
 		if (record.equals(this.first) && !this.hasSeveral) {
 			this.first = null;
 		}
 	}
 
-	/** Changes the number of records that got no answer, and returns it. */
+	/** Changes the number of records whose first attempt timed out, and returns it. */
 	public synchronized int addUnanswered(int change) {
 		this.unanswered = Math.max(0, this.unanswered + change);
 		return this.unanswered;
 	}
 
+	/** Starts over, after a success or when a pause starts or ends. */
 	void end() {
 		if (this.unanswered != 0) {
 			this.unanswered = 0;

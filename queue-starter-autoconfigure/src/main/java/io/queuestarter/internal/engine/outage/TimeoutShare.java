@@ -14,32 +14,47 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * The share of records that time out. If it is high, the service behind some records
- * hangs, although others succeed. <em>Thread-safe.</em>
+ * Measures the share of records that time out. If it is high, the service behind some
+ * records hangs although other records succeed, so the timeouts are not the fault of
+ * their records. <em>Thread-safe.</em>
  */
 /*
  * Records are numbered in the order in which they start, so the share does not depend on
- * the rate. It is high if some range of numbers that ends with the last timeout has
- * clearly more timeouts than one in forty.
+ * the rate. The share is high if some span of numbers that ends with the last timeout
+ * exceeds one timeout in forty by more than seven timeouts. For example, 200 records
+ * allow 5 + 7 timeouts, so 13 make the share high.
  *
- * Time alone does not end that, because without new records nothing is known of the
- * service. It ends when the records succeed, or after a long run of new ones without a
- * timeout. Times are those of Circuit.workingNanos.
+ * The share does not decay with time while these records keep timing out, because without
+ * new records nothing is known of the service. It ends when the records succeed, or after
+ * a long run of new records without a timeout. Times are those of Circuit.workingNanos,
+ * which stops during pauses.
  */
 public final class TimeoutShare {
 
-	/** Between one in a hundred, which are bad records, and one in twenty. */
+	/**
+	 * The tolerated share. It lies between one in a hundred, which is taken for bad
+	 * records, and one in twenty, which is taken for an outage.
+	 */
 	private static final int ONE_IN = 40;
 
-	/** One in a hundred exceeds this margin by chance about once in 70,000 timeouts. */
+	/**
+	 * Extra timeouts that are tolerated. If one record in a hundred times out, chance
+	 * exceeds this margin about once in 70,000 timeouts.
+	 */
 	private static final int MARGIN = 7;
 
 	private static final int MOST = 200;
 
-	/** A run without a timeout is no chance if it is this many times the usual one. */
+	/**
+	 * A run of records without a timeout shows a recovery if it is this many times as
+	 * long as the usual run.
+	 */
 	private static final int LONG_RUN = 8;
 
-	/** Twice the longest default retry delay; the records have left by then. */
+	/**
+	 * Timeouts are forgotten after this time without a further timeout. It is twice the
+	 * longest default retry delay, so their records are no longer being retried here.
+	 */
 	private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(10);
 
 	private final AtomicLong started = new AtomicLong();
@@ -48,19 +63,25 @@ public final class TimeoutShare {
 	@GuardedBy("this")
 	private final NavigableMap<Long, Integer> numbers = new TreeMap<>();
 
-	/** Records for each timeout, in the range with the most excess. */
+	/**
+	 * Average number of records per timeout, in the span that exceeds the tolerated share
+	 * most.
+	 */
 	@GuardedBy("this")
 	private long usualRun;
 
-	/** Records that had started when the last one timed out. */
+	/** The record number at which the current run without a timeout began. */
 	@GuardedBy("this")
 	private long runFrom;
 
-	/** Whether a long run has started since then, and could end the high share. */
+	/**
+	 * Whether the current run is long enough to end the high share, unless one of its
+	 * records still times out.
+	 */
 	@GuardedBy("this")
 	private boolean hasLongRun;
 
-	/** Whether new records wait for the key of one that times out. */
+	/** Whether new records wait for the key of a record that times out. */
 	@GuardedBy("this")
 	private boolean blocksOthers;
 
@@ -72,7 +93,10 @@ public final class TimeoutShare {
 	@GuardedBy("this")
 	private long forgetNanos;
 
-	/** Volatile, so that a queue without timeouts needs no lock. */
+	/**
+	 * Since when the share is high, or null. Volatile, so that a queue without timeouts
+	 * needs no lock.
+	 */
 	private volatile @Nullable Instant since;
 
 	private final TimeSource time;
@@ -93,8 +117,6 @@ public final class TimeoutShare {
 	 * Notes the first timeout of a record.
 	 * @param number result of {@link #started()}
 	 * @param weight number of timeouts that it counts as
-	 * @param tookNanos duration of the attempt
-	 * @param nowNanos the time
 	 */
 	public synchronized void timedOut(long number, int weight, long tookNanos, long nowNanos) {
 		forgetIfDue(nowNanos);
@@ -107,11 +129,7 @@ public final class TimeoutShare {
 		assess();
 	}
 
-	/**
-	 * Whether a record has timed out, and has not succeeded since.
-	 * @param number its number
-	 * @return {@code false} also if that is long ago
-	 */
+	/** Whether a record has timed out recently, and has not succeeded since. */
 	public synchronized boolean hasTimedOut(long number) {
 		return this.numbers.containsKey(number);
 	}
@@ -131,8 +149,6 @@ public final class TimeoutShare {
 	/**
 	 * Notes a further timeout of a record.
 	 * @param blocks whether new records wait for their key, and so cannot time out
-	 * @param tookNanos duration of the attempt
-	 * @param nowNanos the time
 	 */
 	public synchronized void timedOutAgain(boolean blocks, long tookNanos, long nowNanos) {
 		this.blocksOthers = blocks;
@@ -165,7 +181,8 @@ public final class TimeoutShare {
 		if (this.since != null && !this.hasLongRun && !this.blocksOthers
 				&& this.started.get() - this.runFrom > Math.max(ONE_IN, LONG_RUN * this.usualRun)) {
 			this.hasLongRun = true;
-			// Its records may still time out.
+			// Wait for one and a half timeouts, because the records of the run may still
+			// time out.
 			this.forgetNanos = Math.min(this.forgetNanos - nowNanos, this.timeoutNanos * 3 / 2) + nowNanos;
 		}
 		if (nowNanos - this.forgetNanos > 0) {
@@ -174,6 +191,9 @@ public final class TimeoutShare {
 		}
 	}
 
+	/**
+	 * Decides whether the share is high. The excess is counted in fortieths of a timeout.
+	 */
 	@GuardedBy("this")
 	private void assess() {
 		long mostExcess = 0;
