@@ -8,7 +8,8 @@ import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 
 /**
- * The classified error of an attempt.
+ * The error of a failed attempt with its classification, from which the
+ * {@link FailureRule} decides whether the record is retried or dead-lettered.
  *
  * @param kind what the error says about the record and its service
  * @param reason what a dead letter would name as its reason
@@ -19,7 +20,10 @@ import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error, @Nullable Duration delay,
 		boolean isAnyTimeout) {
 
-	/** Whether the handler has chosen this outcome, so that no service has failed. */
+	/**
+	 * Whether the handler has rejected the record or asked for a delay, so that no
+	 * service has failed.
+	 */
 	public boolean isChosen() {
 		return this.kind == Kind.REJECTED || this.kind == Kind.DELAYED;
 	}

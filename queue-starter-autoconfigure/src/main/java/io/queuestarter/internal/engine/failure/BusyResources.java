@@ -7,14 +7,19 @@ import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.engine.handler.Failures;
 
 /**
- * Recognizes that a bounded or closing resource of the application has refused a call.
- * Types are compared by name, so their libraries are optional.
+ * Recognizes exceptions with which a full or closing resource of the application, such as
+ * an executor or a connection pool, refuses a call. Such a refusal is not the fault of
+ * the record, so it does not count as an attempt. Types are compared by name, so their
+ * libraries are optional.
  */
 final class BusyResources {
 
 	private static final String CANCELLED_SCOPE = "kotlinx.coroutines.JobCancellationException";
 
-	/** Spring's and Reactor's executors throw subclasses of the first. */
+	/**
+	 * Subclasses match, too, such as those of {@code RejectedExecutionException} in
+	 * Spring and Reactor.
+	 */
 	private static final Set<String> TYPES = Set.of(
 	// @formatter:off
 			"java.util.concurrent.RejectedExecutionException",
@@ -30,10 +35,13 @@ final class BusyResources {
 			CANCELLED_SCOPE);
 			// @formatter:on
 
-	/** Reactor Netty has a copy of Reactor's pool. */
+	/** Package prefix of Reactor Netty's shaded copy of Reactor's pool. */
 	private static final String SHADED = "reactor.netty.internal.shaded.";
 
-	/** The JDK's queues and timers, Spring's context and throttle, Reactor's sinks. */
+	/**
+	 * Messages of refusals that are a plain {@code IllegalStateException}: from the JDK's
+	 * queues and timers, Spring's context and concurrency throttle, and Reactor's sinks.
+	 */
 	private static final Pattern ILLEGAL_STATES = Pattern.compile("(Queue|Deque) full|Timer already cancelled\\."
 			+ "|org\\.springframework\\.\\S+ has been closed already|Currently no invocations allowed.*"
 			+ "|Sink emission failed with FAIL_(OVERFLOW|NON_SERIALIZED|TERMINATED|CANCELLED)|Spec\\. Rule 1\\.3 .*");
@@ -55,12 +63,15 @@ final class BusyResources {
 				&& ILLEGAL_STATES.matcher(String.valueOf(Errors.messageOf(error))).matches();
 	}
 
-	/** Its cause is the failure of an earlier record. */
+	/**
+	 * Whether a Kotlin coroutine scope was cancelled. The cause of such an exception is
+	 * the failure of an earlier record, and says nothing about the current record.
+	 */
 	static boolean isCancelledScope(Throwable error) {
 		return error.getClass().getName().equals(CANCELLED_SCOPE);
 	}
 
-	/** The refusal for the log. */
+	/** Describes a refusal for the log, with a hint on how to avoid it. */
 	static String describe(Throwable error) {
 		return Errors.describe(error)
 				+ (isCancelledScope(error) ? " (without a SupervisorJob, the first failure cancels a scope for good)"

@@ -3,13 +3,13 @@ package io.queuestarter.internal.engine.failure;
 import io.queuestarter.internal.engine.outage.Scope;
 
 /**
- * What follows from a failed attempt.
+ * What the {@link FailureRule} has decided about a failed attempt.
  *
  * @param action what happens to the record
- * @param count how the attempt counts towards the record's limits
- * @param lowersLimit whether fewer records of the evidence's {@link Scope} run at a time
- * from now on
- * @param reason why, for the log and the page
+ * @param count how the attempt counts towards the record's retry limits
+ * @param lowersLimit whether the limit of records in flight falls for the affected
+ * {@link Scope}: the lane, tenant or circuit key
+ * @param reason why, as text for the log and the operators' page
  */
 public record Decision(Action action, Count count, boolean lowersLimit, String reason) {
 
@@ -30,16 +30,19 @@ public record Decision(Action action, Count count, boolean lowersLimit, String r
 	/** How an attempt counts. */
 	public enum Count {
 
-		/** Towards {@code max-attempts}. */
+		/** As the record's own fault, towards {@code max-attempts}. */
 		AS_FAULT,
 
-		/** Towards {@code give-up-after}. */
+		/**
+		 * As an outage, in which the record is retried at least until {@code
+		 * give-up-after}.
+		 */
 		AS_OUTAGE,
 
-		/** Towards neither. */
+		/** Towards no retry limit, but the next attempt gets the next number. */
 		NOT_COUNTED,
 
-		/** Towards neither, and the next attempt gets the same number. */
+		/** Towards no retry limit, and the next attempt gets the same number. */
 		NO_ATTEMPT
 
 	}

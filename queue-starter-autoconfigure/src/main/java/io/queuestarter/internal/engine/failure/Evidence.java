@@ -8,25 +8,26 @@ import io.queuestarter.internal.engine.dispatch.limit.TimeoutCause;
 import io.queuestarter.internal.engine.outage.Scope;
 
 /**
- * What the outcomes of all records say about the service that a failed record calls.
+ * What the outcomes of all records show about the service that a failed record calls. The
+ * {@link FailureRule} needs it to decide whether the record or the service is at fault.
  *
- * @param state how the service is
- * @param scope whose service it is
+ * @param state health of the service
+ * @param scope the records that share the service: a lane, tenant or circuit key
  * @param timeoutCause why the attempt has timed out, or {@code null} if it has not
- * @param downFor time for which several records have met an outage, and none has
- * succeeded; zero if the queue cannot pause
- * @param hangingKeys keys of an ordered queue that got no answer since the last success;
- * zero if the queue cannot pause
+ * @param downFor time for which several records have failed with outage exceptions, and
+ * none has succeeded; zero if the queue cannot pause
+ * @param hangingKeys number of keys of an ordered queue whose records have timed out
+ * since the last success; zero if the queue cannot pause
  */
 public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor,
 		int hangingKeys) {
 
-	/** The evidence for a refusal. */
+	/** The evidence for a record that a busy service or resource has refused. */
 	public static Evidence busyFor(Scope scope) {
 		return new Evidence(State.WELL, scope, null, Duration.ZERO, 0);
 	}
 
-	/** How a service is. If several apply, the first counts. */
+	/** The health of a service. If several states apply, the first counts. */
 	public enum State {
 
 		/** Its records are in an outage pause. */
@@ -41,7 +42,7 @@ public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutC
 		/** Many of its records time out, although others succeed. */
 		HANGS_FOR_SOME,
 
-		/** None of these. */
+		/** Nothing indicates a problem of the service. */
 		WELL
 
 	}

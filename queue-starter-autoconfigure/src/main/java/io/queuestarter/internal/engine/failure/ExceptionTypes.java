@@ -18,10 +18,13 @@ import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.handler.Failures;
 
 /**
- * Classifies exceptions as outage, not retryable or unknown. The exception and its causes
- * are checked against a table of types. The closest match in a class hierarchy wins.
- * Types are compared by name, so their libraries are optional. <em>Immutable,
- * thread-safe.</em>
+ * Classifies an exception by the reason that its dead letter would have: {@code OUTAGE},
+ * {@code NOT_RETRYABLE}, or {@code RETRIES_EXHAUSTED} for an ordinary failure.
+ * <p>
+ * The exception and its causes are checked against a table of types, and the closest
+ * match in a class hierarchy wins. So an {@code IOException} is an outage, but its
+ * subclass {@code FileNotFoundException} is not. Types are compared by name, so their
+ * libraries are optional. <em>Immutable, thread-safe.</em>
  */
 public final class ExceptionTypes {
 
@@ -83,7 +86,10 @@ public final class ExceptionTypes {
 	 */
 	private static final Pattern UNAVAILABLE_STATES = Pattern.compile("08.*|57P0.|53[123]00|25006");
 
-	/** Hikari's answer to a rollback on a broken connection. JPA keeps nothing else. */
+	/**
+	 * Hikari's message for a rollback on a broken connection. With JPA, it is the only
+	 * trace of the outage.
+	 */
 	private static final String EVICTED = "Connection is closed";
 
 	/** Error codes of a read-only MySQL or MariaDB. */
@@ -95,7 +101,9 @@ public final class ExceptionTypes {
 
 	private final Set<String> dlqFor;
 
-	/** If there are any, no other exception of a handler is retried. */
+	/**
+	 * If this set is not empty, a handler's exceptions of other types are not retried.
+	 */
 	private final Set<String> retryFor;
 
 	/**
@@ -122,15 +130,17 @@ public final class ExceptionTypes {
 	}
 
 	/**
-	 * Limits retries to some types.
-	 * @param retried names of the types; none for no limit
-	 * @return the new table
+	 * Returns a copy that retries only some types.
+	 * @param retried names of the types; empty for no restriction
 	 */
 	public ExceptionTypes retryingOnly(Collection<String> retried) {
 		return new ExceptionTypes(this, OrderedCopy.of(retried));
 	}
 
-	/** The reason for an exception of a handler, after the limit on retried types. */
+	/**
+	 * Corrects the reason if {@code retryFor} is set. An exception is then retried only
+	 * if it matches {@code retryFor} more closely than {@code dlqFor}.
+	 */
 	DeadLetterReason limited(DeadLetterReason reason, Throwable error) {
 		if (this.retryFor.isEmpty()) {
 			return reason;
@@ -148,7 +158,10 @@ public final class ExceptionTypes {
 			.anyMatch(this.dlqFor::contains);
 	}
 
-	/** Steps from the exception or one of its causes up to the closest of some types. */
+	/**
+	 * The fewest superclass steps from the exception or one of its causes to one of the
+	 * types; {@link Integer#MAX_VALUE} without a match.
+	 */
 	private static int distance(Throwable error, Set<String> types) {
 		int least = Integer.MAX_VALUE;
 		for (Throwable current : Failures.chain(error)) {
@@ -170,7 +183,10 @@ public final class ExceptionTypes {
 		return Objects.requireNonNullElse(closest(error), DeadLetterReason.RETRIES_EXHAUSTED);
 	}
 
-	/** Returns null if the table has neither the exception nor a cause. */
+	/**
+	 * The reason of the closest match, or null if the table has neither the exception nor
+	 * a cause.
+	 */
 	private @Nullable DeadLetterReason closest(Throwable error) {
 		DeadLetterReason reason = null;
 		int least = Integer.MAX_VALUE;
@@ -188,13 +204,20 @@ public final class ExceptionTypes {
 		return reason;
 	}
 
-	/** The same for a handler, which may decode the record's bytes itself. */
+	/**
+	 * The reason for an exception that a handler has thrown. If no cause is in the table,
+	 * suppressed and replaced exceptions are checked for an outage, too.
+	 */
 	DeadLetterReason reasonInHandler(Throwable error) {
 		boolean hidesOutage = closest(error) == null
 				&& HiddenCauses.of(error).anyMatch((hidden) -> reasonOfCauses(hidden) == DeadLetterReason.OUTAGE);
 		return hidesOutage ? DeadLetterReason.OUTAGE : reasonOfCauses(error);
 	}
 
+	/**
+	 * The reason by the table, except that an {@code IOException} of a decoder is no
+	 * outage, because a handler may decode the record's bytes itself.
+	 */
 	private DeadLetterReason reasonOfCauses(Throwable error) {
 		DeadLetterReason reason = reasonOf(error);
 		boolean isOfBytes = reason == DeadLetterReason.OUTAGE && distance(error, this.outageFor) == Integer.MAX_VALUE
@@ -213,7 +236,10 @@ public final class ExceptionTypes {
 		};
 	}
 
-	/** Many drivers tell it only by the state or the code. */
+	/**
+	 * Whether the database is unavailable. Many drivers show that only by the SQL state
+	 * or the error code.
+	 */
 	private static boolean isUnavailable(SQLException error) {
 		String state = String.valueOf(error.getSQLState());
 		return UNAVAILABLE_STATES.matcher(state).matches()

@@ -15,13 +15,18 @@ import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.handler.Failures;
 
 /**
- * Finds the kind of an error. <em>Immutable.</em>
+ * Classifies the error of a failed attempt, for example as a rejection, an unreadable
+ * record, a busy service or an outage. It considers only the error and the history of
+ * that record. The {@link FailureRule} then decides what follows. <em>Immutable.</em>
  *
  * @param exceptions the exceptions that mean an outage, or are not retried
  */
 public record FailureClassifier(ExceptionTypes exceptions) {
 
-	/** If a record is refused for longer, that counts as an outage. */
+	/**
+	 * If a busy service or resource refuses a record for longer, that counts as an
+	 * outage.
+	 */
 	public static final Duration LONGEST_BUSY = Duration.ofMinutes(10);
 
 	/** Methods in which threads wait for a database connection. */
@@ -35,7 +40,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	 */
 	public AttemptFailure classify(Throwable error, boolean isCalled, RecordHistory history) {
 		Throwable own = ownExceptionIn(error);
-		// A record that a deserializer rejects is unreadable.
+		// A wrapped rejection from before the call comes from a deserializer, and counts
+		// as an unreadable record.
 		if (own instanceof QueueRejectException && (isCalled || error instanceof QueueRejectException)) {
 			return failure(Kind.REJECTED, DeadLetterReason.NACK, error, null);
 		}
@@ -53,7 +59,7 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 
 	/**
 	 * Classifies an attempt that has exceeded the timeout. If it was waiting for a
-	 * connection, the record is not slow.
+	 * connection, that counts as an outage, because the record itself is not slow.
 	 * @param timeout has the stack of the handler
 	 * @param isUnsent whether a push request was still waiting to be sent
 	 */
@@ -64,8 +70,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	}
 
 	/**
-	 * Describes an exception about which the error handler of an adopted listener has
-	 * decided.
+	 * Classifies an exception about which the error handler of an adopted
+	 * {@code @KafkaListener} has already decided.
 	 * @param reason what a dead letter names as its reason
 	 */
 	public static AttemptFailure decidedElsewhere(Throwable error, DeadLetterReason reason) {
@@ -74,8 +80,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	}
 
 	/**
-	 * Whether an exception from before the call of a handler blames the record, and not a
-	 * service such as a schema registry.
+	 * Whether an exception from before the call of a handler is caused by the record, and
+	 * not by a service such as a schema registry.
 	 */
 	public boolean isOfRecord(Throwable error) {
 		return !Failures.isOutOfMemory(error) && reasonOf(Failures.unwrap(error), false) != DeadLetterReason.OUTAGE;
@@ -101,7 +107,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 
 	private static AttemptFailure byReason(DeadLetterReason reason, Throwable error, RecordHistory history) {
 		return switch (reason) {
-			// A merged record goes back without waiting for an outage to end.
+			// A merged dead letter returns to the dead-letter topic without waiting for
+			// an outage to end.
 			case OUTAGE -> history.isMerged() ? failure(Kind.OTHER, DeadLetterReason.RETRIES_EXHAUSTED, error, null)
 					: failure(Kind.OUTAGE, reason, error, null);
 			case UNDECODABLE, UNPROCESSABLE -> failure(Kind.UNREADABLE, reason, error, null);

@@ -12,8 +12,13 @@ import io.queuestarter.internal.engine.failure.Evidence.State;
 import io.queuestarter.internal.engine.outage.Scope;
 
 /**
- * Decides what follows from a failed attempt. The guide's page "Failures in detail" shows
- * the rule as a picture. <em>Immutable.</em>
+ * Decides whether a failed record is retried or dead-lettered, or starts an outage pause.
+ * The aim is that no record is dead-lettered for a failure of its service.
+ * <p>
+ * With 3 attempts and a {@code giveUpAfter} of an hour, an ordinary exception
+ * dead-letters the record at its third failure, and an outage exception only after the
+ * hour. Failures do not count while the service is busy, overloaded or paused. The
+ * guide's page "Failures in detail" shows the rule as a picture. <em>Immutable.</em>
  *
  * @param maxAttempts attempts before a record is dead-lettered
  * @param giveUpAfter minimum time that a record is retried if its failures look like an
@@ -22,7 +27,10 @@ import io.queuestarter.internal.engine.outage.Scope;
  */
 public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes exceptions) {
 
-	/** So many keys do not hang by chance, all at once. */
+	/**
+	 * If so many keys of an ordered queue hang at once, their service is assumed to be
+	 * down.
+	 */
 	private static final int HANGING_KEYS = 5;
 
 	public FailureClassifier classifier() {
@@ -38,7 +46,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 				case CIRCUIT_KEY -> "not counted: the service of its circuit key is busy";
 			});
 		}
-		// Only refusals have a smaller scope, also once they count as an outage.
+		// A scope below the lane means refusals that have lasted long enough to count as
+		// an outage. They still lower the limit.
 		boolean lowersLimit = evidence.scope() != Scope.LANE
 				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK);
 		if (history.isInFailedBatch()) {
@@ -95,7 +104,10 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		};
 	}
 
-	/** With few records or keys, too few fail in a row to open the circuit breaker. */
+	/**
+	 * Whether the service is down although its circuit breaker is closed. With few
+	 * records or keys, too few fail in a row to open the breaker.
+	 */
 	private boolean doAllFail(Evidence evidence) {
 		return evidence.hangingKeys() >= HANGING_KEYS
 				|| (!this.giveUpAfter.isZero() && evidence.downFor().compareTo(this.giveUpAfter.dividedBy(2)) >= 0);

@@ -9,12 +9,16 @@ import org.springframework.transaction.TransactionSystemException;
 import io.queuestarter.internal.engine.handler.Failures;
 
 /**
- * Finds the errors that libraries keep beside the chain of causes. A failed rollback, for
- * example, replaces the error that led to it.
+ * Finds the errors that libraries keep outside the chain of causes, because they may
+ * reveal an outage. These are suppressed exceptions, the next {@code SQLException}, and
+ * the error that a failed rollback has replaced.
  */
 final class HiddenCauses {
 
-	/** A batch may have an error for each of its statements. */
+	/**
+	 * Limits the search, because a JDBC batch may have an error for each of its
+	 * statements.
+	 */
 	private static final int MOST = 20;
 
 	private HiddenCauses() {

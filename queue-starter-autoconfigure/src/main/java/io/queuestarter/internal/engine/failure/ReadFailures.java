@@ -15,8 +15,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Tells bad bytes from a schema registry that is down, where the type of an exception
- * does not.
+ * Finds out why a record could not be deserialized, where the type of the exception does
+ * not show it. An {@link IOException}, for example, can mean corrupt bytes, which are
+ * dead-lettered, or a schema registry that is down, which is an outage.
  */
 final class ReadFailures {
 
@@ -24,8 +25,10 @@ final class ReadFailures {
 	private static final Pattern DECODERS = Pattern
 		.compile("^(org\\.apache\\.avro|net\\.jpountz|org\\.xerial\\.snappy|com\\.github\\.luben)\\.");
 
+	/** Matches the classes in a stack trace that do network I/O. */
 	private static final Pattern NETWORK = Pattern.compile("\\.net\\.|\\.nio\\.ch\\.|(?i:http)");
 
+	/** HTTP statuses below 500 that do not depend on the record. */
 	private static final Set<Integer> REFUSALS = Set.of(401, 403, 408, 429);
 
 	private ReadFailures() {
@@ -41,7 +44,11 @@ final class ReadFailures {
 				&& (error instanceof EOFException || DECODERS.matcher(frames.get(0)).find());
 	}
 
-	/** The same in a handler, where a file or stream may end, too. */
+	/**
+	 * Whether a known decoding library has reported corrupt bytes. This stricter test is
+	 * for exceptions of a handler, where an {@link EOFException} may also come from a
+	 * file or stream.
+	 */
 	static boolean isOfDecoder(Throwable error) {
 		return error instanceof IOException && Stream.of(error.getStackTrace())
 			.limit(1)
@@ -55,7 +62,7 @@ final class ReadFailures {
 				|| error instanceof InvalidConfigurationException) {
 			return true;
 		}
-		// Confluent's client is optional.
+		// Reflection is used because Confluent's client is an optional dependency.
 		Method getter = error.getClass().getSimpleName().equals("RestClientException")
 				? ClassUtils.getMethodIfAvailable(error.getClass(), "getStatus") : null;
 		if (getter == null) {

@@ -3,7 +3,8 @@ package io.queuestarter.internal.engine.failure;
 import java.time.Duration;
 
 /**
- * What is known about a record when one of its attempts fails.
+ * What is known about a record when one of its attempts fails. The {@link FailureRule}
+ * needs it to decide whether the record's retries are exhausted.
  *
  * @param faults earlier attempts that were counted as its own fault
  * @param outages earlier attempts that were counted as an outage

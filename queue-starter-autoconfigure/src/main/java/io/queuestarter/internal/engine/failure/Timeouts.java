@@ -6,17 +6,22 @@ import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.engine.handler.Failures;
 
 /**
- * Recognizes the timeouts of a handler's own clients. They share no type, but say it in
- * the name of their class or in their message.
+ * Recognizes the timeouts of a handler's own clients, such as an HTTP client, because
+ * they indicate an overloaded service just as the queue's timeouts do. These exceptions
+ * have no common type, so they are recognized by their class name or message.
  */
 final class Timeouts {
 
+	/** Matches "timeout" or "timedout" in the simple name of a class. */
 	private static final Pattern NAME = Pattern.compile("(?i)timed?out[^.$]*+$");
 
 	private static final Pattern MESSAGE = Pattern
 		.compile("(?i)timed out|^time-?out$|deadline.exceeded|gateway.time-?out|(^|status:? |HTTP |answered )504\\b");
 
-	/** A message may end with the body of a response. */
+	/**
+	 * Only the start of a message is searched, because it may end with the body of a
+	 * response.
+	 */
 	private static final int MOST_CHARACTERS = 300;
 
 	private Timeouts() {
