@@ -14,7 +14,8 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 
 /**
- * Notes the outcome of each attempt. <em>Thread-safe.</em>
+ * Records the outcome of each attempt in a test, by the record's source partition and
+ * offset, so that a {@link TestRecord} can wait for it. <em>Thread-safe.</em>
  */
 final class AttemptJournal implements AttemptObserver {
 
@@ -59,7 +60,8 @@ final class AttemptJournal implements AttemptObserver {
 	}
 
 	/**
-	 * The attempt whose handler runs, if one thread runs all. Batches are not observed.
+	 * The attempt whose handler is running, or null. It is reliable only if one thread
+	 * runs all handlers, as in the simulator. Batches are not observed.
 	 */
 	@Nullable Attempt running() {
 		return this.entered;

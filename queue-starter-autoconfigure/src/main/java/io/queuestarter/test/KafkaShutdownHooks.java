@@ -15,12 +15,15 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs Kafka's shutdown hooks after Spring has closed its contexts. One of them would
- * delete the files of an embedded broker while the queues drain.
+ * Runs Kafka's JVM shutdown hooks only after Spring has closed its contexts. Otherwise
+ * one of these hooks would delete the files of an embedded broker while the queues drain.
  */
 final class KafkaShutdownHooks implements ContextCustomizerFactory {
 
-	/** A customizer would be too late, because another one starts the broker. */
+	/**
+	 * Postpones the hooks at once. A customizer would run too late, because another
+	 * customizer starts the broker.
+	 */
 	@Override
 	public @Nullable ContextCustomizer createContextCustomizer(Class<?> test,
 			List<ContextConfigurationAttributes> attributes) {
@@ -28,7 +31,10 @@ final class KafkaShutdownHooks implements ContextCustomizerFactory {
 		return null;
 	}
 
-	/** Applies to the hooks that are added from now on. Kafka 4.4 has moved the class. */
+	/**
+	 * Passes the hooks that Kafka adds from now on to Spring Boot's shutdown handlers. It
+	 * uses reflection, because Kafka 4.4 has moved the class {@code Exit}.
+	 */
 	static void postpone() {
 		String moved = "org.apache.kafka.common.utils.internals.Exit";
 		Class<?> exit = ClassUtils

@@ -24,7 +24,9 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * Starts the broker of {@link LocalBroker} before any bean, and stops it after all.
+ * Starts the embedded broker of {@link LocalBroker}, and points the application's Kafka
+ * properties at it. The broker starts before any bean is created, and stops after all
+ * beans are destroyed.
  */
 final class LocalBrokerRegistrar implements ImportBeanDefinitionRegistrar {
 
@@ -36,7 +38,10 @@ final class LocalBrokerRegistrar implements ImportBeanDefinitionRegistrar {
 	private static final Pattern TEST_CODE = Pattern
 		.compile("file:.*/(test-classes|classes/\\w+/\\w*[tT]est|out/test/[^/]+|bin/test)/");
 
-	/** The broker's loggers, which would bury those of the application. */
+	/**
+	 * The broker's loggers. They default to WARN, because their output would hide that of
+	 * the application.
+	 */
 	private static final List<String> LOGGERS = List.of("kafka", "state.change.logger", "org.apache.kafka");
 
 	private final ConfigurableEnvironment environment;
@@ -76,7 +81,10 @@ final class LocalBrokerRegistrar implements ImportBeanDefinitionRegistrar {
 		}
 	}
 
-	/** Each client may have a cluster and a login of its own. */
+	/**
+	 * Overrides address and security protocol for each kind of client, because each may
+	 * have its own settings.
+	 */
 	private void connectTo(String address) {
 		Map<String, Object> properties = new HashMap<>();
 		for (String client : List.of("", "consumer.", "producer.", "admin.", "streams.")) {

@@ -7,7 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Clock that a test sets. <em>Thread-safe.</em>
+ * A clock that moves only when a test calls {@link #advance}, so that delays and timeouts
+ * need no real time. <em>Thread-safe.</em>
  */
 public final class ManualClock implements TimeSource {
 

@@ -15,7 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Timer that runs what is due when a test says so, on the test's thread.
+ * A scheduled executor for tests that has no thread. Its tasks become due by a
+ * {@link ManualClock}, and run on the test's thread when the test calls
+ * {@link #runDue()}.
  */
 public final class ManualTimer extends AbstractExecutorService implements ScheduledExecutorService {
 
@@ -29,8 +31,8 @@ public final class ManualTimer extends AbstractExecutorService implements Schedu
 	private volatile boolean shutdown;
 
 	/**
-	 * Creates a timer that has nothing to do.
-	 * @param clock tells what is due
+	 * Creates a timer without tasks.
+	 * @param clock the clock by which tasks become due
 	 */
 	public ManualTimer(ManualClock clock) {
 		this.clock = clock;
@@ -149,7 +151,8 @@ public final class ManualTimer extends AbstractExecutorService implements Schedu
 
 		@Override
 		public boolean cancel(boolean mayInterruptIfRunning) {
-			// It leaves when it is due: to look for it would take long among many.
+			// The task stays in the queue until it is due, because removing it needs a
+			// linear search.
 			return super.cancel(mayInterruptIfRunning);
 		}
 

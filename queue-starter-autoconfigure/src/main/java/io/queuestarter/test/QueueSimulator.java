@@ -45,12 +45,12 @@ import io.queuestarter.internal.spring.send.RecordSerializers;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Runs the queues of some beans without a broker, on the thread of the test. Time stands
- * still between two calls; only {@link #advance} and the {@code await} methods of
- * {@link TestRecord} move it. So a test of an hour of retries takes milliseconds.
+ * Runs the queues of some beans without a broker, on the thread of the test. Time is
+ * simulated: only {@link #advance} and the {@code await} methods of {@link TestRecord}
+ * move it. So a test of an hour of retries takes milliseconds.
  * <p>
  * The settings are those of the test's {@code application.yml}. Not thread-safe. A
- * handler must return: one that blocks, blocks the test.
+ * handler that blocks also blocks the test.
  *
  * @since 0.1.0
  */
@@ -85,7 +85,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final SimulatedOutbox outbox;
 
-	/** Number of dead letters that their listeners have been given. */
+	/**
+	 * Number of dead letters that have already been passed to the dead-letter listeners.
+	 */
 	private int forwarded;
 
 	private QueueSimulator(Object... beans) {
@@ -124,7 +126,8 @@ public final class QueueSimulator implements AutoCloseable {
 		created.registerBean(QueueRuntime.class, () -> ManualRuntime.withoutCluster(this.clock, this.timer,
 				this.workers::add, (topic, compression) -> this.deadLetters));
 		created.registerBean(BeanPostProcessor.class, WithoutBroker::new);
-		// The settings of the application's other queues are no mistake here.
+		// The check would reject the settings of the application's queues that are not
+		// simulated.
 		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterPropertiesCheck"));
 		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterBackgroundTasks"));
 		created.registerBean(Inbox.class, () -> {
@@ -220,7 +223,10 @@ public final class QueueSimulator implements AutoCloseable {
 		}
 	}
 
-	/** Does all that is due now. */
+	/**
+	 * Polls, and runs timers and workers, until nothing is left to do at the current
+	 * simulated time.
+	 */
 	private void settle() {
 		boolean goesOn = true;
 		while (goesOn) {
@@ -237,8 +243,8 @@ public final class QueueSimulator implements AutoCloseable {
 	}
 
 	/**
-	 * Gives due rows to their queues, and new dead letters to their listeners. Returns
-	 * whether there were any.
+	 * Passes due outbox records to their queues, and new dead letters to their listeners.
+	 * Returns whether there were any.
 	 */
 	private boolean forward() {
 		List<ProducerRecord<byte[], byte[]>> due = this.rows.takeDue();
@@ -287,7 +293,10 @@ public final class QueueSimulator implements AutoCloseable {
 
 	}
 
-	/** No container polls, and records wait in memory instead of a side topic. */
+	/**
+	 * Keeps the listener containers from starting, and turns side topics off, so that
+	 * records wait in memory.
+	 */
 	private static final class WithoutBroker implements BeanPostProcessor {
 
 		@Override

@@ -40,7 +40,8 @@ import io.queuestarter.internal.spring.send.Payloads;
 import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
- * Sends records to the queues of a {@link QueueTest}.
+ * Sends records to the queues of a {@link QueueTest}, through its embedded broker. Each
+ * send returns a {@link TestRecord}, with which the test waits for the outcome.
  *
  * @since 0.1.0
  */
@@ -161,9 +162,9 @@ public final class QueueTester implements AutoCloseable {
 	}
 
 	/**
-	 * Brings the time of the outbox's scheduled records forward, and
-	 * {@linkplain #awaitIdle waits} for those that become due.
-	 * @param duration by how much
+	 * Makes the outbox's scheduled records due earlier, and {@linkplain #awaitIdle waits}
+	 * until the records that become due are finished.
+	 * @param duration how much earlier they are due
 	 */
 	public void advanceOutbox(Duration duration) {
 		if (this.outbox == null) {
@@ -194,7 +195,10 @@ public final class QueueTester implements AutoCloseable {
 			return this.journal;
 		}
 
-		/** Reads on where the last call stopped. */
+		/**
+		 * Polls the dead-letter topics once, and returns all letters that were read so
+		 * far.
+		 */
 		@Override
 		public synchronized List<Headers> deadLetters() {
 			Consumer<byte[], byte[]> reader = QueueTester.this.consumer;
@@ -238,7 +242,10 @@ public final class QueueTester implements AutoCloseable {
 	@TestConfiguration(proxyBeanMethods = false)
 	static class Configuration {
 
-		/** Without its class, the annotation {@code @EmbeddedKafka} is ignored. */
+		/**
+		 * Also checks for {@code spring-kafka-test}, because without it
+		 * {@code @EmbeddedKafka} is silently ignored.
+		 */
 		@Bean
 		AttemptJournal queueAttemptJournal() {
 			if (!ClassUtils.isPresent("org.springframework.kafka.test.EmbeddedKafkaBroker", null)) {

@@ -17,17 +17,20 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * Tells whether an application still has records to send or process.
+ * Finds the records that an application still has to send or process, for
+ * {@link QueueTester#awaitIdle()}.
  *
- * @param queues its queues
+ * @param queues the queues of the application
  * @param dueRows counts the due rows of its outbox
- * @param consumer asks the broker
+ * @param consumer reads the end offsets from the broker
  */
 record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consumer) {
 
 	/**
-	 * Empty if nothing is left. A handler sends before it ends, and a row is deleted
-	 * after its send; so the order of the questions matters.
+	 * Describes the remaining work; empty if nothing is left. It checks the queues, then
+	 * the outbox, and then whether the end offsets have moved. This order misses no
+	 * record, because a handler sends before it ends, and an outbox row is deleted only
+	 * after it was sent.
 	 */
 	List<String> find() {
 		Map<TopicPartition, Long> ends = ends();
@@ -58,13 +61,17 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 			.toList());
 	}
 
+	/**
+	 * Whether a topic is a source or side topic of a queue. Schedule topics do not count.
+	 */
 	private static boolean reads(Queue queue, String topic) {
 		return queue.topics().consumes(topic) || (queue.topics().waiting().contains(topic)
 				&& queue.topics().role(topic).buffer() == TopicRole.Buffer.ASIDE);
 	}
 
 	private static boolean hasFinished(Queue queue, TopicPartition partition, long end) {
-		// The snapshots of an idle consumer can be seconds old.
+		// The commit is checked, too, because the snapshots of an idle consumer can be
+		// seconds old.
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
 		return (commit != null && commit.offset() >= end) || queue.partitions()
 			.stream()

@@ -24,13 +24,17 @@ import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.waiting.Readers;
 
-/** Feeds a queue from one partition of each of its topics. <em>Not thread-safe.</em> */
+/**
+ * Replaces the broker and the listener container for one queue of a
+ * {@link QueueSimulator}. It feeds the queue from a {@link MockConsumer} with one
+ * partition for each topic. <em>Not thread-safe.</em>
+ */
 final class SimulatedConsumer {
 
 	/** The next offset of each partition, in the order of the subscription. */
 	private final Map<TopicPartition, Long> ends = new LinkedHashMap<>();
 
-	/** The other constructor requires Kafka 4. */
+	/** Uses the deprecated constructor, because its replacement requires Kafka 4. */
 	@SuppressWarnings("deprecation")
 	private final MockConsumer<byte[], byte[]> kafka = new MockConsumer<>(OffsetResetStrategy.EARLIEST);
 
@@ -48,12 +52,13 @@ final class SimulatedConsumer {
 
 			@Override
 			public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-				// Does not happen here.
+				// The simulator never revokes a partition.
 			}
 
 			@Override
 			public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-				// The queue's consumer has taken note.
+				// The queue's consumer wraps this listener, and handles the assignment
+				// itself.
 			}
 
 		});
@@ -81,8 +86,8 @@ final class SimulatedConsumer {
 		ConsumerRecords<byte[], byte[]> polled = this.consumer.poll(Duration.ZERO);
 		if (!polled.isEmpty()) {
 			this.listener.onMessage(polled, null, this.consumer);
-			// The first record waits for a commit: one poll sends it, and the next
-			// goes on.
+			// The first record of a partition starts only after a commit. One poll sends
+			// that commit, and the next starts the record.
 			poll();
 			poll();
 		}

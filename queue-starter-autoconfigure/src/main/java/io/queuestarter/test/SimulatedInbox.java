@@ -12,7 +12,9 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import io.queuestarter.QueueInbox;
 
 /**
- * Inbox in memory, with the transactions that it needs. <em>Thread-safe.</em>
+ * The inbox of a {@link QueueSimulator}, which keeps the ids of processed records in
+ * memory. It is also its own transaction manager, so that the ids of a failed attempt are
+ * rolled back. Ids never expire. <em>Thread-safe.</em>
  */
 final class SimulatedInbox extends AbstractPlatformTransactionManager implements QueueInbox {
 

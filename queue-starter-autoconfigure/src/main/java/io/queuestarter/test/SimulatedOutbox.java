@@ -10,12 +10,12 @@ import io.queuestarter.QueueOutbox;
 import io.queuestarter.QueueTemplate.Draft;
 
 /**
- * An outbox without a database. Give it to your beans, and to {@link QueueSimulator#of}
- * beside them.
+ * An outbox without a database. Pass it to your beans, and also to
+ * {@link QueueSimulator#of} together with those beans.
  * <p>
- * Its records reach their queues when the simulator next runs, and they are due. What a
- * handler sends or cancels is undone if its attempt fails, unless it takes a batch. Not
- * thread-safe.
+ * A record reaches its queue the next time that the simulator runs after the record is
+ * due. If an attempt fails, what its handler has sent or cancelled is undone, unless the
+ * handler takes a batch. Not thread-safe.
  *
  * @since 0.1.0
  */

@@ -12,8 +12,9 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.spring.outbox.OutboxStore;
 
 /**
- * The rows of an outbox in memory. A call of a handler is their transaction. <em>Not
- * thread-safe.</em>
+ * The outbox table of a {@link QueueSimulator}, in memory. Each call of a handler acts as
+ * a transaction: the rows are saved before its first change, and are restored if its
+ * attempt fails. <em>Not thread-safe.</em>
  */
 final class SimulatedRows implements OutboxStore {
 
@@ -56,8 +57,9 @@ final class SimulatedRows implements OutboxStore {
 	}
 
 	/**
-	 * All calls run on one thread, so the last one has returned when another caller
-	 * comes.
+	 * Commits or rolls back the transaction of an earlier attempt, and opens one for the
+	 * running attempt, if any. All handlers run on one thread, so the earlier handler has
+	 * returned by now.
 	 */
 	private void joinCaller() {
 		Attempt caller = this.attempts.running();

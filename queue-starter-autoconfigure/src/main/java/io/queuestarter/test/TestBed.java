@@ -6,17 +6,21 @@ import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.header.Headers;
 
 /**
- * Where a test's records are processed.
+ * The environment in which a test's records are processed: an embedded broker or the
+ * simulator. A {@link TestRecord} uses it to wait for its outcome in either.
  */
 interface TestBed {
 
-	/** What the handlers did. */
+	/** The outcomes of all attempts so far. */
 	AttemptJournal journal();
 
 	/** Headers of all dead letters. */
 	List<Headers> deadLetters();
 
-	/** Waits until a condition holds, or for a limited time. */
+	/**
+	 * Waits until a condition holds. Returns without an error if the time limit is
+	 * reached first.
+	 */
 	void await(BooleanSupplier condition);
 
 }

@@ -119,8 +119,9 @@ public final class TestRecord {
 	}
 
 	/**
-	 * Message of that exception.
-	 * @return the message, if it has one
+	 * Message of the exception of the last attempt.
+	 * @return the message; {@code null} if there is none, or unless
+	 * {@link #awaitDeadLettered()} was called
 	 */
 	public @Nullable String exceptionMessage() {
 		return text(this.letter, KafkaHeaders.DLT_EXCEPTION_MESSAGE);
