@@ -51,9 +51,9 @@ final class ActionParameters {
 		return (text != null && !text.isBlank()) ? text : null;
 	}
 
-	String text(String name, String otherwise) {
+	String text(String name, String defaultValue) {
 		String text = text(name);
-		return (text != null) ? text : otherwise;
+		return (text != null) ? text : defaultValue;
 	}
 
 	String required(String name, List<String> allowed) {
@@ -64,23 +64,23 @@ final class ActionParameters {
 		return text;
 	}
 
-	boolean flag(String name, boolean otherwise) {
-		String text = text(name, Boolean.toString(otherwise));
+	boolean flag(String name, boolean defaultValue) {
+		String text = text(name, Boolean.toString(defaultValue));
 		if (!text.equals("true") && !text.equals("false")) {
 			throw new InvalidParameterException(name, text, List.of("true", "false"));
 		}
 		return text.equals("true");
 	}
 
-	long number(String name, long otherwise, long least, long most) {
+	long number(String name, long defaultValue, long min, long max) {
 		String text = text(name);
 		if (text == null) {
-			return otherwise;
+			return defaultValue;
 		}
 		long number = ValueParser.tryParse(text, Long.class).orElse(-1L);
-		if (number < least || number > most) {
-			throw new InvalidParameterException(name, text, List.of((most < Long.MAX_VALUE)
-					? "a whole number from " + least + " to " + most : "a whole number of at least " + least));
+		if (number < min || number > max) {
+			throw new InvalidParameterException(name, text, List.of((max < Long.MAX_VALUE)
+					? "a whole number from " + min + " to " + max : "a whole number of at least " + min));
 		}
 		return number;
 	}

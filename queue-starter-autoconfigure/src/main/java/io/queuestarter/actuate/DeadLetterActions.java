@@ -50,7 +50,7 @@ public final class DeadLetterActions {
 
 	private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
 
-	private static final Duration PLAN_LIFE = Duration.ofMinutes(10);
+	private static final Duration PLAN_VALIDITY = Duration.ofMinutes(10);
 
 	private static final String GIVE_UP = "give-up";
 
@@ -79,7 +79,7 @@ public final class DeadLetterActions {
 	 * The plans that this instance has executed, by plan id, so that a repeated request
 	 * does not start a second job.
 	 */
-	private final Map<String, CarriedOut> carriedOut = new ConcurrentHashMap<>();
+	private final Map<String, PlanExecution> executions = new ConcurrentHashMap<>();
 
 	/**
 	 * Creates the actions.
@@ -119,20 +119,20 @@ public final class DeadLetterActions {
 		boolean dryRun = parameters.flag("dryRun", true);
 		String planId = parameters.text("planId");
 		if (planId != null && !dryRun) {
-			return carryOut(queue, action, planId, parameters, user);
+			return executePlan(queue, action, planId, parameters, user);
 		}
 		if (planId != null) {
 			throw new InvalidParameterException("planId", planId, List.of("only with \"dryRun\": false"));
 		}
-		Problem hidden = this.access.refusal(user, given);
-		if (hidden != null) {
-			return hidden.response();
+		Problem refusal = this.access.refusal(user, given);
+		if (refusal != null) {
+			return refusal.response();
 		}
 		JobRequest request = request(queue, action, parameters, user);
 		if (dryRun) {
 			return plan(queue, given, request);
 		}
-		Problem problem = unconfirmed(queue, request, parameters.text("confirm"));
+		Problem problem = checkConfirmation(queue, request, parameters.text("confirm"));
 		return (problem != null) ? problem.response() : start(queue, request);
 	}
 
@@ -150,7 +150,7 @@ public final class DeadLetterActions {
 		if (!undecoded.isEmpty()) {
 			parameters.put(UNDECODED, String.join(",", undecoded));
 		}
-		Instant expires = queue.time().brokerNow().plus(PLAN_LIFE);
+		Instant expires = queue.time().brokerNow().plus(PLAN_VALIDITY);
 		PlanId id = new PlanId(queue.id(), expires, parameters, Objects.requireNonNull(plan.request().ends()));
 		return new WebEndpointResponse<>(
 				Planned.of(plan, id.text(), expires, needsConfirmation(request) ? confirmation(queue, request) : null));
@@ -162,10 +162,10 @@ public final class DeadLetterActions {
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
 		GivenUp result = dryRun ? GivenUp.count(queue, this.reports) : QueueCommands.auditedIfUnconfirmed(
-				() -> GivenUp.give(queue, this.reports, by, parameters.text("reason", "")),
-				() -> this.audit.commanded("QUEUE_GIVEN_UP", queue.id(), "", by, parameters.text("reason"), null));
+				() -> GivenUp.execute(queue, this.reports, by, parameters.text("reason", "")),
+				() -> this.audit.publishCommand("QUEUE_GIVEN_UP", queue.id(), "", by, parameters.text("reason"), null));
 		if (!dryRun) {
-			this.audit.gaveUp(queue.id(), result.records(), by, parameters.text("reason"));
+			this.audit.publishGiveUp(queue.id(), result.records(), by, parameters.text("reason"));
 		}
 		return new WebEndpointResponse<>(result);
 	}
@@ -219,7 +219,7 @@ public final class DeadLetterActions {
 		return request.action() == JobAction.PURGE || request.isOfAll();
 	}
 
-	private @Nullable Problem unconfirmed(Queue queue, JobRequest request, @Nullable String confirm) {
+	private @Nullable Problem checkConfirmation(Queue queue, JobRequest request, @Nullable String confirm) {
 		if (!needsConfirmation(request)) {
 			return null;
 		}
@@ -244,8 +244,8 @@ public final class DeadLetterActions {
 		return request.isPurgeOfAll() ? "delete " + name : name;
 	}
 
-	private WebEndpointResponse<?> carryOut(Queue queue, JobAction action, String planId, ActionParameters parameters,
-			@Nullable SecurityContext user) {
+	private WebEndpointResponse<?> executePlan(Queue queue, JobAction action, String planId,
+			ActionParameters parameters, @Nullable SecurityContext user) {
 		parameters.refuse("omit it with planId: the plan defines it", "target", "rate", "max", "value", "headers");
 		parameters.refuseFilters("omit it with planId: the plan defines it");
 		PlanId plan = PlanId.parse(planId);
@@ -257,23 +257,23 @@ public final class DeadLetterActions {
 						"Create a plan with \"dryRun\": true. It is valid for 10 minutes.")
 				.response();
 		}
-		Problem hidden = this.access.refusal(user, plan.parameters());
-		if (hidden != null) {
-			return hidden.response();
+		Problem refusal = this.access.refusal(user, plan.parameters());
+		if (refusal != null) {
+			return refusal.response();
 		}
 		JobRequest request = request(queue, action, new ActionParameters(plan.parameters()), user)
-			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_LIFE)))
+			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_VALIDITY)))
 			.by(nameOf(user), parameters.text("reason"));
 		request.filter()
 			.content()
 			.leaveUndecoded(StringUtils.commaDelimitedListToSet(plan.parameters().get(UNDECODED)));
-		Problem problem = unconfirmed(queue, request, parameters.text("confirm"));
+		Problem problem = checkConfirmation(queue, request, parameters.text("confirm"));
 		if (problem != null) {
 			return problem.response();
 		}
-		this.carriedOut.values().removeIf((other) -> other.expires.isBefore(queue.time().brokerNow()));
-		return this.carriedOut.computeIfAbsent(planId, (id) -> new CarriedOut(plan.expires()))
-			.answer(() -> start(queue, request));
+		this.executions.values().removeIf((other) -> other.expires.isBefore(queue.time().brokerNow()));
+		return this.executions.computeIfAbsent(planId, (id) -> new PlanExecution(plan.expires()))
+			.startOnce(() -> start(queue, request));
 	}
 
 	private WebEndpointResponse<?> start(Queue queue, JobRequest request) {
@@ -295,23 +295,23 @@ public final class DeadLetterActions {
 	 * Starts the job of a plan once, and answers repeated requests with that job. Each
 	 * plan has its own lock, because starting a job calls the broker and listeners.
 	 */
-	private final class CarriedOut {
+	private final class PlanExecution {
 
 		private final Instant expires;
 
 		@GuardedBy("this")
 		private @Nullable String job;
 
-		CarriedOut(Instant expires) {
+		PlanExecution(Instant expires) {
 			this.expires = expires;
 		}
 
-		synchronized WebEndpointResponse<?> answer(Supplier<WebEndpointResponse<?>> start) {
-			String before = this.job;
-			if (before != null) {
-				return DeadLetterActions.this.jobs.find(before)
+		synchronized WebEndpointResponse<?> startOnce(Supplier<WebEndpointResponse<?>> start) {
+			String startedJobId = this.job;
+			if (startedJobId != null) {
+				return DeadLetterActions.this.jobs.find(startedJobId)
 					.<WebEndpointResponse<?>>map(DeadLetterActions::accepted)
-					.orElseGet(() -> forgotten(before));
+					.orElseGet(() -> forgotten(startedJobId));
 			}
 			WebEndpointResponse<?> response = start.get();
 			if (response.getBody() instanceof Started begun) {
@@ -320,10 +320,10 @@ public final class DeadLetterActions {
 			return response;
 		}
 
-		private WebEndpointResponse<?> forgotten(String before) {
+		private WebEndpointResponse<?> forgotten(String startedJobId) {
 			return Problem
 				.of("queue/plan-carried-out", "Plan already executed", 409,
-						"Job '" + before + "' executed this plan and is no longer listed.",
+						"Job '" + startedJobId + "' executed this plan and is no longer listed.",
 						"Create a new plan with \"dryRun\": true.")
 				.response();
 		}

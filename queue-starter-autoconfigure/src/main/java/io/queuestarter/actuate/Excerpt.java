@@ -27,17 +27,17 @@ record Excerpt(@Nullable String text, @Nullable String encoding, boolean truncat
 		return (this.text != null) ? this.text.length() : 0;
 	}
 
-	static Excerpt ofText(String text, int window) {
-		if (text.length() <= window) {
+	static Excerpt ofText(String text, int maxLength) {
+		if (text.length() <= maxLength) {
 			return new Excerpt(text, null, false);
 		}
-		int end = Character.isHighSurrogate(text.charAt(window - 1)) ? window - 1 : window;
+		int end = Character.isHighSurrogate(text.charAt(maxLength - 1)) ? maxLength - 1 : maxLength;
 		return new Excerpt(text.substring(0, end), null, true);
 	}
 
-	static Excerpt ofBytes(byte[] content, int window) {
-		byte[] begin = (content.length <= window) ? content : Arrays.copyOf(content, window);
-		return new Excerpt(Base64.getEncoder().encodeToString(begin), "base64", content.length > window);
+	static Excerpt ofBytes(byte[] content, int maxLength) {
+		byte[] begin = (content.length <= maxLength) ? content : Arrays.copyOf(content, maxLength);
+		return new Excerpt(Base64.getEncoder().encodeToString(begin), "base64", content.length > maxLength);
 	}
 
 	/** Decodes content as UTF-8. Returns null if it is not printable text. */

@@ -36,10 +36,10 @@ record GivenUp(boolean dryRun, int records, boolean complete) {
 	 * Sends the command to all instances and adds up their results. If it cannot be
 	 * stored in Kafka, only this instance dead-letters its records.
 	 */
-	static GivenUp give(Queue queue, Reports reports, String by, String reason) {
+	static GivenUp execute(Queue queue, Reports reports, String by, String reason) {
 		Instant now = queue.time().brokerNow();
-		Command command = new Command(Command.Action.GIVE_UP, "/outage", now, now.plus(GroupCommands.BRIEF), by,
-				reason.substring(0, Math.min(reason.length(), QueueCommands.LONGEST_REASON)));
+		Command command = new Command(Command.Action.GIVE_UP, "/outage", now, now.plus(GroupCommands.SHORT_VALIDITY),
+				by, reason.substring(0, Math.min(reason.length(), QueueCommands.MAX_REASON_LENGTH)));
 		try {
 			Group group = new GroupCommands(reports).askAll(queue, command);
 			return new GivenUp(false, GroupCommands.results(group, command).stream().mapToInt(Integer::intValue).sum(),

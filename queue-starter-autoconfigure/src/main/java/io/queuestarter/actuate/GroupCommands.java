@@ -27,7 +27,7 @@ import io.queuestarter.internal.view.report.Reports;
 record GroupCommands(Reports reports) {
 
 	/** Time in which an instance must find a command for jobs or for an outage. */
-	static final Duration BRIEF = Duration.ofSeconds(15);
+	static final Duration SHORT_VALIDITY = Duration.ofSeconds(15);
 
 	/**
 	 * Waits until each running instance reports that a pause or limit is in force, or
@@ -35,7 +35,7 @@ record GroupCommands(Reports reports) {
 	 * @param command the command that was just stored for the target, or {@code null} if
 	 * it was removed
 	 */
-	CommandResult confirmed(Queue queue, String target, @Nullable Command command) {
+	CommandResult awaitConfirmation(Queue queue, String target, @Nullable Command command) {
 		Predicate<Report> follows = (report) -> report.status().state() == QueueState.STOPPED || report.status()
 			.commands()
 			.inForce()
@@ -57,14 +57,14 @@ record GroupCommands(Reports reports) {
 					: "The only instance that reports follows it.");
 		}
 		return new CommandResult(false, "It is stored, and instances follow within seconds. "
-				+ (late.isEmpty() ? missing(group) : "Not confirmed by " + String.join(", ", late) + "."));
+				+ (late.isEmpty() ? explainMissingAnswer(group) : "Not confirmed by " + String.join(", ", late) + "."));
 	}
 
 	/**
 	 * Says why the answer of an instance may be missing, without the script that a
 	 * problem may end with.
 	 */
-	static String missing(Group group) {
+	static String explainMissingAnswer(Group group) {
 		return (group.problem() != null)
 				? "Other instances cannot confirm it. "
 						+ group.problem().lines().findFirst().orElse("").replaceFirst("(?<=\\.) [^.]*:$", "")

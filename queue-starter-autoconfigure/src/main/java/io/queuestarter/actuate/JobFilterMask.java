@@ -47,15 +47,15 @@ public record JobFilterMask(Supplier<Queues> queues,
 	}
 
 	private JobView masked(JobView job, @Nullable SecurityContext user) {
-		Optional<Contents> contents = this.queues.get()
+		Optional<ContentView> contents = this.queues.get()
 			.find(job.queue())
 			.map((queue) -> this.access.get().contents(queue, user, Integer.MAX_VALUE))
-			.filter(Contents::shown);
+			.filter(ContentView::shown);
 		return job.withContent(
 				(condition, text) -> contents.map((shown) -> masked(shown, condition, text)).orElse(JobView.HIDDEN));
 	}
 
-	private static @Nullable String masked(Contents contents, String condition, String text) {
+	private static @Nullable String masked(ContentView contents, String condition, String text) {
 		if (!condition.equals("header")) {
 			return contents.masked(condition.equals("key") ? "key" : "payload", text);
 		}

@@ -34,29 +34,29 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	 * The headers in which this library and Spring record a letter's origin and failure.
 	 * They are shown to every user, unless they may quote the payload.
 	 */
-	private static final Pattern STORY = Pattern
+	private static final Pattern HISTORY_HEADER = Pattern
 		.compile("(kafka_queue-|kafka_dlt-|kafka_original-|kafka_(key-)?exception-|retry_topic-).*");
 
 	/**
 	 * The history headers with an exception's message or stack trace, which may quote the
 	 * payload.
 	 */
-	private static final Pattern QUOTING = Pattern.compile(".*-(message|stacktrace)");
+	private static final Pattern QUOTING_HEADER = Pattern.compile(".*-(message|stacktrace)");
 
 	/** The history headers that hold a binary int or long. */
-	private static final Pattern NUMBER = Pattern
+	private static final Pattern NUMERIC_HEADER = Pattern
 		.compile("kafka_(dlt-)?original-(partition|offset|timestamp)|retry_topic-attempts");
 
 	/**
 	 * All headers of a letter together may be this many times as long as a single shown
 	 * value. Further headers are omitted.
 	 */
-	private static final int HEADERS = 16;
+	private static final int HEADERS_LENGTH_FACTOR = 16;
 
 	/** Finds the trace id in a W3C {@code traceparent} header. */
 	private static final Pattern TRACE = Pattern.compile("[0-9a-f]{2}-([0-9a-f]{32})-.*");
 
-	private final Contents contents;
+	private final ContentView contents;
 
 	private final ContextRules rules;
 
@@ -65,7 +65,7 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	 * @param contents hides and masks what the user may not see
 	 * @param rules determine the lane of a record
 	 */
-	LetterRenderer(Contents contents, ContextRules rules) {
+	LetterRenderer(ContentView contents, ContextRules rules) {
 		this.contents = contents;
 		this.rules = rules;
 	}
@@ -83,18 +83,18 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 		Excerpt payload = keep(parts, shown.payload());
 		Excerpt message = keep(parts, message(letter.message()));
 		List<HeaderDetail> headers = new ArrayList<>();
-		int room = HEADERS * this.contents.window();
+		int remainingLength = HEADERS_LENGTH_FACTOR * this.contents.maxLength();
 		int omitted = 0;
 		for (Header header : record.headers()) {
-			room -= header.key().length();
-			if (room < 0) {
+			remainingLength -= header.key().length();
+			if (remainingLength < 0) {
 				omitted++;
 				continue;
 			}
 			Excerpt value = keep(parts, header(header.key(), header.value()));
-			room -= value.length();
+			remainingLength -= value.length();
 			headers.add(new HeaderDetail(header.key(), value.text(), value.encoding(),
-					STORY.matcher(header.key()).matches()));
+					HISTORY_HEADER.matcher(header.key()).matches()));
 		}
 		boolean hidden = payload == Excerpt.HIDDEN;
 		return new LetterDetail(record.topic(), record.partition() + "@" + record.offset(), letter.timestamp(),
@@ -123,7 +123,7 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 		if (root == null || !mayShow(root.type())) {
 			return null;
 		}
-		String text = (root.message() != null) ? inTrace(root.message()) : null;
+		String text = (root.message() != null) ? maskedAsStackTrace(root.message()) : null;
 		return new Thrown(root.type(), null, message(text).text());
 	}
 
@@ -134,13 +134,13 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	 * masks.
 	 */
 	private boolean mayShow(String type) {
-		return (type.equals(message(type).text()) && type.equals(inTrace(type)))
+		return (type.equals(message(type).text()) && type.equals(maskedAsStackTrace(type)))
 				|| new ClassPathResource(ClassUtils.convertClassNameToResourcePath(type) + ClassUtils.CLASS_FILE_SUFFIX)
 					.exists();
 	}
 
-	private @Nullable String inTrace(String text) {
-		return this.contents.whole().of("header:" + KafkaHeaders.DLT_EXCEPTION_STACKTRACE, text).text();
+	private @Nullable String maskedAsStackTrace(String text) {
+		return this.contents.untruncated().of("header:" + KafkaHeaders.DLT_EXCEPTION_STACKTRACE, text).text();
 	}
 
 	private static Excerpt keep(List<Excerpt> parts, Excerpt part) {
@@ -157,7 +157,7 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	}
 
 	private Excerpt header(String name, byte @Nullable [] value) {
-		if (value != null && STORY.matcher(name).matches() && QUOTING.matcher(name).matches()) {
+		if (value != null && HISTORY_HEADER.matcher(name).matches() && QUOTING_HEADER.matcher(name).matches()) {
 			// These headers repeat the exception's message, so its masks apply, too.
 			String text = Excerpt.textOf(value);
 			if (text != null) {
@@ -165,17 +165,17 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 				return (masked != null) ? this.contents.of("header:" + name, masked) : Excerpt.HIDDEN;
 			}
 		}
-		if (value == null || !STORY.matcher(name).matches() || QUOTING.matcher(name).matches()) {
+		if (value == null || !HISTORY_HEADER.matcher(name).matches() || QUOTING_HEADER.matcher(name).matches()) {
 			return this.contents.of("header:" + name, value);
 		}
-		if (NUMBER.matcher(name).matches() && (value.length == Integer.BYTES || value.length == Long.BYTES)) {
+		if (NUMERIC_HEADER.matcher(name).matches() && (value.length == Integer.BYTES || value.length == Long.BYTES)) {
 			ByteBuffer number = ByteBuffer.wrap(value);
 			return new Excerpt(Long.toString((value.length == Long.BYTES) ? number.getLong() : number.getInt()), null,
 					false);
 		}
 		String text = Excerpt.textOf(value);
-		return (text != null) ? Excerpt.ofText(text, this.contents.window())
-				: Excerpt.ofBytes(value, this.contents.window());
+		return (text != null) ? Excerpt.ofText(text, this.contents.maxLength())
+				: Excerpt.ofBytes(value, this.contents.maxLength());
 	}
 
 	private static @Nullable String traceId(ConsumerRecord<byte[], byte[]> record) {

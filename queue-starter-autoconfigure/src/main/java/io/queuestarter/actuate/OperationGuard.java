@@ -48,7 +48,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 	 * Parameters that may be omitted, but not be blank. An empty variable in a script
 	 * must not make a command apply to the whole queue, or for ever.
 	 */
-	private static final Set<String> NARROWING = Set.of("target", "duration");
+	private static final Set<String> NON_BLANK_PARAMETERS = Set.of("target", "duration");
 
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
@@ -86,8 +86,8 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		@Override
 		public @Nullable Object invoke(InvocationContext context) {
 			boolean web = context.canResolve(WebServerNamespace.class);
-			Problem problem = web ? examinePath(context.getArguments()) : null;
-			problem = (problem != null) ? problem : examine(context.getArguments(), web);
+			Problem problem = web ? checkPath(context.getArguments()) : null;
+			problem = (problem != null) ? problem : checkParameters(context.getArguments(), web);
 			Object result = (problem != null) ? problem.response() : answer(context);
 			return (!web && result instanceof WebEndpointResponse<?> response) ? response.getBody() : result;
 		}
@@ -116,7 +116,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 			}
 		}
 
-		private @Nullable Problem examinePath(Map<String, ? extends @Nullable Object> arguments) {
+		private @Nullable Problem checkPath(Map<String, ? extends @Nullable Object> arguments) {
 			List<String> path = RequestPath.segments(arguments);
 			int first = path.size() - this.selectors.size();
 			for (int index = 0; first >= 0 && index < this.selectors.size(); index++) {
@@ -136,7 +136,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		 * web requests, because JMX passes all parameters of an operation, with null or
 		 * empty text for missing ones.
 		 */
-		private @Nullable Problem examine(Map<String, ? extends @Nullable Object> arguments, boolean web) {
+		private @Nullable Problem checkParameters(Map<String, ? extends @Nullable Object> arguments, boolean web) {
 			for (Map.Entry<String, ? extends @Nullable Object> argument : arguments.entrySet()) {
 				if (argument.getValue() == null || argument.getKey().equals(RequestPath.PARAMETER)) {
 					continue;
@@ -147,8 +147,8 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 				if (argument.getValue() instanceof Collection<?> values) {
 					return Problem.invalidParameter(argument.getKey(), values.toString(), List.of("one value"));
 				}
-				if (web && NARROWING.contains(argument.getKey()) && argument.getValue() instanceof String text
-						&& text.trim().isBlank()) {
+				if (web && NON_BLANK_PARAMETERS.contains(argument.getKey())
+						&& argument.getValue() instanceof String text && text.trim().isBlank()) {
 					return Problem.invalidParameter(argument.getKey(), text,
 							List.of("a value; omit the parameter if it does not apply"));
 				}

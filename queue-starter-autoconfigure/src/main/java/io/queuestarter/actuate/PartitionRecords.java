@@ -34,9 +34,9 @@ import io.queuestarter.internal.view.search.DecodedContent;
 public record PartitionRecords(String partition, long committed, long next, long end, List<OpenRecords.Cell> cells,
 		List<UnfinishedRecord> records, long unfinished, String instance, String age, boolean silent) {
 
-	private static final int MOST_RECORDS = 50;
+	private static final int MAX_RECORDS = 50;
 
-	static @Nullable PartitionRecords of(Queue queue, String partition, Contents contents, Group group) {
+	static @Nullable PartitionRecords of(Queue queue, String partition, ContentView contents, Group group) {
 		OpenRecords open = queue.records()
 			.stream()
 			.filter((records) -> records.partition().toString().equals(partition))
@@ -48,18 +48,18 @@ public record PartitionRecords(String partition, long committed, long next, long
 			.findAny()
 			.orElse(null);
 		if (open == null || view == null) {
-			return reported(group, group.partitions().get(partition));
+			return fromReport(group, group.partitions().get(partition));
 		}
 		// Decode nothing while a record of the partition is suspected of killing the
 		// process.
 		contents.reader().leaveOut((record) -> open.hasSuspects());
 		long from = (view.committed() >= 0) ? view.committed() : view.watermark();
 		return new PartitionRecords(partition, from, view.next(), view.end(), open.cells(from, view.next()),
-				open.first(MOST_RECORDS).stream().map((record) -> UnfinishedRecord.of(record, contents)).toList(),
+				open.first(MAX_RECORDS).stream().map((record) -> UnfinishedRecord.of(record, contents)).toList(),
 				view.unfinished(), group.nameOf(group.reports().get(0)), Duration.ZERO.toString(), false);
 	}
 
-	private static @Nullable PartitionRecords reported(Group group, Group.@Nullable Owned owned) {
+	private static @Nullable PartitionRecords fromReport(Group group, Group.@Nullable Owned owned) {
 		if (owned == null) {
 			return null;
 		}
@@ -81,7 +81,7 @@ public record PartitionRecords(String partition, long committed, long next, long
 	public record UnfinishedRecord(RecordDetail detail, @Nullable String key, @Nullable String payload,
 			@Nullable DecodedContent decoded) {
 
-		static UnfinishedRecord of(OpenRecord open, Contents contents) {
+		static UnfinishedRecord of(OpenRecord open, ContentView contents) {
 			ShownRecord shown = ShownRecord.of(open.record(), contents);
 			return new UnfinishedRecord(RecordDetail.of(open, Integer.MAX_VALUE), shown.key().text(),
 					shown.payload().text(), shown.decoded());

@@ -28,15 +28,15 @@ public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask>
 		Set<String> keyLookupRoles) {
 
 	/** Creates a view of a queue's records for one user. */
-	Contents contents(Queue queue, @Nullable SecurityContext user, int window) {
-		return new Contents(queue.id(), isShownTo(user), this.masks, window, new ContentReader(queue));
+	ContentView contents(Queue queue, @Nullable SecurityContext user, int maxLength) {
+		return new ContentView(queue.id(), isShownTo(user), this.masks, maxLength, new ContentReader(queue));
 	}
 
 	boolean isShownTo(@Nullable SecurityContext user) {
 		return user != null && this.show.isShown(user, this.roles);
 	}
 
-	boolean findsKeys(@Nullable SecurityContext user) {
+	boolean maySearchKeys(@Nullable SecurityContext user) {
 		return isShownTo(user) || (user != null && this.keyLookup.isShown(user, this.keyLookupRoles));
 	}
 
@@ -45,12 +45,12 @@ public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask>
 	 * would reveal it. Returns null if all conditions are allowed.
 	 */
 	@Nullable Problem refusal(@Nullable SecurityContext user, Map<String, String> conditions) {
-		boolean revealing = (StringUtils.hasText(conditions.get("key")) && !findsKeys(user))
+		boolean revealing = (StringUtils.hasText(conditions.get("key")) && !maySearchKeys(user))
 				|| StringUtils.hasText(conditions.get("contains"))
 				|| conditions.getOrDefault("header", "").contains("=");
 		return (!revealing || isShownTo(user)) ? null : Problem.of("queue/payloads-hidden", "Payloads are hidden", 403,
 				"You may not see keys, headers and payloads, so you cannot search them by "
-						+ (findsKeys(user) ? "" : "'key', ") + "'header' or 'contains'.",
+						+ (maySearchKeys(user) ? "" : "'key', ") + "'header' or 'contains'.",
 				"See kafka-queue.dlq.show-payloads and kafka-queue.dlq.key-lookup. A header's name alone is allowed, such as header=tenant.");
 	}
 

@@ -51,7 +51,7 @@ public final class QueueAudit implements JobListener {
 		publish("QUEUE_JOB_ENDED", job.by(), job);
 	}
 
-	void gaveUp(String queue, int records, String by, @Nullable String reason) {
+	void publishGiveUp(String queue, int records, String by, @Nullable String reason) {
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("queue", queue);
 		data.put("records", records);
@@ -59,7 +59,7 @@ public final class QueueAudit implements JobListener {
 		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent(by, "QUEUE_GIVEN_UP", data)));
 	}
 
-	void commanded(String type, String queue, String target, String by, @Nullable String reason,
+	void publishCommand(String type, String queue, String target, String by, @Nullable String reason,
 			@Nullable String duration) {
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("queue", queue);
@@ -73,7 +73,7 @@ public final class QueueAudit implements JobListener {
 	 * Publishes the change of a limit. A null value means that the configured limit
 	 * applies again.
 	 */
-	void limited(String queue, String setting, @Nullable String value, QueueCommands.Request request) {
+	void publishLimitChange(String queue, String setting, @Nullable String value, QueueCommands.Request request) {
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("queue", queue);
 		data.put("setting", setting);

@@ -42,14 +42,14 @@ import io.queuestarter.internal.view.report.Group;
  * confirm it. Each command is audited.
  *
  * @param audit publishes the audit events
- * @param group sends commands to the instances of the consumer group, and waits for their
- * confirmations
+ * @param groupCommands sends commands to the instances of the consumer group, and waits
+ * for their confirmations
  */
-record QueueCommands(QueueAudit audit, GroupCommands group) {
+record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 
 	private static final String RESUME = "resume";
 
-	private static final String MOVED = " If it has moved to another topic, it may still run; endpoint queuesearch finds it."
+	private static final String MOVED_HINT = " If it has moved to another topic, it may still run; endpoint queuesearch finds it."
 			+ " If a job is merging its dead letter, cancel that job at endpoint queuejobs, and then purge or merge the letter.";
 
 	/** The value that resets a limit to its configured value. */
@@ -66,30 +66,30 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	 * Maximum length of a reason. Commands are stored as commit metadata, whose size the
 	 * broker limits.
 	 */
-	static final int LONGEST_REASON = 300;
+	static final int MAX_REASON_LENGTH = 300;
 
 	/** Time in which the instance that has the record must carry out the command. */
-	private static final Duration RECORD_LIFE = Duration.ofMinutes(1);
+	private static final Duration RECORD_COMMAND_VALIDITY = Duration.ofMinutes(1);
 
 	/**
 	 * Checks and executes an action other than the change of a limit.
 	 * @param name name of the action, such as {@code pause}
 	 * @param answer makes the body of the response
 	 */
-	WebEndpointResponse<?> give(Queue queue, @Nullable String name, Request request,
+	WebEndpointResponse<?> execute(Queue queue, @Nullable String name, Request request,
 			Function<CommandResult, Object> answer) {
-		String place = request.place();
+		String target = request.targetOrEmpty();
 		if (RESUME.equals(name)) {
-			if (!isInForce(QueueControl.of(queue).commands().pauses(), place)) {
-				requirePlace(queue, place);
+			if (!isInForce(QueueControl.of(queue).commands().pauses(), target)) {
+				requirePauseTarget(queue, target);
 			}
-			audited(() -> QueueControl.of(queue).commands().resume(place), () -> this.audit.commanded("QUEUE_RESUMED",
-					queue.id(), place, request.by(), request.reason(), null));
-			CommandResult result = this.group.confirmed(queue, place, null);
-			String rest = queue.pausesAndLimits().container().targets().isEmpty() ? ""
+			audited(() -> QueueControl.of(queue).commands().resume(target), () -> this.audit
+				.publishCommand("QUEUE_RESUMED", queue.id(), target, request.by(), request.reason(), null));
+			CommandResult result = this.groupCommands.awaitConfirmation(queue, target, null);
+			String containerHint = queue.pausesAndLimits().container().targets().isEmpty() ? ""
 					: " The application still pauses its listener container.";
 			return new WebEndpointResponse<>(
-					answer.apply(new CommandResult(result.carriedOut(), result.detail() + rest)));
+					answer.apply(new CommandResult(result.carriedOut(), result.detail() + containerHint)));
 		}
 		Action action = OFFERED.stream()
 			.filter((each) -> each.id().equals(name))
@@ -98,64 +98,68 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		String reason = request.requiredReason();
 		Instant now = queue.time().brokerNow();
 		if (action == Action.END_SEARCH) {
-			return new WebEndpointResponse<>(answer.apply(onAll(queue, request.brief(action, Command.SEARCH, now),
-					"QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d.")));
+			return new WebEndpointResponse<>(
+					answer.apply(executeOnAllInstances(queue, request.shortLivedCommand(action, Command.SEARCH, now),
+							"QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d.")));
 		}
 		if (action == Action.RETRY_ALL) {
 			request.requireWholeQueue();
-			return new WebEndpointResponse<>(
-					answer.apply(onAll(queue, RetryAll.command(queue, request.by(), reason), "QUEUE_ALL_RETRIED",
-							"Records in memory whose delay has ended: %d. Those that wait in Kafka follow.")));
+			return new WebEndpointResponse<>(answer
+				.apply(executeOnAllInstances(queue, RetryAll.command(queue, request.by(), reason), "QUEUE_ALL_RETRIED",
+						"Records in memory whose delay has ended: %d. Those that wait in Kafka follow.")));
 		}
 		if (action != Action.PAUSE) {
-			return onRecord(queue, new Command(action, place, now, now.plus(RECORD_LIFE), request.by(), reason),
-					answer);
+			return executeOnRecord(queue,
+					new Command(action, target, now, now.plus(RECORD_COMMAND_VALIDITY), request.by(), reason), answer);
 		}
-		Command pause = new Command(action, place, now, end(now, request.duration()), request.by(), reason);
-		requirePlace(queue, place);
-		audited(() -> QueueControl.of(queue).commands().give(pause), () -> this.audit.commanded("QUEUE_PAUSED",
-				queue.id(), place, request.by(), reason, request.duration()));
-		return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, pause)));
+		Command pause = new Command(action, target, now, expiryOf(now, request.duration()), request.by(), reason);
+		requirePauseTarget(queue, target);
+		audited(() -> QueueControl.of(queue).commands().give(pause), () -> this.audit.publishCommand("QUEUE_PAUSED",
+				queue.id(), target, request.by(), reason, request.duration()));
+		return new WebEndpointResponse<>(answer.apply(this.groupCommands.awaitConfirmation(queue, target, pause)));
 	}
 
 	/**
 	 * Sends a command that each instance carries out once.
 	 * @param summary format of the response, with {@code %d} for the sum of their results
 	 */
-	private CommandResult onAll(Queue queue, Command command, String eventType, String summary) {
-		Runnable event = () -> this.audit.commanded(eventType, queue.id(), "", command.by(), command.reason(), null);
-		Group asked = auditedIfUnconfirmed(() -> this.group.askAll(queue, command), event);
+	private CommandResult executeOnAllInstances(Queue queue, Command command, String eventType, String summary) {
+		Runnable event = () -> this.audit.publishCommand(eventType, queue.id(), "", command.by(), command.reason(),
+				null);
+		Group asked = auditedIfUnconfirmed(() -> this.groupCommands.askAll(queue, command), event);
 		event.run();
 		boolean isComplete = asked.isComplete() && GroupCommands.haveAnswered(asked, command);
 		return new CommandResult(isComplete,
 				String.format(Locale.ROOT, summary,
 						GroupCommands.results(asked, command).stream().mapToInt(Integer::intValue).sum())
-						+ (isComplete ? "" : " " + GroupCommands.missing(asked)));
+						+ (isComplete ? "" : " " + GroupCommands.explainMissingAnswer(asked)));
 	}
 
 	/**
 	 * Sends a command for one record, and waits for the owner of its partition. The owner
 	 * reports the number of affected records, so 1 means success.
 	 */
-	private WebEndpointResponse<?> onRecord(Queue queue, Command command, Function<CommandResult, Object> answer) {
-		Problem problem = examine(queue, command);
+	private WebEndpointResponse<?> executeOnRecord(Queue queue, Command command,
+			Function<CommandResult, Object> answer) {
+		Problem problem = checkRecordCommand(queue, command);
 		if (problem != null) {
 			return problem.response();
 		}
-		Runnable event = () -> this.audit.commanded("QUEUE_" + command.action().past(), queue.id(), command.target(),
-				command.by(), command.reason(), null);
-		Group asked = auditedIfUnconfirmed(() -> this.group.askOne(queue, command), event);
+		Runnable event = () -> this.audit.publishCommand("QUEUE_" + command.action().past(), queue.id(),
+				command.target(), command.by(), command.reason(), null);
+		Group asked = auditedIfUnconfirmed(() -> this.groupCommands.askOne(queue, command), event);
 		List<Integer> results = GroupCommands.results(asked, command);
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.
 			QueueControl.of(queue).commands().resume(command.target());
-			return noSuchRecord(command, "It is finished or has left this partition." + MOVED).response();
+			return noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT).response();
 		}
 		event.run();
 		return results.isEmpty()
-				? new WebEndpointResponse<>(answer.apply(new CommandResult(false,
-						"It is stored for a minute, for the instance that has the record. "
-								+ GroupCommands.missing(asked))),
+				? new WebEndpointResponse<>(
+						answer.apply(new CommandResult(false,
+								"It is stored for a minute, for the instance that has the record. "
+										+ GroupCommands.explainMissingAnswer(asked))),
 						(asked.problem() != null) ? 200 : 202)
 				: new WebEndpointResponse<>(
 						answer.apply(new CommandResult(true, "The instance that has the record has carried it out.")));
@@ -202,25 +206,27 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 		List<String> lanes = setting.isForLanes() ? queue.servedLanes().stream().map(QueueLane::name).toList()
 				: List.of();
-		String target = setting.target(request.place());
+		String target = setting.target(request.targetOrEmpty());
 		String text = (value != null) ? value.trim() : "";
-		boolean ends = text.equalsIgnoreCase(CONFIGURED)
+		boolean isReset = text.equalsIgnoreCase(CONFIGURED)
 				&& isInForce(QueueControl.of(queue).commands().limits(), target);
-		if (!request.place().isEmpty() && !lanes.contains(request.place()) && !ends) {
-			throw new InvalidParameterException("target", request.place(),
+		if (!request.targetOrEmpty().isEmpty() && !lanes.contains(request.targetOrEmpty()) && !isReset) {
+			throw new InvalidParameterException("target", request.targetOrEmpty(),
 					Stream.concat(Stream.of("none, for the whole queue"), lanes.stream()).toList());
 		}
 		Instant now = queue.time().brokerNow();
-		Command change = text.equalsIgnoreCase(CONFIGURED) ? null : new Command(Action.LIMIT, target, now,
-				end(now, request.duration()), request.by(), request.requiredReason(), stored(queue, setting, text));
-		if (change != null && setting == LiveSetting.RATE && sharesRate(queue, request.place())) {
-			throw new InvalidParameterException("target", request.place(), List
+		Command change = text.equalsIgnoreCase(CONFIGURED) ? null
+				: new Command(Action.LIMIT, target, now, expiryOf(now, request.duration()), request.by(),
+						request.requiredReason(), toStoredValue(queue, setting, text));
+		if (change != null && setting == LiveSetting.RATE && sharesRate(queue, request.targetOrEmpty())) {
+			throw new InvalidParameterException("target", request.targetOrEmpty(), List
 				.of("none, or a lane with a rate of its own; this lane shares the rate of the queue, and would add to it"));
 		}
 		audited((change != null) ? () -> QueueControl.of(queue).commands().give(change)
 				: () -> QueueControl.of(queue).commands().resume(target),
-				() -> this.audit.limited(queue.id(), setting.id(), (change != null) ? change.value() : null, request));
-		return this.group.confirmed(queue, target, change);
+				() -> this.audit.publishLimitChange(queue.id(), setting.id(), (change != null) ? change.value() : null,
+						request));
+		return this.groupCommands.awaitConfirmation(queue, target, change);
 	}
 
 	/**
@@ -242,7 +248,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	}
 
 	/** Checks the typed value of a limit, and returns the form in which it is stored. */
-	private static String stored(Queue queue, LiveSetting setting, String text) {
+	private static String toStoredValue(Queue queue, LiveSetting setting, String text) {
 		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)on|true")) {
 			return queue.settings().properties().freshFirst().age().toString();
 		}
@@ -261,10 +267,10 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	}
 
 	/** Returns what {@link #limit} would store for a value, and changes nothing. */
-	static String understood(Queue queue, String name, @Nullable String value) {
+	static String previewValue(Queue queue, String name, @Nullable String value) {
 		LiveSetting setting = settingOf(name);
 		String text = (value != null) ? value.trim() : "";
-		return text.equalsIgnoreCase(CONFIGURED) ? CONFIGURED : stored(queue, setting, text);
+		return text.equalsIgnoreCase(CONFIGURED) ? CONFIGURED : toStoredValue(queue, setting, text);
 	}
 
 	private static LiveSetting settingOf(String name) {
@@ -276,20 +282,20 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	}
 
 	/** Requires a lane or partition of the queue, or no target. */
-	private static void requirePlace(Queue queue, String place) {
+	private static void requirePauseTarget(Queue queue, String target) {
 		List<String> lanes = queue.servedLanes().stream().map(QueueLane::name).toList();
-		TopicPartition partition = Command.partitionOf(place);
-		boolean isOwn = partition != null && partition.toString().equals(place) && place.matches("[\\w.-]+")
+		TopicPartition partition = Command.partitionOf(target);
+		boolean isOwn = partition != null && partition.toString().equals(target) && target.matches("[\\w.-]+")
 				&& reads(queue, partition);
 		// Ask the cluster only about a partition beyond the known ones, which may be
 		// new.
 		boolean isMissing = isOwn && partition != null
 				&& partition.partition() >= queue.sourcePartitions()
 					.getOrDefault(partition.topic(), queue.topics().hasPattern() ? 0 : Integer.MAX_VALUE)
-				&& !isInForce(QueueControl.of(queue).commands().pauses(), place)
+				&& !isInForce(QueueControl.of(queue).commands().pauses(), target)
 				&& !queue.cluster().topics().state(partition.topic()).partitions().contains(partition);
-		if (!place.isEmpty() && (!isOwn || isMissing) && !lanes.contains(place)) {
-			throw new InvalidParameterException("target", place,
+		if (!target.isEmpty() && (!isOwn || isMissing) && !lanes.contains(target)) {
+			throw new InvalidParameterException("target", target,
 					Stream
 						.concat(Stream.of("none, for the whole queue"),
 								Stream
@@ -313,7 +319,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	 * Returns a problem if a command's record is known not to be waiting or running;
 	 * otherwise null. A command must never wait for a record that is still to come.
 	 */
-	private @Nullable Problem examine(Queue queue, Command command) {
+	private @Nullable Problem checkRecordCommand(Queue queue, Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
 		if (partition == null || !command.target().matches(".+@\\d{1,18}") || !reads(queue, partition)) {
 			throw new InvalidParameterException("target", command.target(), List.of("a record, such as trips-0@1042"));
@@ -325,7 +331,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		for (OpenRecords records : queue.records()) {
 			if (records.partition().equals(partition)) {
 				return (records.find(command.offset()) != null) ? null : noSuchRecord(command,
-						"It is finished, has left this partition, or was not read yet." + MOVED);
+						"It is finished, has left this partition, or was not read yet." + MOVED_HINT);
 			}
 		}
 		// This instance does not have the partition, so use the end offset, the owner's
@@ -339,14 +345,14 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			return noSuchRecord(command,
 					"It does not exist yet; the next record of the partition gets offset " + end + ".");
 		}
-		Group.Owned owner = this.group.reports().of(queue).partitions().get(partition.toString());
+		Group.Owned owner = this.groupCommands.reports().of(queue).partitions().get(partition.toString());
 		if (owner != null && owner.report().isFresh() && owner.status().next() > owner.status().committed()
 				&& !owner.status().isPolled(command.offset())) {
 			return noSuchRecord(command, "It was not read yet.");
 		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
 		return (commit != null && command.offset() < commit.offset())
-				? noSuchRecord(command, "It is finished or has left this partition." + MOVED) : null;
+				? noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT) : null;
 	}
 
 	private static Problem noSuchRecord(Command command, String hint) {
@@ -354,7 +360,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 				"No record " + command.target() + " is waiting or running.", hint);
 	}
 
-	private static @Nullable Instant end(Instant now, @Nullable String duration) {
+	private static @Nullable Instant expiryOf(Instant now, @Nullable String duration) {
 		if (!StringUtils.hasText(duration)) {
 			return null;
 		}
@@ -380,26 +386,26 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	 */
 	record Request(@Nullable String target, @Nullable String duration, @Nullable String reason, String by) {
 
-		String place() {
+		String targetOrEmpty() {
 			return (this.target != null) ? this.target.trim() : "";
 		}
 
 		/** Creates a command for the whole queue that expires after a few seconds. */
-		Command brief(Action action, String name, Instant now) {
+		Command shortLivedCommand(Action action, String name, Instant now) {
 			requireWholeQueue();
-			return new Command(action, name, now, now.plus(GroupCommands.BRIEF), this.by, requiredReason());
+			return new Command(action, name, now, now.plus(GroupCommands.SHORT_VALIDITY), this.by, requiredReason());
 		}
 
 		void requireWholeQueue() {
-			if (!place().isEmpty()) {
-				throw new InvalidParameterException("target", place(), List.of("none, for the whole queue"));
+			if (!targetOrEmpty().isEmpty()) {
+				throw new InvalidParameterException("target", targetOrEmpty(), List.of("none, for the whole queue"));
 			}
 		}
 
 		String requiredReason() {
-			if (!StringUtils.hasText(this.reason) || this.reason.length() > LONGEST_REASON) {
+			if (!StringUtils.hasText(this.reason) || this.reason.length() > MAX_REASON_LENGTH) {
 				throw new InvalidParameterException("reason", (this.reason != null) ? this.reason : "",
-						List.of("a text of up to " + LONGEST_REASON + " characters"));
+						List.of("a text of up to " + MAX_REASON_LENGTH + " characters"));
 			}
 			return this.reason;
 		}

@@ -45,10 +45,10 @@ import io.queuestarter.internal.view.search.RecordStatus;
 public class QueueDlqEndpoint {
 
 	/** Maximum length of a key, payload or header in the results of a search. */
-	private static final int SHORT = 1024;
+	private static final int MAX_LENGTH_IN_LIST = 1024;
 
 	/** Maximum length of a key, payload or header when a single letter is shown. */
-	private static final int LONG = 64 * 1024;
+	private static final int MAX_LENGTH_IN_DETAIL = 64 * 1024;
 
 	private final Queues queues;
 
@@ -123,21 +123,21 @@ public class QueueDlqEndpoint {
 			@Nullable String lane, @Nullable String resolved, @Nullable String limit, @Nullable String cursor,
 			SecurityContext securityContext) {
 		return withLetters(id, (queue) -> {
-			Map<String, String> conditions = named("exception", exception, "reason", reason, "header", header, "key",
-					key, "contains", contains, "topic", known(queue, topic), "partition", partition, "offsets", offsets,
-					"from", from, "to", to, "lane", lane);
-			Problem hidden = this.access.refusal(securityContext, conditions);
-			if (hidden != null) {
-				return hidden.response();
+			Map<String, String> conditions = parameterMap("exception", exception, "reason", reason, "header", header,
+					"key", key, "contains", contains, "topic", checkedTopic(queue, topic), "partition", partition,
+					"offsets", offsets, "from", from, "to", to, "lane", lane);
+			Problem refusal = this.access.refusal(securityContext, conditions);
+			if (refusal != null) {
+				return refusal.response();
 			}
-			Contents contents = this.access.contents(queue, securityContext, SHORT);
+			ContentView contents = this.access.contents(queue, securityContext, MAX_LENGTH_IN_LIST);
 			ContentSearch content = contents.newSearch();
 			LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue), content);
-			LetterSearch search = new LetterSearch(filter, includes(resolved), pageSize(limit),
-					SearchProgress.withoutMark(given(cursor)));
+			LetterSearch search = new LetterSearch(filter, includesResolved(resolved), pageSize(limit),
+					SearchProgress.withoutMark(trimToNull(cursor)));
 			LetterPage<LetterDetail> page = this.browser.search(LetterSource.of(queue), search,
 					new LetterRenderer(contents, rulesOf(queue)));
-			SearchProgress progress = SearchProgress.of(given(cursor), page.nextCursor(), content);
+			SearchProgress progress = SearchProgress.of(trimToNull(cursor), page.nextCursor(), content);
 			return new WebEndpointResponse<>(
 					new Found(filter.understood(), page.records(), page.scanned(), page.records().size(),
 							progress.isComplete(), progress.nextCursor(), page.stoppedBy().tag(), progress.gaps()));
@@ -157,7 +157,7 @@ public class QueueDlqEndpoint {
 	public WebEndpointResponse<?> find(@Selector String id, @Selector String partition, @Selector String offset,
 			@Nullable String topic, SecurityContext securityContext) {
 		return withLetters(id, (queue) -> {
-			String chosen = known(queue, topic);
+			String chosen = checkedTopic(queue, topic);
 			Set<String> topics = new TreeSet<>(queue.topics().deadLetters());
 			if (chosen == null && topics.size() != 1) {
 				return new Problem("queue/ambiguous-topic", "Topic is ambiguous", 400,
@@ -165,15 +165,15 @@ public class QueueDlqEndpoint {
 						"Choose one with parameter 'topic'.", List.copyOf(topics))
 					.response();
 			}
-			TopicPartition place = new TopicPartition((chosen != null) ? chosen : topics.iterator().next(),
+			TopicPartition topicPartition = new TopicPartition((chosen != null) ? chosen : topics.iterator().next(),
 					(int) number("partition", partition, 9));
 			Optional<LetterDetail> letter = this.browser
-				.find(LetterSource.of(queue), place, number("offset", offset, 18), Map::entry)
+				.find(LetterSource.of(queue), topicPartition, number("offset", offset, 18), Map::entry)
 				.map((found) -> withOutcome(queue, found.getKey(), found.getValue(), securityContext));
 			return letter.<WebEndpointResponse<?>>map(WebEndpointResponse::new)
 				.orElseGet(() -> Problem
 					.of("queue/no-record", "No such dead letter", 404,
-							"There is no dead letter at " + place + "@" + offset
+							"There is no dead letter at " + topicPartition + "@" + offset
 									+ ". It may have expired, or belong to another queue.",
 							null)
 					.response());
@@ -218,16 +218,16 @@ public class QueueDlqEndpoint {
 			@Nullable String key, @Nullable String contains, @Nullable String topic, @Nullable String partition,
 			@Nullable String offsets, @Nullable String from, @Nullable String to, @Nullable String lane,
 			@Nullable SecurityContext securityContext) {
-		Map<String, String> parameters = named("action", action, "dryRun", dryRun, "planId", planId, "target", target,
-				"rate", rate, "max", max, "value", value, "headers", headers, "reason", reason, "confirm", confirm,
-				"exception", exception, "deadLetterReason", deadLetterReason, "header", header, "key", key, "contains",
-				contains, "topic", topic, "partition", partition, "offsets", offsets, "from", from, "to", to, "lane",
-				lane);
+		Map<String, String> parameters = parameterMap("action", action, "dryRun", dryRun, "planId", planId, "target",
+				target, "rate", rate, "max", max, "value", value, "headers", headers, "reason", reason, "confirm",
+				confirm, "exception", exception, "deadLetterReason", deadLetterReason, "header", header, "key", key,
+				"contains", contains, "topic", topic, "partition", partition, "offsets", offsets, "from", from, "to",
+				to, "lane", lane);
 		return withLetters(id, (queue) -> this.actions.act(queue, parameters, securityContext));
 	}
 
 	/** Map of alternating names and values, without null values. */
-	static Map<String, String> named(@Nullable String... parts) {
+	static Map<String, String> parameterMap(@Nullable String... parts) {
 		Map<String, String> named = new HashMap<>();
 		for (int i = 0; i < parts.length; i += 2) {
 			String value = parts[i + 1];
@@ -261,16 +261,16 @@ public class QueueDlqEndpoint {
 	private LetterDetail withOutcome(Queue queue, DeadLetter letter, boolean isResolved, SecurityContext user) {
 		Origin origin = Origin.written(letter.record());
 		RecordStatus.State state = isResolved ? RecordStatus.State.RESOLVED : RecordStatus.State.DEAD_LETTERED;
-		return new LetterRenderer(this.access.contents(queue, user, LONG), rulesOf(queue)).of(letter, isResolved,
-				this.outcomes.of(queue, Map.of(origin, state)).get(origin));
+		return new LetterRenderer(this.access.contents(queue, user, MAX_LENGTH_IN_DETAIL), rulesOf(queue)).of(letter,
+				isResolved, this.outcomes.of(queue, Map.of(origin, state)).get(origin));
 	}
 
 	private static ContextRules rulesOf(Queue queue) {
 		return queue.settings().lanes().rules();
 	}
 
-	private static @Nullable String known(Queue queue, @Nullable String topic) {
-		String chosen = given(topic);
+	private static @Nullable String checkedTopic(Queue queue, @Nullable String topic) {
+		String chosen = trimToNull(topic);
 		if (chosen != null && !queue.topics().deadLetters().contains(chosen)) {
 			throw new InvalidParameterException("topic", chosen,
 					List.copyOf(new TreeSet<>(queue.topics().deadLetters())));
@@ -278,12 +278,12 @@ public class QueueDlqEndpoint {
 		return chosen;
 	}
 
-	private static @Nullable String given(@Nullable String text) {
+	private static @Nullable String trimToNull(@Nullable String text) {
 		return (text != null && !text.isBlank()) ? text.trim() : null;
 	}
 
-	private static boolean includes(@Nullable String resolved) {
-		String text = given(resolved);
+	private static boolean includesResolved(@Nullable String resolved) {
+		String text = trimToNull(resolved);
 		if (text != null && !text.equals("include") && !text.equals("exclude")) {
 			throw new InvalidParameterException("resolved", text, List.of("include", "exclude"));
 		}
@@ -291,7 +291,7 @@ public class QueueDlqEndpoint {
 	}
 
 	private int pageSize(@Nullable String limit) {
-		String text = given(limit);
+		String text = trimToNull(limit);
 		if (text == null) {
 			return this.browser.settings().pageSize();
 		}

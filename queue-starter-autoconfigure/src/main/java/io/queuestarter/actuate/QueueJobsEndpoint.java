@@ -38,7 +38,7 @@ public class QueueJobsEndpoint {
 	 * Time to wait for another instance to report a job that has just started, or has
 	 * just followed a command.
 	 */
-	private static final Duration REPORT = Duration.ofMillis(500);
+	private static final Duration REPORT_DELAY = Duration.ofMillis(500);
 
 	private final DeadLetterJobs jobs;
 
@@ -80,11 +80,11 @@ public class QueueJobsEndpoint {
 	}
 
 	private Optional<JobView> job(String id) {
-		return this.jobs.find(id).or(() -> this.reports.jobs().find(id)).or(() -> reportedSoon(id));
+		return this.jobs.find(id).or(() -> this.reports.jobs().find(id)).or(() -> findAfterReportDelay(id));
 	}
 
-	private Optional<JobView> reportedSoon(String id) {
-		this.reports.time().sleep(REPORT);
+	private Optional<JobView> findAfterReportDelay(String id) {
+		this.reports.time().sleep(REPORT_DELAY);
 		return this.reports.jobs().find(id);
 	}
 
@@ -133,7 +133,7 @@ public class QueueJobsEndpoint {
 		}
 		Queue queue = this.queues.find(before.queue()).orElseThrow();
 		Instant now = queue.time().brokerNow();
-		Command command = new Command(action, JobCommands.target(id), now, now.plus(GroupCommands.BRIEF),
+		Command command = new Command(action, JobCommands.target(id), now, now.plus(GroupCommands.SHORT_VALIDITY),
 				DeadLetterActions.nameOf(user), "");
 
 		Integer local = new JobCommands(this.jobs).carryOut(command);
@@ -144,11 +144,11 @@ public class QueueJobsEndpoint {
 			return Problem
 				.of("queue/job-silent", "No answer", 503,
 						"Instance " + before.instance() + " runs job '" + id + "', but has not confirmed the command.",
-						"It may still follow within " + GroupCommands.BRIEF.toSeconds()
+						"It may still follow within " + GroupCommands.SHORT_VALIDITY.toSeconds()
 								+ " seconds. Look at the job, then try again.")
 				.response();
 		}
-		JobView after = this.jobs.find(id).or(() -> reportedSoon(id)).orElse(before);
+		JobView after = this.jobs.find(id).or(() -> findAfterReportDelay(id)).orElse(before);
 		return results.contains(1) ? new WebEndpointResponse<>(after, status) : refusal.apply(after).response();
 	}
 

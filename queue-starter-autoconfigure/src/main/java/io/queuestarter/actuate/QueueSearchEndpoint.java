@@ -41,7 +41,7 @@ import io.queuestarter.internal.view.search.RecordStatus;
 public class QueueSearchEndpoint {
 
 	/** Maximum length of a key or payload, in characters. */
-	private static final int LONGEST_CONTENT = 200;
+	private static final int MAX_CONTENT_LENGTH = 200;
 
 	private final Queues queues;
 
@@ -85,10 +85,10 @@ public class QueueSearchEndpoint {
 		if (queue == null) {
 			return Problem.unknownQueue(id, this.queues).response();
 		}
-		Map<String, String> content = QueueDlqEndpoint.named("key", key, "contains", contains, "header", header);
-		ActionParameters given = new ActionParameters(QueueDlqEndpoint.named("key", key, "contains", contains, "header",
-				header, "record", record, "scheduled", scheduled, "cursor", cursor));
-		Contents contents = this.access.contents(queue, securityContext, LONGEST_CONTENT);
+		Map<String, String> content = QueueDlqEndpoint.parameterMap("key", key, "contains", contains, "header", header);
+		ActionParameters given = new ActionParameters(QueueDlqEndpoint.parameterMap("key", key, "contains", contains,
+				"header", header, "record", record, "scheduled", scheduled, "cursor", cursor));
+		ContentView contents = this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH);
 		ContentSearch search = contents.newSearch();
 		Query query = new Query(LetterFilter.parse(content, ContextRules.NONE, search),
 				(record != null) ? record.trim() : null, given.flag("scheduled", false), false);
@@ -99,10 +99,10 @@ public class QueueSearchEndpoint {
 		// If ids are derived from a key or header, anybody can compute them. A search by
 		// id would then reveal content, so it needs the same permission as 'contains'.
 		boolean isIdSecret = queue.settings().inbox() != null && !IdentityRule.RECORD.equals(queue.settings().inbox());
-		Problem hidden = this.access.refusal(securityContext,
+		Problem refusal = this.access.refusal(securityContext,
 				(isIdSecret && query.hasIdentity()) ? Map.of("contains", "id") : content);
-		if (hidden != null) {
-			return hidden.response();
+		if (refusal != null) {
+			return refusal.response();
 		}
 		return step(queue, query, cursor, contents, search);
 	}
@@ -125,11 +125,11 @@ public class QueueSearchEndpoint {
 		if (queue == null) {
 			return Problem.unknownQueue(id, this.queues).response();
 		}
-		Contents contents = this.access.contents(queue, securityContext, LONGEST_CONTENT);
+		ContentView contents = this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH);
 		return step(queue, new Query(LetterFilter.NONE, null, false, true), cursor, contents, contents.newSearch());
 	}
 
-	private WebEndpointResponse<Found> step(Queue queue, Query query, @Nullable String cursor, Contents contents,
+	private WebEndpointResponse<Found> step(Queue queue, Query query, @Nullable String cursor, ContentView contents,
 			ContentSearch search) {
 		RecordSearch.Step step = RecordSearch.step(queue, query, SearchProgress.withoutMark(cursor), this.reports,
 				this.browser, contents.reader(), (found) -> {
@@ -189,17 +189,17 @@ public class QueueSearchEndpoint {
 			@Nullable String error, @Nullable String key, @Nullable String payload, RecordOutcome outcome,
 			@Nullable DecodedContent decoded, boolean fromOtherTopic) {
 
-		static FoundRecord of(Hit hit, Contents contents, RecordOutcome outcome, SearchProgress progress) {
-			RecordStatus fate = hit.fate();
+		static FoundRecord of(Hit hit, ContentView contents, RecordOutcome outcome, SearchProgress progress) {
+			RecordStatus status = hit.fate();
 			Hit.Excerpts excerpts = hit.excerpts().get();
 			// The search could not read some records, and one of them may be a copy of
 			// this record. So it can only say that the record is settled, not that it
 			// was processed.
-			boolean isInDoubt = fate.state() == RecordStatus.State.PROCESSED && progress.hasUnreadable()
+			boolean isInDoubt = status.state() == RecordStatus.State.PROCESSED && progress.hasUnreadable()
 					&& outcome.kind() == RecordOutcome.Kind.UNKNOWN;
 			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
-					isInDoubt ? RecordStatus.State.SETTLED : fate.state(), fate.waitsFor(), fate.until(),
-					fate.instance(), fate.error(), excerpts.key(), excerpts.payload(), outcome, excerpts.decoded(),
+					isInDoubt ? RecordStatus.State.SETTLED : status.state(), status.waitsFor(), status.until(),
+					status.instance(), status.error(), excerpts.key(), excerpts.payload(), outcome, excerpts.decoded(),
 					hit.isFromOtherTopic());
 		}
 

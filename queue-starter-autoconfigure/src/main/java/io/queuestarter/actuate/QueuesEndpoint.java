@@ -36,7 +36,7 @@ public class QueuesEndpoint {
 	private static final String INSTANCE = ManagementFactory.getRuntimeMXBean().getName();
 
 	/** Maximum length of a key or payload, in characters. */
-	private static final int LONGEST_CONTENT = 200;
+	private static final int MAX_CONTENT_LENGTH = 200;
 
 	private final Queues queues;
 
@@ -119,10 +119,10 @@ public class QueuesEndpoint {
 		if (queue == null) {
 			return null;
 		}
-		Contents contents = this.access.contents(queue, securityContext, LONGEST_CONTENT);
+		ContentView contents = this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH);
 		return switch (partition) {
 			case "access" ->
-				new ContentRights(this.access.isShownTo(securityContext), this.access.findsKeys(securityContext),
+				new ContentRights(this.access.isShownTo(securityContext), this.access.maySearchKeys(securityContext),
 						securityContext == null || securityContext.getPrincipal() == null);
 			case "history" -> this.reports.history(queue);
 			case "tenants" -> new TenantList(TenantDetail.largest(queue, this.reports.of(queue), contents));
@@ -145,7 +145,8 @@ public class QueuesEndpoint {
 			throw new InvalidParameterException("view", view, List.of("preview"));
 		}
 		Queue queue = this.queues.find(id).orElse(null);
-		return (queue != null) ? new WebEndpointResponse<>(new Preview(QueueCommands.understood(queue, setting, value)))
+		return (queue != null)
+				? new WebEndpointResponse<>(new Preview(QueueCommands.previewValue(queue, setting, value)))
 				: Problem.unknownQueue(id, this.queues).response();
 	}
 
@@ -167,7 +168,7 @@ public class QueuesEndpoint {
 		if (queue == null) {
 			return Problem.unknownQueue(id, this.queues).response();
 		}
-		return this.commands.give(queue, action,
+		return this.commands.execute(queue, action,
 				new QueueCommands.Request(target, duration, reason, DeadLetterActions.nameOf(securityContext)),
 				(result) -> detail(queue, null, result));
 	}

@@ -16,7 +16,7 @@ import io.queuestarter.internal.view.search.DecodedContent;
  */
 record ShownRecord(Excerpt key, Excerpt payload, @Nullable DecodedContent decoded) {
 
-	static ShownRecord of(ConsumerRecord<byte[], byte[]> record, Contents contents) {
+	static ShownRecord of(ConsumerRecord<byte[], byte[]> record, ContentView contents) {
 		DecodedText key = contents.shown() ? contents.reader().key(record) : DecodedText.AS_STORED;
 		DecodedText payload = contents.shown() ? contents.reader().payload(record) : DecodedText.AS_STORED;
 		return new ShownRecord(stored("key", record.key(), key, contents),
@@ -28,7 +28,7 @@ record ShownRecord(Excerpt key, Excerpt payload, @Nullable DecodedContent decode
 	 * decoded text, because the mask may not recognize the same secret in the stored
 	 * form. It is also hidden if masks exist and decoding was skipped.
 	 */
-	private static Excerpt stored(String part, byte @Nullable [] content, DecodedText decoded, Contents contents) {
+	private static Excerpt stored(String part, byte @Nullable [] content, DecodedText decoded, ContentView contents) {
 		if (decoded.isLeftOut() && !contents.masks().isEmpty()) {
 			return Excerpt.HIDDEN;
 		}
@@ -36,7 +36,7 @@ record ShownRecord(Excerpt key, Excerpt payload, @Nullable DecodedContent decode
 		return (text == null || text.equals(contents.masked(part, text))) ? contents.of(part, content) : Excerpt.HIDDEN;
 	}
 
-	private static @Nullable DecodedContent decoded(DecodedText key, DecodedText payload, Contents contents) {
+	private static @Nullable DecodedContent decoded(DecodedText key, DecodedText payload, ContentView contents) {
 		if (key.equals(DecodedText.AS_STORED) && payload.equals(DecodedText.AS_STORED)) {
 			return null;
 		}

@@ -30,10 +30,10 @@ import io.queuestarter.internal.view.report.TenantStatus;
  */
 public record TenantDetail(@Nullable String name, String lane, int inFlight, List<String> instances) {
 
-	private static final int SHOWN = 5;
+	private static final int MAX_TENANTS = 5;
 
 	/** The tenants with most slots. */
-	static List<TenantDetail> largest(Queue queue, Group group, Contents contents) {
+	static List<TenantDetail> largest(Queue queue, Group group, ContentView contents) {
 		Map<Key, TenantDetail> sums = new LinkedHashMap<>();
 		for (Report report : group.fresh()) {
 			for (TenantStatus tenant : report.status().tenants()) {
@@ -47,12 +47,12 @@ public record TenantDetail(@Nullable String name, String lane, int inFlight, Lis
 		return sums.entrySet()
 			.stream()
 			.sorted(Comparator.comparingInt((sum) -> -sum.getValue().inFlight))
-			.limit(SHOWN)
+			.limit(MAX_TENANTS)
 			.map((sum) -> sum.getValue().named(names.getOrDefault(sum.getKey(), () -> unknown).get()))
 			.toList();
 	}
 
-	private static Map<Key, Supplier<Excerpt>> names(Queue queue, Contents contents) {
+	private static Map<Key, Supplier<Excerpt>> names(Queue queue, ContentView contents) {
 		Map<Key, Supplier<Excerpt>> names = new HashMap<>();
 		for (LaneEngine lane : queue.engines()) {
 			String part = "header:" + lane.settings().properties().sharingHeader();

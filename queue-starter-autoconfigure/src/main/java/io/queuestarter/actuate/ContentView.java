@@ -21,16 +21,17 @@ import io.queuestarter.internal.control.browse.ContentSearch;
  * @param queue id of the queue
  * @param shown whether the user may see payloads, keys and headers
  * @param masks masks for the shown content
- * @param window maximum length of each part, in characters, or in bytes if it is not text
+ * @param maxLength maximum length of each part, in characters, or in bytes if it is not
+ * text
  * @param reader decodes the records of the request
  */
-record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int window, ContentReader reader) {
+record ContentView(String queue, boolean shown, List<QueuePayloadMask> masks, int maxLength, ContentReader reader) {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Contents.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(ContentView.class);
 
 	/** Returns a view that hides and masks, but does not truncate. */
-	Contents whole() {
-		return new Contents(this.queue, this.shown, this.masks, Integer.MAX_VALUE, this.reader);
+	ContentView untruncated() {
+		return new ContentView(this.queue, this.shown, this.masks, Integer.MAX_VALUE, this.reader);
 	}
 
 	Excerpt of(String part, byte @Nullable [] content) {
@@ -45,7 +46,7 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 			return of(part, text);
 		}
 		// Masks apply to text only, so binary content is hidden if any mask exists.
-		return this.masks.isEmpty() ? Excerpt.ofBytes(content, this.window) : Excerpt.HIDDEN;
+		return this.masks.isEmpty() ? Excerpt.ofBytes(content, this.maxLength) : Excerpt.HIDDEN;
 	}
 
 	Excerpt of(String part, String text) {
@@ -53,7 +54,7 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 			return Excerpt.HIDDEN;
 		}
 		String masked = masked(part, text, Level.WARN);
-		return (masked != null) ? Excerpt.ofText(masked, this.window) : Excerpt.HIDDEN;
+		return (masked != null) ? Excerpt.ofText(masked, this.maxLength) : Excerpt.HIDDEN;
 	}
 
 	/**
@@ -72,7 +73,7 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 		return masked(part, text, Level.DEBUG);
 	}
 
-	private @Nullable String masked(String part, String text, Level failure) {
+	private @Nullable String masked(String part, String text, Level failureLevel) {
 		String current = text;
 		try {
 			for (QueuePayloadMask mask : this.masks) {
@@ -82,7 +83,7 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 		}
 		catch (RuntimeException ex) {
 			// Log only the class, because the exception's message may quote the payload.
-			LOGGER.atLevel(failure)
+			LOGGER.atLevel(failureLevel)
 				.log("QueuePayloadMask failed for queue '{}' with {}; its {} is hidden", this.queue,
 						ex.getClass().getName(), part);
 			return null;
