@@ -24,15 +24,15 @@ final class AdoptedSettings {
 
 	private static final String RULE = "retry.rule";
 
-	private static final String SLOTS = "dispatch.max-in-flight";
+	private static final String MAX_IN_FLIGHT = "dispatch.max-in-flight";
 
-	private static final String DRAIN = "shutdown.drain-timeout";
+	private static final String DRAIN_TIMEOUT = "shutdown.drain-timeout";
 
 	/**
 	 * The keys of {@code kafka-queue.defaults} that apply. The other defaults are meant
 	 * for ordinary queues, and would change what the listener does.
 	 */
-	private static final Pattern COMMON = Pattern.compile("(buffer|dlq|ledger|reports|retry)\\..*");
+	private static final Pattern INHERITED_KEYS = Pattern.compile("(buffer|dlq|ledger|reports|retry)\\..*");
 
 	/**
 	 * Finds a UUID in the name of a group. Such a group is new at each start and would
@@ -40,7 +40,7 @@ final class AdoptedSettings {
 	 */
 	private static final Pattern RANDOM_GROUP = Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
 
-	private static final int MOST_SLOTS = QueueSettings.Adopted.MOST_SLOTS;
+	private static final int MAX_SLOTS = QueueSettings.Adopted.MOST_SLOTS;
 
 	private final AdoptedListener listener;
 
@@ -53,7 +53,7 @@ final class AdoptedSettings {
 
 	/** Whether a key of {@code kafka-queue.defaults} applies. */
 	static boolean inherits(String key) {
-		return COMMON.matcher(key).matches();
+		return INHERITED_KEYS.matcher(key).matches();
 	}
 
 	/**
@@ -63,16 +63,16 @@ final class AdoptedSettings {
 		return switch (key) {
 			case "group" -> this.listener.group();
 			case "ordering" -> Ordering.PARTITION;
-			case SLOTS -> Math.min(MOST_SLOTS, this.listener.concurrency() * recordsPerCall());
+			case MAX_IN_FLIGHT -> Math.min(MAX_SLOTS, this.listener.concurrency() * recordsPerCall());
 			case "batch.size" -> Math.min(recordsPerCall(),
-					Math.max(1, this.lookup.get(SLOTS, Integer.class) / this.listener.concurrency()));
+					Math.max(1, this.lookup.get(MAX_IN_FLIGHT, Integer.class) / this.listener.concurrency()));
 			case "dispatch.mode" -> QueueProperties.Mode.PLATFORM;
-			case "dispatch.max-leaked" -> this.lookup.isUnderId(SLOTS) ? null : 0;
+			case "dispatch.max-leaked" -> this.lookup.isUnderId(MAX_IN_FLIGHT) ? null : 0;
 			case "timeout" -> this.listener.maxPollInterval();
 			// Practically no limit, because all retries of a batch happen within one
 			// attempt.
 			case "max-timeout" -> Duration.ofDays(365);
-			case DRAIN ->
+			case DRAIN_TIMEOUT ->
 				Collections.min(List.of(rebalanceTimeout(), this.lookup.shutdownPhase().multipliedBy(5).dividedBy(6)));
 			case "retry.side-topic" -> (followsErrorHandler() && !this.lookup.isUnderId("ordering")) ? "none" : null;
 			case "retry.crash-search" -> followsErrorHandler() ? Boolean.FALSE : null;
@@ -83,7 +83,7 @@ final class AdoptedSettings {
 
 	/** The maximum number of records in one call. Each of them takes a slot. */
 	private int recordsPerCall() {
-		return this.listener.takesBatch() ? Math.min(MOST_SLOTS, this.listener.maxPollRecords()) : 1;
+		return this.listener.takesBatch() ? Math.min(MAX_SLOTS, this.listener.maxPollRecords()) : 1;
 	}
 
 	/**
@@ -118,8 +118,9 @@ final class AdoptedSettings {
 						"Set " + RULE + " to queue, or remove the setting.");
 			}
 		}
-		return new QueueSettings.Adopted(this.lookup.isUnderId(SLOTS) ? 0 : this.listener.concurrency(),
-				this.lookup.isUnderId(DRAIN) ? this.lookup.get(DRAIN, Duration.class) : rebalanceTimeout());
+		return new QueueSettings.Adopted(this.lookup.isUnderId(MAX_IN_FLIGHT) ? 0 : this.listener.concurrency(),
+				this.lookup.isUnderId(DRAIN_TIMEOUT) ? this.lookup.get(DRAIN_TIMEOUT, Duration.class)
+						: rebalanceTimeout());
 	}
 
 }

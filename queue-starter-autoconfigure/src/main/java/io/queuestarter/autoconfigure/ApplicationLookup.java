@@ -91,7 +91,7 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 	}
 
 	@Override
-	public ApplicationBeans with(ConsumerFactory<?, ?> factory, @Nullable RecordMessageConverter own) {
+	public ApplicationBeans with(ConsumerFactory<?, ?> factory, @Nullable RecordMessageConverter customConverter) {
 		// Look up the producer factory now, because background threads must not create
 		// beans.
 		this.producers.obtain();
@@ -100,7 +100,7 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 		KafkaAwareTransactionManager<?, ?> manager = Boolean.FALSE.equals(compatibility.sendTransaction()) ? null
 				: unique(KafkaAwareTransactionManager.class);
 		Supplier<ConversionService> converters = SingletonSupplier.of(this::converters)::obtain;
-		RecordMessageConverter converter = (own != null) ? own
+		RecordMessageConverter converter = (customConverter != null) ? customConverter
 				: new OnDemandMessageConverter(unique(JsonPayloads.class), converters);
 		return new ApplicationBeans(factory, !isCommon,
 				QueueIsolation.of(factory.getConfigurationProperties(), this.environment), handlerMethods(),

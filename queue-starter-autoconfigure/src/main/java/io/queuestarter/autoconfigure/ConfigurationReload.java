@@ -49,7 +49,7 @@ final class ConfigurationReload {
 		this.deprecated = new DeprecatedKeys(environment, new Deprecations());
 		BindHandler handler = new NoUnboundElementsBindHandler(new IgnoreTopLevelConverterNotFoundBindHandler(),
 				new UnboundElementsSourceFilter());
-		for (ConfigurationPropertiesBindHandlerAdvisor advisor : List.of(this.variables, new TypedValues(),
+		for (ConfigurationPropertiesBindHandlerAdvisor advisor : List.of(this.variables, new LenientValueBinding(),
 				this.deprecated)) {
 			handler = advisor.apply(handler);
 		}

@@ -52,7 +52,7 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 	private final Map<String, Match> matches = new TreeMap<>();
 
 	EnvironmentVariables(ConfigurableEnvironment environment) {
-		VariableNames names = new VariableNames(written(environment), new HashMap<>());
+		VariableNames names = new VariableNames(keysOfOtherSources(environment), new HashMap<>());
 		for (PropertySource<?> source : environment.getPropertySources()) {
 			if (source instanceof SystemEnvironmentPropertySource variables) {
 				Map<String, Object> keys = translate(variables, names);
@@ -69,16 +69,16 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 	 * Returns the {@code kafka-queue} keys of all sources other than environment
 	 * variables.
 	 */
-	private static List<ConfigurationPropertyName> written(ConfigurableEnvironment environment) {
+	private static List<ConfigurationPropertyName> keysOfOtherSources(ConfigurableEnvironment environment) {
 		ConfigurationPropertyName prefix = ConfigurationPropertyName.of(VariableNames.PREFIX);
-		List<ConfigurationPropertyName> written = new ArrayList<>();
+		List<ConfigurationPropertyName> otherKeys = new ArrayList<>();
 		for (PropertySource<?> source : environment.getPropertySources()) {
 			if (!(source instanceof SystemEnvironmentPropertySource) && !source.getName().startsWith(SOURCE)
 					&& ConfigurationPropertySource.from(source) instanceof IterableConfigurationPropertySource names) {
-				names.stream().filter(prefix::isAncestorOf).forEach(written::add);
+				names.stream().filter(prefix::isAncestorOf).forEach(otherKeys::add);
 			}
 		}
-		return written;
+		return otherKeys;
 	}
 
 	private Map<String, Object> translate(SystemEnvironmentPropertySource variables, VariableNames names) {

@@ -67,17 +67,17 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 
 	private List<String> problems(QueueDefinition queue, ApplicationFactory factory) {
 		List<String> problems = new ArrayList<>();
-		List<String> takeable = (queue.factory() == null) ? takeable(queue, factory) : List.of();
-		if (!takeable.isEmpty()) {
+		List<String> ignoredUnlessNamed = (queue.factory() == null) ? ignoredUnlessNamed(queue, factory) : List.of();
+		if (!ignoredUnlessNamed.isEmpty()) {
 			problems.add(String.format(Locale.ROOT,
 					"the %s of '%s'. To take that over, set containerFactory = \"%2$s\" on @QueueListener",
-					String.join(", ", takeable), factory.name()));
+					String.join(", ", ignoredUnlessNamed), factory.name()));
 		}
-		List<String> others = others(queue, factory.factory());
-		if (!others.isEmpty()) {
+		List<String> alwaysIgnored = alwaysIgnored(queue, factory.factory());
+		if (!alwaysIgnored.isEmpty()) {
 			problems.add(String.format(Locale.ROOT,
 					"the %s of '%s'. A queue has its own settings for failures, order and concurrency. To keep those of the factory, use @KafkaListener and kafka-queue.adopt",
-					String.join(", ", others), factory.name()));
+					String.join(", ", alwaysIgnored), factory.name()));
 		}
 		return problems;
 	}
@@ -86,7 +86,7 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 	 * Returns the settings of the default factory that would apply if the queue named it
 	 * as its {@code containerFactory}.
 	 */
-	private List<String> takeable(QueueDefinition queue, ApplicationFactory factory) {
+	private List<String> ignoredUnlessNamed(QueueDefinition queue, ApplicationFactory factory) {
 		ApplicationLookup application = this.beans.getBean(ApplicationLookup.class);
 		QueueListener annotation = queue.annotation();
 		RecordMessageConverter converter = factory.converter(queue.takesBatch());
@@ -97,18 +97,20 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 		ignored.put("filter", factory.filter() != null && annotation.filter().isBlank());
 		ignored.put("record interceptor", factory.interceptor() != null && !queue.takesBatch());
 		ignored.put("batch flag", factory.isBatch() && !queue.takesBatch() && annotation.batch().isBlank());
-		ignored.put("auto-startup", !factory.startsByItself() && annotation.autoStartup().isBlank() && queuesStart());
+		ignored.put("auto-startup",
+				!factory.startsByItself() && annotation.autoStartup().isBlank() && queuesStartAutomatically());
 		return names(ignored);
 	}
 
-	private boolean queuesStart() {
+	private boolean queuesStartAutomatically() {
 		return new ApplicationFactory(QueueListener.CONTAINER_FACTORY,
 				this.beans.getBean(QueueListener.CONTAINER_FACTORY, AbstractKafkaListenerContainerFactory.class))
 			.startsByItself();
 	}
 
 	/** Returns the settings that a queue ignores even if it names the factory. */
-	private static List<String> others(QueueDefinition queue, AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
+	private static List<String> alwaysIgnored(QueueDefinition queue,
+			AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
 		ContainerProperties container = factory.getContainerProperties();
 		Map<String, Boolean> ignored = new LinkedHashMap<>();
 		ignored.put("error handler", PrivateField.FACTORY_ERROR_HANDLER.of(factory) != null);

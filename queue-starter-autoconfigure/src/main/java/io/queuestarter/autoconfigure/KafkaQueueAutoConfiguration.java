@@ -107,8 +107,8 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static TypedValues queueStarterTypedValues() {
-		return new TypedValues();
+	static LenientValueBinding queueStarterTypedValues() {
+		return new LenientValueBinding();
 	}
 
 	@Bean
@@ -189,7 +189,7 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	ListenerAdoption queueStarterAdoption(KafkaQueueProperties properties, Environment environment,
 			QueueDefinitions definitions, ApplicationContext context) {
-		return new ListenerAdoption(new AdoptedIds(properties.adopt(), Places.of("kafka-queue.adopt", environment),
+		return new ListenerAdoption(new AdoptedIds(properties.adopt(), KeyOrigins.of("kafka-queue.adopt", environment),
 				properties.listenerKeys()), definitions, context);
 	}
 

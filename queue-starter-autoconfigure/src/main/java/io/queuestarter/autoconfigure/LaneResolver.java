@@ -31,11 +31,11 @@ final class LaneResolver {
 
 	private final SettingLookup lookup;
 
-	private final QueueSettings queue;
+	private final QueueSettings queueSettings;
 
-	LaneResolver(SettingLookup lookup, QueueSettings queue) {
+	LaneResolver(SettingLookup lookup, QueueSettings queueSettings) {
 		this.lookup = lookup;
-		this.queue = queue;
+		this.queueSettings = queueSettings;
 	}
 
 	/**
@@ -55,12 +55,12 @@ final class LaneResolver {
 	 * @param ofLane resolves the settings of a named lane
 	 */
 	LaneSettings resolve(BiFunction<String, Lane, QueueSettings> ofLane) {
-		Lanes lanes = this.queue.properties().lanes();
+		Lanes lanes = this.queueSettings.properties().lanes();
 		String header = lanes.header();
 		checkHeader("lanes.header", header);
 		String defaultLane = lanes.defaultLane();
 		Map<String, Lane> named = lanes.named();
-		this.lookup.describe("lanes.named", String.join(", ", named.keySet()));
+		this.lookup.setDisplayedValue("lanes.named", String.join(", ", named.keySet()));
 		List<String> serve = serve(lanes.serve());
 		if (header == null) {
 			refuseWithoutHeader("lanes.named", named.isEmpty());
@@ -78,33 +78,34 @@ final class LaneResolver {
 		known.addAll(named.keySet());
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		for (String lane : serve.isEmpty() ? known : new LinkedHashSet<>(serve)) {
-			served.put(lane, named.containsKey(lane) ? ofLane.apply(lane, named.get(lane)) : this.queue);
+			served.put(lane, named.containsKey(lane) ? ofLane.apply(lane, named.get(lane)) : this.queueSettings);
 		}
-		ContextRules rules = new ContextRules(names(header, known, named), known, defaultLane,
-				List.copyOf(served.keySet()), zones(), this.queue.properties().zone().own());
+		ContextRules rules = new ContextRules(laneMapper(header, known, named), known, defaultLane,
+				List.copyOf(served.keySet()), zoneMapper(), this.queueSettings.properties().zone().own());
 		return new LaneSettings(rules, defaultLane, served, foreign, lanes.forwardTopic());
 	}
 
 	private void refuseWithoutHeader(String key, boolean unset) {
 		if (!unset) {
-			throw this.lookup.superfluous(key, "no lanes.header is set", "Set kafka-queue.listeners." + this.queue.id()
-					+ ".lanes.header to the name of the header with the lane, or remove the setting.");
+			throw this.lookup.superfluous(key, "no lanes.header is set",
+					"Set kafka-queue.listeners." + this.queueSettings.id()
+							+ ".lanes.header to the name of the header with the lane, or remove the setting.");
 		}
 	}
 
 	private LaneSettings withoutLanes() {
-		HeaderNames zones = zones();
+		HeaderNames zones = zoneMapper();
 		if (zones == null) {
 			return LaneSettings.NONE;
 		}
 		List<String> lanes = List.of(RecordContext.DEFAULT_LANE);
 		return new LaneSettings(
-				new ContextRules(null, lanes, lanes.get(0), lanes, zones, this.queue.properties().zone().own()),
+				new ContextRules(null, lanes, lanes.get(0), lanes, zones, this.queueSettings.properties().zone().own()),
 				lanes.get(0), Map.of(), Foreign.HOLD, null);
 	}
 
-	private @Nullable HeaderNames zones() {
-		QueueProperties values = this.queue.properties();
+	private @Nullable HeaderNames zoneMapper() {
+		QueueProperties values = this.queueSettings.properties();
 		String header = values.zone().header();
 		checkHeader("zone.header", header);
 		if (header == null) {
@@ -146,7 +147,7 @@ final class LaneResolver {
 	}
 
 	private void checkForeign(Foreign foreign, @Nullable String forwardTopic) {
-		this.lookup.require(foreign != Foreign.DEAD_LETTER || this.queue.properties().dlq().enabled(),
+		this.lookup.require(foreign != Foreign.DEAD_LETTER || this.queueSettings.properties().dlq().enabled(),
 				"lanes.on-foreign", "skip, hold or forward while dlq.enabled is false");
 		this.lookup.require(foreign != Foreign.FORWARD || forwardTopic != null, "lanes.on-foreign",
 				"skip, hold or dead_letter while there is no lanes.forward-topic");
@@ -159,7 +160,7 @@ final class LaneResolver {
 		}
 	}
 
-	private HeaderNames names(String header, Set<String> known, Map<String, Lane> named) {
+	private HeaderNames laneMapper(String header, Set<String> known, Map<String, Lane> named) {
 		Map<String, HeaderNames.Values> rules = new LinkedHashMap<>();
 		for (String lane : known) {
 			Lane rule = named.get(lane);

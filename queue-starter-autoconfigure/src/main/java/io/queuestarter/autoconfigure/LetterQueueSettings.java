@@ -21,22 +21,22 @@ import io.queuestarter.setting.QueueProperties;
  * consumer group of its own. It has no dead-letter or side topic itself, so a failed call
  * is retried without end.
  *
- * @param first the queue whose dead letters are read
+ * @param mainQueue the queue whose dead letters are read
  */
-record LetterQueueSettings(Queue first) {
+record LetterQueueSettings(Queue mainQueue) {
 
 	/**
 	 * The keys of {@code kafka-queue.defaults} that apply. The other defaults would
 	 * delay, reorder or limit the letters.
 	 */
-	private static final Pattern COMMON = Pattern.compile(
+	private static final Pattern INHERITED_KEYS = Pattern.compile(
 			"(buffer|ledger|shutdown)\\..*|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|outage-for|crash-search)");
 
-	private static final int MOST_SLOTS = 16;
+	private static final int MAX_SLOTS = 16;
 
 	/** Whether a key of {@code kafka-queue.defaults} applies. */
 	static boolean inherits(String key) {
-		return COMMON.matcher(key).matches();
+		return INHERITED_KEYS.matcher(key).matches();
 	}
 
 	/**
@@ -44,7 +44,7 @@ record LetterQueueSettings(Queue first) {
 	 * to 16. So a flood of letters leaves most connections to the main queue.
 	 */
 	static int slots(int connections) {
-		return Math.max(1, Math.min(MOST_SLOTS, connections / 4));
+		return Math.max(1, Math.min(MAX_SLOTS, connections / 4));
 	}
 
 	/**
@@ -52,13 +52,14 @@ record LetterQueueSettings(Queue first) {
 	 * usual default applies.
 	 */
 	@Nullable Object valueOf(String key) {
-		QueueProperties values = this.first.settings().properties();
+		QueueProperties values = this.mainQueue.settings().properties();
 		return switch (key) {
-			case "group" -> this.first.group() + ".letters";
+			case "group" -> this.mainQueue.group() + ".letters";
 			case "dlq.enabled" -> Boolean.FALSE;
 			case "retry.side-topic" -> "none";
-			case "inbox" -> (this.first.settings().inbox() != null) ? IdentityRule.RECORD : "none";
-			case "reports.topic" -> values.reports().topic().replace("{group}", TopicState.legal(this.first.group()));
+			case "inbox" -> (this.mainQueue.settings().inbox() != null) ? IdentityRule.RECORD : "none";
+			case "reports.topic" ->
+				values.reports().topic().replace("{group}", TopicState.legal(this.mainQueue.group()));
 			case "zone.header" -> values.zone().header();
 			case "zone.own" -> values.zone().own();
 			case "zone.mode" -> QueueProperties.ZoneMode.PREFER;
@@ -71,8 +72,8 @@ record LetterQueueSettings(Queue first) {
 				"retry.give-up-after", "retry.dlq-for", "lanes.header", "lanes.serve", "lanes.named")) {
 			if (lookup.isUnderId(key)) {
 				lookup.find(key);
-				throw lookup.superfluous(key, "a dead-letter listener follows the lanes of queue '" + this.first.id()
-						+ "', and is retried without end", "Remove the setting.");
+				throw lookup.superfluous(key, "a dead-letter listener follows the lanes of queue '"
+						+ this.mainQueue.id() + "', and is retried without end", "Remove the setting.");
 			}
 		}
 	}
@@ -82,7 +83,7 @@ record LetterQueueSettings(Queue first) {
 	 * circuit breaker.
 	 */
 	QueueSettings withLanes(QueueSettings own) {
-		LaneSettings lanes = this.first.settings().lanes();
+		LaneSettings lanes = this.mainQueue.settings().lanes();
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.served()
 			.keySet()

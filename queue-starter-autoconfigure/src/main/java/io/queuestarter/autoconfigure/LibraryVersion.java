@@ -49,7 +49,7 @@ enum LibraryVersion {
 			"org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager");
 
 	/** Confluent's build 7.8 of the client is Kafka 3.8. */
-	private static final int CONFLUENT_LEAD = 4;
+	private static final int CONFLUENT_MAJOR_OFFSET = 4;
 
 	private final String artifact;
 
@@ -88,13 +88,14 @@ enum LibraryVersion {
 	 * application's. Without such a name, the check passes.
 	 */
 	void check(ClassLoader loader) {
-		URL place = loader.getResource(this.className.replace('.', '/') + ".class");
+		URL classUrl = loader.getResource(this.className.replace('.', '/') + ".class");
 		Matcher jar = Pattern.compile("/" + this.artifact + "-((\\d{1,6})\\.(\\d{1,6})[^/]*)\\.jar")
-			.matcher(String.valueOf(place));
+			.matcher(String.valueOf(classUrl));
 		if (!jar.find()) {
 			return;
 		}
-		int foundMajor = Integer.parseInt(jar.group(2)) - (jar.group(1).matches(".*-(ccs|ce)") ? CONFLUENT_LEAD : 0);
+		int foundMajor = Integer.parseInt(jar.group(2))
+				- (jar.group(1).matches(".*-(ccs|ce)") ? CONFLUENT_MAJOR_OFFSET : 0);
 		if (foundMajor < this.major || (foundMajor == this.major && Integer.parseInt(jar.group(3)) < this.minor)) {
 			throw new QueueConfigurationException(
 					String.format(Locale.ROOT, "This application has %s %s, but Queue Starter needs %s or later.",

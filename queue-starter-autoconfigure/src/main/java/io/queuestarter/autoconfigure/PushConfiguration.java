@@ -42,7 +42,7 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	 */
 	Map<String, QueueDefinition> definitions() {
 		if (this.properties.defaults() != null && this.properties.defaults().push() != null) {
-			throw new QueueConfigurationException(place("kafka-queue.defaults.push") + " is set.",
+			throw new QueueConfigurationException(describeKey("kafka-queue.defaults.push") + " is set.",
 					"Set 'push' for each queue, in kafka-queue.listeners.<id>.");
 		}
 		Map<String, QueueDefinition> definitions = new TreeMap<>();
@@ -64,7 +64,7 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	private void require(String id, String key, boolean isSet) {
 		if (!isSet) {
 			throw new QueueConfigurationException(
-					LISTENERS + id + ".push." + key + " is not set in " + place(id, "push") + ".",
+					LISTENERS + id + ".push." + key + " is not set in " + describeKey(id, "push") + ".",
 					"Set it. A queue that has a method with @QueueListener needs no 'push'.");
 		}
 	}
@@ -109,13 +109,13 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	 * Describes a key of a queue with its file and line, for error messages. An empty key
 	 * stands for the whole queue.
 	 */
-	String place(String id, String key) {
-		return place((id.matches("[\\w-]+") ? LISTENERS + id : "kafka-queue.listeners[" + id + "]")
+	String describeKey(String id, String key) {
+		return describeKey((id.matches("[\\w-]+") ? LISTENERS + id : "kafka-queue.listeners[" + id + "]")
 				+ (key.isEmpty() ? "" : "." + key));
 	}
 
-	private String place(String key) {
-		return Places.of(key, this.environment);
+	private String describeKey(String key) {
+		return KeyOrigins.of(key, this.environment);
 	}
 
 }

@@ -40,7 +40,7 @@ final class PushHandlers {
 	private static final ClassLoader LOADER = PushHandlers.class.getClassLoader();
 
 	/** The SSL bundles for which an update handler is registered. */
-	private final Set<String> followed = new HashSet<>();
+	private final Set<String> watchedBundles = new HashSet<>();
 
 	private final BeanFactory beans;
 
@@ -59,13 +59,13 @@ final class PushHandlers {
 			.forEach((lane, url) -> check(id, "lanes.named." + lane + ".push-url", url, configuration));
 		if (!push.contentType().matches("[ -~]*")) {
 			throw new QueueConfigurationException(
-					configuration.place(id, "push.content-type") + " has a character that a header cannot have.",
+					configuration.describeKey(id, "push.content-type") + " has a character that a header cannot have.",
 					"Set a media type, such as application/json.");
 		}
 		if (push.oauth2Registration() != null && !ClassUtils
 			.isPresent("org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager", LOADER)) {
 			throw new QueueConfigurationException(
-					configuration.place(id, "push.oauth2-registration")
+					configuration.describeKey(id, "push.oauth2-registration")
 							+ " needs OAuth2, which is not on the class path.",
 					"Add the dependency spring-boot-starter-oauth2-client.");
 		}
@@ -78,18 +78,19 @@ final class PushHandlers {
 		if (url.getScheme() == null || !SCHEMES.contains(url.getScheme()) || url.getHost() == null
 				|| url.getUserInfo() != null || url.getPort() > 0xffff) {
 			throw new QueueConfigurationException(
-					configuration.place(id, key) + " is '" + url.toString().replaceFirst("//[^/]*@", "//***@") + "'.",
+					configuration.describeKey(id, key) + " is '" + url.toString().replaceFirst("//[^/]*@", "//***@")
+							+ "'.",
 					"Set a URL with a host and one of the schemes http, https, grpc and grpcs, without a password.");
 		}
 		if (url.getSchemeSpecificPart().matches(".*[\\p{Z}\\p{Cf}&&[^ ]]")) {
 			throw new QueueConfigurationException(
-					configuration.place(id, key) + " ends with a no-break space or an invisible character.",
+					configuration.describeKey(id, key) + " ends with a no-break space or an invisible character.",
 					"Remove that character.");
 		}
 		if (Protocol.of(url) == Protocol.GRPC
 				&& !ClassUtils.isPresent("io.grpc.netty.shaded.io.netty.util.Version", LOADER)) {
 			throw new QueueConfigurationException(
-					configuration.place(id, key) + " needs gRPC, which is not on the class path.",
+					configuration.describeKey(id, key) + " needs gRPC, which is not on the class path.",
 					"Add the dependency io.grpc:grpc-netty-shaded.");
 		}
 		if (Protocol.of(url) == Protocol.GRPC) {
@@ -100,7 +101,7 @@ final class PushHandlers {
 			.stream()
 			.filter((name) -> !Protocol.of(url).allows(name))
 			.forEach((name) -> LOGGER.warn("{} has '{}', which {} does not allow; the header is not sent",
-					configuration.place(id, "push.forward-headers"), name, url.getScheme()));
+					configuration.describeKey(id, "push.forward-headers"), name, url.getScheme()));
 	}
 
 	PushHandler create(Queue queue, PushConfiguration configuration) {
@@ -127,12 +128,12 @@ final class PushHandlers {
 			return () -> null;
 		}
 		SslBundles bundles = this.beans.getBean(SslBundles.class);
-		if (!this.followed.contains(name)) {
+		if (!this.watchedBundles.contains(name)) {
 			// This call fails early for an unknown bundle. Also, Spring Boot warns of
 			// each update of a bundle that has no handler.
 			bundles.addBundleUpdateHandler(name,
 					(bundle) -> LOGGER.info("SSL bundle '{}' was reloaded; further requests use it", name));
-			this.followed.add(name);
+			this.watchedBundles.add(name);
 		}
 		return () -> bundles.getBundle(name);
 	}

@@ -62,7 +62,7 @@ final class PushQueue {
 		return this.fingerprint;
 	}
 
-	void connect(PushHandler created, BeanFactory beans) {
+	void attachHandler(PushHandler created, BeanFactory beans) {
 		this.handler = created;
 		this.endpoint.setBeanFactory(beans);
 		this.endpoint.setBean(created);

@@ -43,7 +43,7 @@ import io.queuestarter.internal.spring.listener.QueueSettingsSource;
  */
 public final class PushQueues implements KafkaListenerConfigurer, DisposableBean {
 
-	private final PushConfiguration first;
+	private final PushConfiguration initialConfiguration;
 
 	private final QueueDefinitions definitions;
 
@@ -54,25 +54,26 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	@GuardedBy("this")
 	private final Map<String, PushQueue> running = new TreeMap<>();
 
-	PushQueues(PushConfiguration first, QueueDefinitions definitions, ConfigurableListableBeanFactory beans) {
-		this.first = first;
+	PushQueues(PushConfiguration initialConfiguration, QueueDefinitions definitions,
+			ConfigurableListableBeanFactory beans) {
+		this.initialConfiguration = initialConfiguration;
 		this.definitions = definitions;
 		this.beans = beans;
 		this.handlers = new PushHandlers(beans);
-		first.definitions().values().forEach(definitions::add);
+		initialConfiguration.definitions().values().forEach(definitions::add);
 	}
 
 	@Override
 	public synchronized void configureKafkaListeners(KafkaListenerEndpointRegistrar registrar) {
-		Map<String, QueueDefinition> wanted = this.first.definitions();
+		Map<String, QueueDefinition> wanted = this.initialConfiguration.definitions();
 		if (wanted.isEmpty()) {
 			return;
 		}
 		announce(wanted.keySet());
 		QueueSettingsSource settings = this.beans.getBean(QueueSettingsSource.class);
 		for (QueueDefinition definition : wanted.values()) {
-			PushQueue queue = draft(definition, settings.settingsOf(definition), this.first, List.of());
-			queue.connect(this.handlers.create(queue.queue(), this.first), this.beans);
+			PushQueue queue = draft(definition, settings.settingsOf(definition), this.initialConfiguration, List.of());
+			queue.attachHandler(this.handlers.create(queue.queue(), this.initialConfiguration), this.beans);
 			this.running.put(definition.id(), queue);
 			registrar.registerEndpoint(queue.endpoint(), factory());
 		}
@@ -90,38 +91,38 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	 * @throws QueueException if a queue could not start; the next call tries it again
 	 */
 	public synchronized Changes replace(ConfigurableEnvironment environment, Runnable checked) {
-		ConfigurationReload reading = new ConfigurationReload(environment);
-		PushConfiguration next = reading.configuration();
+		ConfigurationReload reload = new ConfigurationReload(environment);
+		PushConfiguration next = reload.configuration();
 		Map<String, QueueDefinition> wanted = next.definitions();
-		Map<String, QueueSettings> changed = changed(reading, wanted);
-		List<PushQueue> leaving = this.running.values()
+		Map<String, QueueSettings> changed = changed(reload, wanted);
+		List<PushQueue> toStop = this.running.values()
 			.stream()
 			.filter((queue) -> !wanted.containsKey(queue.id()) || changed.containsKey(queue.id()))
 			.toList();
 		Changes changes = Changes.of(this.running.keySet(), wanted.keySet(), changed.keySet());
 		List<Queue> others = new ArrayList<>(this.beans.getBean(Queues.class).all());
-		leaving.forEach((queue) -> others.remove(queue.queue()));
-		List<PushQueue> coming = new ArrayList<>();
+		toStop.forEach((queue) -> others.remove(queue.queue()));
+		List<PushQueue> toStart = new ArrayList<>();
 		// Register the new ids first, because a queue that is being built finds out
 		// there whether it is a push queue.
 		runtime().shares().pushQueues(Stream.concat(this.running.keySet().stream(), wanted.keySet().stream()).toList());
 		try {
 			for (QueueSettings settings : changed.values()) {
 				PushQueue queue = draft(Objects.requireNonNull(wanted.get(settings.id())), settings, next, others);
-				coming.add(queue);
+				toStart.add(queue);
 				others.add(queue.queue());
 			}
 			checked.run();
-			coming.forEach((queue) -> queue.connect(this.handlers.create(queue.queue(), next), this.beans));
+			toStart.forEach((queue) -> queue.attachHandler(this.handlers.create(queue.queue(), next), this.beans));
 		}
 		catch (RuntimeException ex) {
-			coming.forEach((queue) -> QueueControl.of(queue.queue()).discard());
+			toStart.forEach((queue) -> QueueControl.of(queue.queue()).discard());
 			runtime().shares().pushQueues(this.running.keySet());
 			throw ex;
 		}
-		stop(leaving);
+		stop(toStop);
 		announce(wanted.keySet());
-		start(coming);
+		start(toStart);
 		return changes;
 	}
 
@@ -130,19 +131,19 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	 * queue has the id of a queue with a listener method.
 	 */
 	@GuardedBy("this")
-	private Map<String, QueueSettings> changed(ConfigurationReload reading, Map<String, QueueDefinition> wanted) {
+	private Map<String, QueueSettings> changed(ConfigurationReload reload, Map<String, QueueDefinition> wanted) {
 		Set<String> ids = new HashSet<>(this.definitions.ids());
 		ids.removeAll(this.running.keySet());
 		ids.stream()
 			.filter(wanted::containsKey)
 			.forEach((id) -> this.definitions.add(Objects.requireNonNull(wanted.get(id))));
 		ids.addAll(wanted.keySet());
-		QueueSettingsSource source = reading.settings(ids, this.beans.getBeanClassLoader());
+		QueueSettingsSource source = reload.settings(ids, this.beans.getBeanClassLoader());
 		Map<String, QueueSettings> changed = new TreeMap<>();
 		for (QueueDefinition definition : wanted.values()) {
 			QueueSettings settings = source.settingsOf(definition);
 			PushQueue current = this.running.get(definition.id());
-			if (current == null || !current.fingerprint().equals(reading.configuration().fingerprint(settings))) {
+			if (current == null || !current.fingerprint().equals(reload.configuration().fingerprint(settings))) {
 				changed.put(definition.id(), settings);
 			}
 		}
@@ -165,7 +166,7 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 			// These messages are written for annotated methods. Remove those parts, and
 			// add the file and line.
 			throw new QueueConfigurationException(
-					configuration.place(id, "") + ": "
+					configuration.describeKey(id, "") + ": "
 							+ ex.getDescription().replace(" (method " + definition.methodName() + ")", ""),
 					ex.getAction().replace("'groupId' on @QueueListener, ", "").replace("'groupId'", "'group'"));
 		}
@@ -184,9 +185,9 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 
 	/** Stops all queues before it waits for any, so that they drain in parallel. */
 	@GuardedBy("this")
-	private void stop(List<PushQueue> leaving) {
-		leaving.stream().map((queue) -> queue.stop(registry())).toList().forEach(CompletableFuture::join);
-		leaving.forEach(this::remove);
+	private void stop(List<PushQueue> toStop) {
+		toStop.stream().map((queue) -> queue.stop(registry())).toList().forEach(CompletableFuture::join);
+		toStop.forEach(this::remove);
 	}
 
 	@GuardedBy("this")
@@ -199,9 +200,9 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	}
 
 	@GuardedBy("this")
-	private void start(List<PushQueue> coming) {
+	private void start(List<PushQueue> toStart) {
 		Map<String, RuntimeException> failures = new TreeMap<>();
-		for (PushQueue queue : coming) {
+		for (PushQueue queue : toStart) {
 			try {
 				this.definitions.add(queue.definition());
 				this.running.put(queue.id(), queue);

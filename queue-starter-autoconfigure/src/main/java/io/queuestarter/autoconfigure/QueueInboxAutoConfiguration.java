@@ -90,21 +90,21 @@ public final class QueueInboxAutoConfiguration {
 	private static PlatformTransactionManager managerOf(@Nullable DataSource database,
 			ObjectProvider<PlatformTransactionManager> managers) {
 		PlatformTransactionManager preferred = managers.getIfUnique();
-		List<PlatformTransactionManager> able = managers.orderedStream()
+		List<PlatformTransactionManager> candidates = managers.orderedStream()
 			.filter((manager) -> database == null || isFor(database, manager))
 			.toList();
-		if (preferred != null && able.contains(preferred)) {
+		if (preferred != null && candidates.contains(preferred)) {
 			return preferred;
 		}
-		if (able.size() != 1) {
+		if (candidates.size() != 1) {
 			throw new QueueConfigurationException(
 					"An inbox needs a transaction manager for its database, but there "
-							+ (able.isEmpty() ? "is none." : "are several and none is @Primary."),
+							+ (candidates.isEmpty() ? "is none." : "are several and none is @Primary."),
 					"Define a PlatformTransactionManager bean for the DataSource, or mark one as @Primary. "
 							+ "The manager, or its entity manager factory, needs the primary DataSource itself, not a wrapper. "
 							+ "With spring.kafka.producer.transaction-id-prefix, Spring Boot may define only one for Kafka.");
 		}
-		return able.get(0);
+		return candidates.get(0);
 	}
 
 	/**
@@ -161,13 +161,13 @@ public final class QueueInboxAutoConfiguration {
 		ConnectionPool queueStarterConnectionPool(ObjectProvider<DataSource> databases,
 				ObjectProvider<DataSourcePoolMetadataProvider> providers, ConfigurableListableBeanFactory beans,
 				Expressions expressions) {
-			SingletonSupplier<Set<String>> listened = SingletonSupplier
+			SingletonSupplier<Set<String>> queuesWithLetterListener = SingletonSupplier
 				.of(() -> DeadLetterListeners.queuesIn(beans, expressions));
 			return new ConnectionPool() {
 
 				@Override
 				public boolean isSharedWithLettersOf(String queue) {
-					return listened.obtain().contains(queue);
+					return queuesWithLetterListener.obtain().contains(queue);
 				}
 
 				@Override
@@ -177,8 +177,8 @@ public final class QueueInboxAutoConfiguration {
 							? new CompositeDataSourcePoolMetadataProvider(providers.orderedStream().toList())
 								.getDataSourcePoolMetadata(database)
 							: null;
-					Integer most = (pool != null) ? pool.getMax() : null;
-					return (most != null && most > 0) ? most : Integer.MAX_VALUE;
+					Integer maxSize = (pool != null) ? pool.getMax() : null;
+					return (maxSize != null && maxSize > 0) ? maxSize : Integer.MAX_VALUE;
 				}
 
 			};

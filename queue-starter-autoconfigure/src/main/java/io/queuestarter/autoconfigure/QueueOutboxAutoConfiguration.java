@@ -204,16 +204,16 @@ public final class QueueOutboxAutoConfiguration {
 		MeterBinder queueStarterOutboxMeters(ObjectProvider<OutboxWatch> watches) {
 			SingletonSupplier<OutboxWatch> watch = SingletonSupplier.of(watches::getObject);
 			return (registry) -> {
-				Gauge.builder("kafka.queue.outbox.due", () -> known(watch.obtain().status().due())).register(registry);
-				Gauge.builder("kafka.queue.outbox.scheduled", () -> known(watch.obtain().status().scheduled()))
+				Gauge.builder("kafka.queue.outbox.due", () -> orNaN(watch.obtain().status().due())).register(registry);
+				Gauge.builder("kafka.queue.outbox.scheduled", () -> orNaN(watch.obtain().status().scheduled()))
 					.register(registry);
-				Gauge.builder("kafka.queue.outbox.oldest.age", () -> known(watch.obtain().status().oldestSeconds()))
+				Gauge.builder("kafka.queue.outbox.oldest.age", () -> orNaN(watch.obtain().status().oldestSeconds()))
 					.baseUnit("seconds")
 					.register(registry);
 			};
 		}
 
-		private static Number known(@Nullable Number value) {
+		private static Number orNaN(@Nullable Number value) {
 			return (value != null) ? value : Double.NaN;
 		}
 

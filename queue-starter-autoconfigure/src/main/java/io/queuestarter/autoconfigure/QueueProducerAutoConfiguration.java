@@ -54,7 +54,7 @@ public final class QueueProducerAutoConfiguration {
 	private static void addInterceptor(DefaultKafkaProducerFactory<?, ?> factory, KafkaQueueProperties properties) {
 		if (properties.propagation().enabled() && properties.hasLanes()) {
 			String key = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;
-			factory.updateConfigs(Map.of(key, withOurs(factory.getConfigurationProperties().get(key))));
+			factory.updateConfigs(Map.of(key, withContextInterceptor(factory.getConfigurationProperties().get(key))));
 		}
 	}
 
@@ -62,7 +62,7 @@ public final class QueueProducerAutoConfiguration {
 	 * Adds the {@link ContextInterceptor} to the value of {@code interceptor.classes},
 	 * which may be a class, a list of names or classes, or comma-separated text.
 	 */
-	private static List<Object> withOurs(@Nullable Object configured) {
+	private static List<Object> withContextInterceptor(@Nullable Object configured) {
 		List<Object> interceptors = new ArrayList<>();
 		if (configured instanceof Collection<?> several) {
 			interceptors.addAll(several);

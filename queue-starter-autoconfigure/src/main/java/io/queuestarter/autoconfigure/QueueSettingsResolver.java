@@ -67,7 +67,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private final Environment environment;
 
-	private final UnaryOperator<String> resolver;
+	private final UnaryOperator<String> expressionResolver;
 
 	private final @Nullable ClassLoader classLoader;
 
@@ -75,12 +75,13 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private final Supplier<Collection<String>> ids;
 
-	QueueSettingsResolver(KafkaQueueProperties properties, Environment environment, UnaryOperator<String> resolver,
-			@Nullable ClassLoader classLoader, ConnectionPool pool, Supplier<Collection<String>> ids) {
+	QueueSettingsResolver(KafkaQueueProperties properties, Environment environment,
+			UnaryOperator<String> expressionResolver, @Nullable ClassLoader classLoader, ConnectionPool pool,
+			Supplier<Collection<String>> ids) {
 		this.ids = ids;
 		this.properties = properties;
 		this.environment = environment;
-		this.resolver = resolver;
+		this.expressionResolver = expressionResolver;
 		this.classLoader = classLoader;
 		this.pool = pool;
 	}
@@ -89,8 +90,9 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	public QueueSettings settingsOf(QueueDefinition definition) {
 		String entry = Names.keyOf(definition.id(), this.properties.listenerKeys(), this.ids.get())
 			.orElse(definition.id());
-		SettingLookup lookup = new SettingLookup(definition, entry, this.properties, this.environment, this.resolver);
-		refuseBatchOfOne(lookup, definition);
+		SettingLookup lookup = new SettingLookup(definition, entry, this.properties, this.environment,
+				this.expressionResolver);
+		refuseUnusedBatchSettings(lookup, definition);
 		LetterQueueSettings letters = lookup.letters();
 		if (letters != null) {
 			letters.refuseFixedKeys(lookup);
@@ -101,13 +103,13 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 			return letters.withLanes(queue);
 		}
 		QueueSettings resolved = queue.with(new LaneResolver(lookup, queue).resolve((name, lane) -> {
-			SettingLookup own = lookup.lane(name, lane);
-			refuseSettingsOfQueue(own);
-			QueueSettings ofLane = settings(own, definition, queue.id() + "-" + name, queue.origins());
-			if (!own.laneThatSets(TENANT_LIMIT).isEmpty()) {
-				checkTenantLimit(own, ofLane);
+			SettingLookup laneLookup = lookup.forLane(name, lane);
+			refuseQueueOnlyKeys(laneLookup);
+			QueueSettings ofLane = settings(laneLookup, definition, queue.id() + "-" + name, queue.origins());
+			if (!laneLookup.laneThatSets(TENANT_LIMIT).isEmpty()) {
+				checkTenantLimit(laneLookup, ofLane);
 			}
-			lookup.note(own);
+			lookup.copyLaneOrigins(laneLookup);
 			return ofLane;
 		}));
 		checkTenantLimit(lookup, resolved);
@@ -140,25 +142,25 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	/**
 	 * Resolves the settings of a queue, or of one of its lanes.
-	 * @param breaker name of the circuit breaker; each lane has its own
+	 * @param breakerName name of the circuit breaker; each lane has its own
 	 */
-	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breaker,
+	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breakerName,
 			Map<String, Origin> origins) {
-		QueueSettings.Adopted adopted = readRule(lookup);
-		readInbox(lookup);
-		readReports(lookup);
+		QueueSettings.Adopted adopted = resolveRetryRule(lookup);
+		normalizeInbox(lookup);
+		normalizeReportTopic(lookup);
 		deriveSlots(lookup, definition);
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
 		QueueProperties values = lookup.resolve(omitted(lookup, definition));
 		lookup.require(values.dispatch().mode() != Mode.VIRTUAL || QueueSettings.HAS_VIRTUAL_THREADS, "dispatch.mode",
 				"auto or platform before Java 21");
-		String letters = values.dlq().topic();
-		lookup.require(letters.replace("{topic}", "t").matches(TOPIC), "dlq.topic",
+		String deadLetterTopic = values.dlq().topic();
+		lookup.require(deadLetterTopic.replace("{topic}", "t").matches(TOPIC), "dlq.topic",
 				"a topic name, optionally with {topic} for the source topic");
-		lookup.require(!letters.equals("{topic}"), "dlq.topic", "another topic than the source topic");
+		lookup.require(!deadLetterTopic.equals("{topic}"), "dlq.topic", "another topic than the source topic");
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
-				new OutageSettings(breaker, values.circuitBreaker().keyHeader(),
+				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(),
 						values.retry().rule() == QueueProperties.RetryRule.QUEUE, values.dlq().enabled(),
 						definition.lettersOf() != null),
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
@@ -169,15 +171,15 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	 * Resolves {@code retry.rule}, which only an adopted listener can choose.
 	 * @return the limits of an adopted listener, or null for any other queue
 	 */
-	private static QueueSettings.@Nullable Adopted readRule(SettingLookup lookup) {
+	private static QueueSettings.@Nullable Adopted resolveRetryRule(SettingLookup lookup) {
 		AdoptedSettings adopted = lookup.adopted();
 		if (adopted != null) {
 			return adopted.resolve();
 		}
 		lookup.require(lookup.find(RULE) == QueueProperties.RetryRule.QUEUE || lookup.isFromDefaults(RULE), RULE,
 				"queue, because only an adopted @KafkaListener has an error handler");
-		lookup.use(RULE, QueueProperties.RetryRule.QUEUE);
-		lookup.describe(RULE, "queue");
+		lookup.setEffectiveValue(RULE, QueueProperties.RetryRule.QUEUE);
+		lookup.setDisplayedValue(RULE, "queue");
 		return null;
 	}
 
@@ -185,22 +187,22 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	 * Normalizes the value of {@code inbox}. It goes into each stored id, so all its
 	 * spellings must give the same text.
 	 */
-	private static void readInbox(SettingLookup lookup) {
+	private static void normalizeInbox(SettingLookup lookup) {
 		String text = lookup.get("inbox", String.class);
 		Matcher header = INBOX_HEADER.matcher(text);
 		String part = header.matches() ? IdentityRule.HEADER + TypedHeaders.plain(header.group(1))
 				: SettingLookup.isNone(text) ? "none" : text.toLowerCase(Locale.ROOT);
 		lookup.require(part.matches("none|record|key|header:.+"), "inbox",
 				"'record', 'key', 'header:' and the name of a header, or 'none'");
-		lookup.use("inbox", part);
+		lookup.setEffectiveValue("inbox", part);
 	}
 
-	private static void readReports(SettingLookup lookup) {
+	private static void normalizeReportTopic(SettingLookup lookup) {
 		String key = "reports.topic";
 		String topic = lookup.get(key, String.class);
 		lookup.require(SettingLookup.isNone(topic) || topic.replace("{group}", "g").matches(TOPIC), key,
 				"a topic name, optionally with {group} for the consumer group, or 'none'");
-		lookup.use(key, SettingLookup.isNone(topic) ? "none" : topic);
+		lookup.setEffectiveValue(key, SettingLookup.isNone(topic) ? "none" : topic);
 	}
 
 	/** Returns the keys and groups of keys that stay null in the effective settings. */
@@ -239,7 +241,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	}
 
 	/** Rejects keys of a lane that can only be set for the whole queue. */
-	private static void refuseSettingsOfQueue(SettingLookup ofLane) {
+	private static void refuseQueueOnlyKeys(SettingLookup ofLane) {
 		for (String key : List.of(SIDE_TOPIC, RULE, "dlq.create", "dlq.on-too-large")) {
 			ofLane.find(key);
 			if (!ofLane.laneThatSets(key).isEmpty()) {
@@ -249,10 +251,10 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	}
 
 	/** Rejects batch settings of a handler that takes single records. */
-	private void refuseBatchOfOne(SettingLookup lookup, QueueDefinition definition) {
-		QueueProperties own = lookup.own();
+	private void refuseUnusedBatchSettings(SettingLookup lookup, QueueDefinition definition) {
+		QueueProperties own = lookup.queueProperties();
 		Batch batch = (own != null) ? own.batch() : null;
-		boolean isAnnotated = StringUtils.hasText(this.resolver.apply(definition.annotation().batchSize()));
+		boolean isAnnotated = StringUtils.hasText(this.expressionResolver.apply(definition.annotation().batchSize()));
 		if (definition.takesBatch() || (!isAnnotated && batch == null)) {
 			return;
 		}
@@ -292,7 +294,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 			// The size is set for the queue, but a lane may have fewer slots than that.
 			lookup.require(size <= slots || lookup.isOfLane(), "batch.size",
 					"at least 1 and at most dispatch.max-in-flight, " + slots);
-			lookup.use("batch.size", Math.min(size, slots));
+			lookup.setEffectiveValue("batch.size", Math.min(size, slots));
 		}
 	}
 

@@ -37,7 +37,7 @@ record SettingKey(String name, List<RecordComponent> path) {
 	 * Stands in for the annotation of a component that has none: no default and no
 	 * limits.
 	 */
-	private static final Setting PLAIN = AnnotationUtils.synthesizeAnnotation(Setting.class);
+	private static final Setting UNANNOTATED = AnnotationUtils.synthesizeAnnotation(Setting.class);
 
 	/**
 	 * Caches the parsed defaults and limits by type and text, because each queue needs
@@ -72,7 +72,7 @@ record SettingKey(String name, List<RecordComponent> path) {
 	}
 
 	Setting definition() {
-		return Objects.requireNonNullElse(component().getAnnotation(Setting.class), PLAIN);
+		return Objects.requireNonNullElse(component().getAnnotation(Setting.class), UNANNOTATED);
 	}
 
 	boolean isOptional() {

@@ -64,14 +64,14 @@ final class SettingLookup {
 	private final QueueDefinition definition;
 
 	/** Key of the queue in {@code kafka-queue.listeners}. */
-	private final String entry;
+	private final String listenerKey;
 
 	private final KafkaQueueProperties properties;
 
 	private final Environment environment;
 
 	/** Resolves placeholders and SpEL in the attributes of the annotation. */
-	private final UnaryOperator<String> resolver;
+	private final UnaryOperator<String> expressionResolver;
 
 	private final Map<String, Origin> origins = new LinkedHashMap<>();
 
@@ -82,34 +82,34 @@ final class SettingLookup {
 
 	private final @Nullable Lane laneProperties;
 
-	SettingLookup(QueueDefinition definition, String entry, KafkaQueueProperties properties, Environment environment,
-			UnaryOperator<String> resolver) {
-		this(definition, entry, properties, environment, resolver, null, null);
+	SettingLookup(QueueDefinition definition, String listenerKey, KafkaQueueProperties properties,
+			Environment environment, UnaryOperator<String> expressionResolver) {
+		this(definition, listenerKey, properties, environment, expressionResolver, null, null);
 	}
 
-	private SettingLookup(QueueDefinition definition, String entry, KafkaQueueProperties properties,
-			Environment environment, UnaryOperator<String> resolver, @Nullable String lane,
+	private SettingLookup(QueueDefinition definition, String listenerKey, KafkaQueueProperties properties,
+			Environment environment, UnaryOperator<String> expressionResolver, @Nullable String lane,
 			@Nullable Lane laneProperties) {
 		this.lane = lane;
 		this.laneProperties = laneProperties;
 		this.definition = definition;
-		this.entry = entry;
+		this.listenerKey = listenerKey;
 		this.properties = properties;
 		this.environment = environment;
-		this.resolver = resolver;
+		this.expressionResolver = expressionResolver;
 	}
 
 	/** Lookup for a lane, whose settings override those of the queue. */
-	SettingLookup lane(String name, Lane ofLane) {
-		return new SettingLookup(this.definition, this.entry, this.properties, this.environment, this.resolver, name,
-				ofLane);
+	SettingLookup forLane(String name, Lane ofLane) {
+		return new SettingLookup(this.definition, this.listenerKey, this.properties, this.environment,
+				this.expressionResolver, name, ofLane);
 	}
 
 	/**
 	 * Copies the origins of the values that a lane sets itself into this lookup of its
 	 * queue.
 	 */
-	void note(SettingLookup ofLane) {
+	void copyLaneOrigins(SettingLookup ofLane) {
 		ofLane.origins.forEach((key, origin) -> {
 			if (key.startsWith(LANES)) {
 				this.origins.put(key, origin);
@@ -118,7 +118,7 @@ final class SettingLookup {
 	}
 
 	/** Replaces the displayed text of a value. */
-	void describe(String key, String text) {
+	void setDisplayedValue(String key, String text) {
 		this.origins.computeIfPresent(key, (same, origin) -> new Origin(text, origin.source()));
 	}
 
@@ -129,7 +129,7 @@ final class SettingLookup {
 	void lowerDefault(String key, int limit, String source) {
 		if (get(key, Integer.class) > limit
 				&& Origin.BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source())) {
-			use(key, note(key, limit, source));
+			setEffectiveValue(key, recordOrigin(key, limit, source));
 		}
 	}
 
@@ -177,7 +177,7 @@ final class SettingLookup {
 	}
 
 	/** Changes the value in effect, but not the one that is displayed. */
-	void use(String key, Object value) {
+	void setEffectiveValue(String key, Object value) {
 		this.values.put(key, value);
 	}
 
@@ -185,18 +185,18 @@ final class SettingLookup {
 		if (this.values.containsKey(key)) {
 			return this.values.get(key);
 		}
-		Object found = first(keyOf(key), builtIn);
+		Object found = firstValue(keyOf(key), builtIn);
 		// Properties files keep trailing spaces and quotes, so they are removed. The
 		// group keeps them, because under another name it would lose its offsets.
 		Object value = (found instanceof String text && !key.equals("group")) ? Quotes.strip(text) : found;
 		// A value that comes from an adopted listener is exempt from the limits.
-		boolean isKept = adopted() != null && !isUnderId(key) && !AdoptedSettings.inherits(key);
-		String limits = (value != null && !isKept) ? keyOf(key).brokenLimits(value) : null;
+		boolean isFromAdoptedListener = adopted() != null && !isUnderId(key) && !AdoptedSettings.inherits(key);
+		String limits = (value != null && !isFromAdoptedListener) ? keyOf(key).brokenLimits(value) : null;
 		if (limits != null) {
 			throw refusal(key, limits);
 		}
 		if (value != null) {
-			use(key, value);
+			setEffectiveValue(key, value);
 		}
 		return value;
 	}
@@ -205,20 +205,20 @@ final class SettingLookup {
 		return Objects.requireNonNull(KEYS.get(name), name);
 	}
 
-	private @Nullable Object first(SettingKey setting, @Nullable Object builtIn) {
+	private @Nullable Object firstValue(SettingKey setting, @Nullable Object builtIn) {
 		String key = setting.name();
 		for (Level level : Level.values()) {
-			Object value = set(level, setting);
+			Object value = valueAt(level, setting);
 			if (value != null && !(key.equals(DLQ_TOPIC) && isNone(value))) {
-				note(key, value, source(level, setting));
-				return (level == Level.LANE) ? note(LANES + this.lane + "." + key, value, source(level, setting))
-						: value;
+				recordOrigin(key, value, source(level, setting));
+				return (level == Level.LANE)
+						? recordOrigin(LANES + this.lane + "." + key, value, source(level, setting)) : value;
 			}
 			if (key.equals(DLQ_ENABLED) && hasNoDeadLetterTopic(level)) {
-				return note(key, false, source(level, keyOf(DLQ_TOPIC)));
+				return recordOrigin(key, false, source(level, keyOf(DLQ_TOPIC)));
 			}
 		}
-		return (builtIn != null) ? note(key, builtIn, Origin.BUILT_IN) : null;
+		return (builtIn != null) ? recordOrigin(key, builtIn, Origin.BUILT_IN) : null;
 	}
 
 	/**
@@ -228,9 +228,9 @@ final class SettingLookup {
 	 */
 	private boolean hasNoDeadLetterTopic(Level level) {
 		SettingKey topic = keyOf(DLQ_TOPIC);
-		return isNone(set(level, topic)) && (level != Level.DEFAULTS || EnumSet.range(Level.LANE, Level.ANNOTATION)
+		return isNone(valueAt(level, topic)) && (level != Level.DEFAULTS || EnumSet.range(Level.LANE, Level.ANNOTATION)
 			.stream()
-			.allMatch((higher) -> set(higher, topic) == null));
+			.allMatch((higher) -> valueAt(higher, topic) == null));
 	}
 
 	/**
@@ -255,7 +255,7 @@ final class SettingLookup {
 	 * kafka-queue.listeners}.
 	 */
 	boolean isUnderId(String key) {
-		return keyOf(key).valueIn(this.laneProperties) != null || keyOf(key).valueIn(own()) != null;
+		return keyOf(key).valueIn(this.laneProperties) != null || keyOf(key).valueIn(queueProperties()) != null;
 	}
 
 	Duration shutdownPhase() {
@@ -264,7 +264,7 @@ final class SettingLookup {
 			.orElseGet(() -> Duration.ofSeconds(30));
 	}
 
-	private @Nullable Object set(Level level, SettingKey setting) {
+	private @Nullable Object valueAt(Level level, SettingKey setting) {
 		LetterQueueSettings letters = letters();
 		if (letters != null && level.compareTo(Level.ANNOTATION) >= 0) {
 			return (level != Level.DEFAULTS) ? letters.valueOf(setting.name())
@@ -273,7 +273,7 @@ final class SettingLookup {
 		AdoptedSettings adopted = adopted();
 		return switch (level) {
 			case LANE -> setting.valueIn(this.laneProperties);
-			case QUEUE -> setting.valueIn(own());
+			case QUEUE -> setting.valueIn(queueProperties());
 			case ANNOTATION -> (adopted != null) ? adopted.valueOf(setting.name()) : annotated(setting);
 			case DEFAULTS -> (adopted == null || AdoptedSettings.inherits(setting.name()))
 					? setting.valueIn(this.properties.defaults()) : null;
@@ -282,11 +282,11 @@ final class SettingLookup {
 
 	private String source(Level level, SettingKey setting) {
 		return switch (level) {
-			case LANE -> source(laneName(setting.name()));
-			case QUEUE -> source(own(setting.name()));
+			case LANE -> source(lanePropertyName(setting.name()));
+			case QUEUE -> source(queuePropertyName(setting.name()));
 			case ANNOTATION -> (adopted() != null) ? "the adopted @KafkaListener on " + this.definition.methodName()
 					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
-							: placeOf(setting.definition().attribute());
+							: describeAttribute(setting.definition().attribute());
 			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
 		};
 	}
@@ -300,13 +300,13 @@ final class SettingLookup {
 		try {
 			Object value = setting.parse(text);
 			if (!isOfLane()) {
-				TypedValues.checkUnit(placeOf(attribute), text, value);
+				LenientValueBinding.warnIfUnitIsMissing(describeAttribute(attribute), text, value);
 			}
 			return value;
 		}
 		catch (ConversionException ex) {
 			throw new QueueConfigurationException(
-					placeOf(attribute) + " is '" + text + "', which is not " + setting.format() + ".",
+					describeAttribute(attribute) + " is '" + text + "', which is not " + setting.format() + ".",
 					"Correct the attribute, or remove it.");
 		}
 	}
@@ -315,14 +315,14 @@ final class SettingLookup {
 		Object value = AnnotationUtils.getValue(this.definition.annotation(), name);
 		return (value instanceof Class<?>[] types)
 				? Stream.of(types).map(Class::getName).collect(Collectors.joining(","))
-				: this.resolver.apply(String.valueOf(Objects.requireNonNull(value, name)));
+				: this.expressionResolver.apply(String.valueOf(Objects.requireNonNull(value, name)));
 	}
 
-	private String placeOf(String attribute) {
+	private String describeAttribute(String attribute) {
 		return "'" + attribute + "' of @QueueListener on " + this.definition.methodName();
 	}
 
-	private Object note(String key, Object value, String source) {
+	private Object recordOrigin(String key, Object value, String source) {
 		this.origins.put(key, new Origin(SettingKey.text(value), source));
 		return value;
 	}
@@ -331,21 +331,21 @@ final class SettingLookup {
 	 * Returns the full name of a key of this lane. The lanes may be configured under the
 	 * queue or in the defaults.
 	 */
-	private ConfigurationPropertyName laneName(String key) {
+	private ConfigurationPropertyName lanePropertyName(String key) {
 		String name = "lanes.named"
 				+ (ConfigurationPropertyName.isValid(this.lane) ? "." + this.lane : "[" + this.lane + "]") + "." + key;
-		QueueProperties own = own();
+		QueueProperties own = queueProperties();
 		boolean isOwn = own != null && own.lanes() != null && own.lanes().named() != null;
-		return isOwn ? own(name) : PREFIX.append("defaults").append(name);
+		return isOwn ? queuePropertyName(name) : PREFIX.append("defaults").append(name);
 	}
 
 	/** The queue's own properties, or null. */
-	@Nullable QueueProperties own() {
-		return this.properties.listener(this.entry);
+	@Nullable QueueProperties queueProperties() {
+		return this.properties.listener(this.listenerKey);
 	}
 
-	private ConfigurationPropertyName own(String key) {
-		String id = this.entry;
+	private ConfigurationPropertyName queuePropertyName(String key) {
+		String id = this.listenerKey;
 		boolean plain = !id.contains(".") && ConfigurationPropertyName.isValid(id);
 		return PREFIX.append("listeners").append(plain ? id : "[" + id + "]").append(key);
 	}
@@ -382,7 +382,9 @@ final class SettingLookup {
 
 	/** Whether a key is set neither for the lane nor for the queue. */
 	boolean isFromDefaults(String key) {
-		return EnumSet.range(Level.LANE, Level.ANNOTATION).stream().allMatch((level) -> set(level, keyOf(key)) == null);
+		return EnumSet.range(Level.LANE, Level.ANNOTATION)
+			.stream()
+			.allMatch((level) -> valueAt(level, keyOf(key)) == null);
 	}
 
 	boolean isOfLane() {
@@ -399,16 +401,16 @@ final class SettingLookup {
 	/** Exception for an invalid value, or for a missing one. */
 	QueueConfigurationException refusal(String key, String expected) {
 		boolean ofLane = this.lane != null && this.origins.containsKey(LANES + this.lane + "." + key);
-		return new QueueConfigurationException(found(key) + "; it must be " + expected + ".",
-				"Set " + (ofLane ? laneName(key) : own(key)) + " to a valid value.");
+		return new QueueConfigurationException(describeValue(key) + "; it must be " + expected + ".",
+				"Set " + (ofLane ? lanePropertyName(key) : queuePropertyName(key)) + " to a valid value.");
 	}
 
 	/** Exception for a setting that has no effect in this configuration. */
 	QueueConfigurationException superfluous(String key, String reason, String action) {
-		return new QueueConfigurationException(found(key) + ", but " + reason + ".", action);
+		return new QueueConfigurationException(describeValue(key) + ", but " + reason + ".", action);
 	}
 
-	private String found(String key) {
+	private String describeValue(String key) {
 		Origin origin = this.origins.get(key);
 		return "Queue '" + this.definition.id() + "'" + ((this.lane != null) ? ", lane '" + this.lane + "'" : "") + ": "
 				+ key + " is " + ((origin != null) ? origin.value() + ", set by " + origin.source() : "not set");

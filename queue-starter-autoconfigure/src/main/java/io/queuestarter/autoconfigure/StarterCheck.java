@@ -14,11 +14,11 @@ import io.queuestarter.QueueConfigurationException;
 final class StarterCheck implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
 	/** A class that only the starter for Spring Boot 3 has. */
-	private static final String OF_BOOT_3 = "io.queuestarter.boot3.QueueHealthAutoConfiguration";
+	private static final String BOOT_3_MARKER_CLASS = "io.queuestarter.boot3.QueueHealthAutoConfiguration";
 
 	@Override
 	public void initialize(ConfigurableApplicationContext context) {
-		boolean isStarterForBoot3 = ClassUtils.isPresent(OF_BOOT_3, context.getClassLoader());
+		boolean isStarterForBoot3 = ClassUtils.isPresent(BOOT_3_MARKER_CLASS, context.getClassLoader());
 		check(SpringBootVersion.getVersion(), isStarterForBoot3);
 		if (SwitchCondition.isOn(context.getEnvironment(), "kafka-queue.enabled", true)) {
 			LibraryVersion.checkCommon(getClass().getClassLoader(), isStarterForBoot3);

@@ -41,7 +41,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 					&& !this.environment.containsProperty("kafka-queue.adopt"))
 			.findFirst()
 			.ifPresent((key) -> LOGGER.warn("{} has no effect; the key is kafka-queue.adopt",
-					Places.of(key, this.environment)));
+					KeyOrigins.of(key, this.environment)));
 		if (this.definitions.ids().isEmpty()) {
 			return;
 		}
@@ -50,9 +50,9 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 			.filter((queue) -> queue.adopted() == null && queue.lettersOf() == null)
 			.toList();
 		if (!queues.isEmpty()) {
-			plainListenerSettings();
-			autoStartup(queues);
-			sendTransaction();
+			logPlainListenerSettings();
+			warnOfIgnoredAutoStartup(queues);
+			warnOfSendTransaction();
 			new IgnoredFactorySettings(this.beans).warn(queues.stream()
 				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
 				.toList());
@@ -61,7 +61,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 			.ifPresent((problem) -> LOGGER.warn("{} {}", problem, InvisibleCharacters.FIX));
 	}
 
-	private void plainListenerSettings() {
+	private void logPlainListenerSettings() {
 		Map<String, Object> listener = Binder.get(this.environment)
 			.bind("spring.kafka.listener", Bindable.mapOf(String.class, Object.class))
 			.orElseGet(Map::of);
@@ -71,7 +71,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 		}
 	}
 
-	private void autoStartup(List<QueueDefinition> queues) {
+	private void warnOfIgnoredAutoStartup(List<QueueDefinition> queues) {
 		String key = "spring.kafka.listener.auto-startup";
 		List<String> starting = queues.stream()
 			.filter((queue) -> queue.factory() == null && queue.annotation().autoStartup().isBlank())
@@ -85,7 +85,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 		}
 	}
 
-	private void sendTransaction() {
+	private void warnOfSendTransaction() {
 		if (this.compatibility.sendTransaction() == null
 				&& this.beans.getBeanProvider(KafkaAwareTransactionManager.class).getIfUnique() != null) {
 			LOGGER

@@ -62,7 +62,7 @@ record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables varia
 							+ " An id with other characters than letters, digits and '-' needs brackets: \"[orders.v1]\"."
 
 							+ " A queue without a method needs 'push.topics' and 'push.url' in "
-							+ Places.of(PushConfiguration.LISTENERS + key, this.environment) + ".");
+							+ KeyOrigins.of(PushConfiguration.LISTENERS + key, this.environment) + ".");
 		}
 		LOGGER.warn("Environment variable {} has no effect, because there is no queue '{}'. {}",
 				String.join(", ", sources), key, advice);

@@ -25,12 +25,12 @@ import io.queuestarter.setting.QueueProperties;
  * trip} leaves "billing timeout", which is no setting. The id {@code trip-billing} leaves
  * {@code timeout}, which is one. The names of lanes are found in the same way.
  *
- * @param written the keys from other sources, such as files; their spelling of an id or
- * lane is reused, so that a variable configures the same map entry
- * @param chosen the first spelling of each name among the variables, which later
+ * @param keysOfOtherSources the keys from other sources, such as files; their spelling of
+ * an id or lane is reused, so that a variable configures the same map entry
+ * @param chosenSpellings the first spelling of each name among the variables, which later
  * variables reuse
  */
-record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, String> chosen) {
+record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, Map<String, String> chosenSpellings) {
 
 	static final String PREFIX = "kafka-queue";
 
@@ -57,25 +57,26 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 	 * @param separator joins the words of a topic that no other source names
 	 */
 	@Nullable Match match(List<String> words, String separator) {
-		return below(new Match(PREFIX, List.of()), KafkaQueueProperties.class, words, separator);
+		return matchSetting(new Match(PREFIX, List.of()), KafkaQueueProperties.class, words, separator);
 	}
 
 	/**
 	 * Matches words against the settings of a record type, and then against deprecated
 	 * keys.
 	 */
-	private @Nullable Match below(Match parent, Class<?> type, List<String> words, String separator) {
+	private @Nullable Match matchSetting(Match parent, Class<?> type, List<String> words, String separator) {
 		for (SettingKey key : SettingKey.allOf(type)) {
 			List<String> rest = after(key.name(), words);
-			Match match = (rest != null) ? within(parent.child("." + key.name()), key, rest, separator) : null;
+			Match match = (rest != null) ? matchRemainingWords(parent.child("." + key.name()), key, rest, separator)
+					: null;
 			if (match != null) {
 				return match;
 			}
 		}
-		return deprecated(parent, type, words);
+		return matchDeprecated(parent, type, words);
 	}
 
-	private static @Nullable Match deprecated(Match parent, Class<?> type, List<String> words) {
+	private static @Nullable Match matchDeprecated(Match parent, Class<?> type, List<String> words) {
 		String scope = (type == KafkaQueueProperties.class) ? "defaults." : "";
 		for (String name : DeprecatedKeys.names()) {
 			List<String> rest = after(scope + name, words);
@@ -92,7 +93,7 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 	 * Matches the words that follow the name of a setting: none for a plain value, an
 	 * index for a list, or an entry for a map.
 	 */
-	private @Nullable Match within(Match setting, SettingKey key, List<String> rest, String separator) {
+	private @Nullable Match matchRemainingWords(Match setting, SettingKey key, List<String> rest, String separator) {
 		// Spring Boot documents a trailing '_' for the elements of lists.
 		List<String> words = rest.stream().filter((word) -> !word.isEmpty()).toList();
 		if (key.type() != Map.class) {
@@ -100,12 +101,12 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 					&& isIndex(words.get(0));
 			return isElement ? setting.child("[" + words.get(0) + "]") : words.isEmpty() ? setting : null;
 		}
-		Class<?> values = (Class<?>) ((ParameterizedType) key.genericType()).getActualTypeArguments()[1];
-		if (!values.isRecord()) {
-			return words.isEmpty() ? null : entry(setting, values, String.join(separator, words));
+		Class<?> valueType = (Class<?>) ((ParameterizedType) key.genericType()).getActualTypeArguments()[1];
+		if (!valueType.isRecord()) {
+			return words.isEmpty() ? null : entry(setting, valueType, String.join(separator, words));
 		}
 		for (int count = 1; count < words.size(); count++) {
-			Match match = below(entry(setting, values, String.join("-", words.subList(0, count))), values,
+			Match match = matchSetting(entry(setting, valueType, String.join("-", words.subList(0, count))), valueType,
 					words.subList(count, words.size()), separator);
 			if (match != null) {
 				return match;
@@ -122,11 +123,12 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 	 * Appends the name of a queue, lane or topic to the key of its map, preferably as
 	 * another source spells it.
 	 */
-	private Match entry(Match map, Class<?> values, String typed) {
-		String name = this.chosen.computeIfAbsent(Names.fold(map.key()) + "." + Names.fold(typed), (same) -> typed);
+	private Match entry(Match map, Class<?> valueType, String nameInVariable) {
+		String name = this.chosenSpellings.computeIfAbsent(Names.fold(map.key()) + "." + Names.fold(nameInVariable),
+				(same) -> nameInVariable);
 		ConfigurationPropertyName root = ConfigurationPropertyName.adapt(map.key(), '.');
 		int depth = root.getNumberOfElements();
-		List<ConfigurationPropertyName> others = this.written.stream()
+		List<ConfigurationPropertyName> others = this.keysOfOtherSources.stream()
 			.filter(root::isAncestorOf)
 			.map((other) -> other.chop(depth + 1))
 			.filter((other) -> Names.fold(other.getLastElement(Form.ORIGINAL)).equals(Names.fold(name)))
@@ -136,7 +138,8 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 		boolean isIndexed = others.isEmpty() ? name.contains(".") : others.get(0).isLastElementIndexed();
 		String key = map.key() + (isIndexed ? "[" + spellings.get(0) + "]" : "." + spellings.get(0));
 		return new Match(key,
-				Stream.concat(map.entries().stream(), Stream.of(new Entry(key, values, spellings, !others.isEmpty())))
+				Stream
+					.concat(map.entries().stream(), Stream.of(new Entry(key, valueType, spellings, !others.isEmpty())))
 					.toList());
 	}
 
@@ -160,9 +163,10 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 	 * @param key its key, starting with {@code kafka-queue}
 	 * @param type the type of its value
 	 * @param spellings the spellings of its name, of which the first is used in the key
-	 * @param isWritten whether a source other than environment variables also sets it
+	 * @param isSetElsewhere whether a source other than environment variables also sets
+	 * it
 	 */
-	record Entry(String key, Class<?> type, List<String> spellings, boolean isWritten) {
+	record Entry(String key, Class<?> type, List<String> spellings, boolean isSetElsewhere) {
 
 		/**
 		 * Whether Spring Boot, which also reads the variable itself, is about to bind
@@ -175,7 +179,7 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 
 		/** Whether only variables name this queue. */
 		boolean isOnlySourceOf(String id) {
-			return this.type == QueueProperties.class && !this.isWritten && this.spellings.contains(id);
+			return this.type == QueueProperties.class && !this.isSetElsewhere && this.spellings.contains(id);
 		}
 
 	}

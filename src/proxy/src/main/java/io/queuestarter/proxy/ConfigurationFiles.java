@@ -19,7 +19,7 @@ import org.springframework.core.env.StandardEnvironment;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.InvisibleCharacters;
-import io.queuestarter.autoconfigure.Places;
+import io.queuestarter.autoconfigure.KeyOrigins;
 
 /**
  * A snapshot of the proxy's configuration files. It can read the files again from the
@@ -111,7 +111,7 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 		keys().sorted().forEach((key) -> {
 			if (STRAY.matcher(key).matches()) {
 				throw new QueueConfigurationException(
-						Places.of(key, this.environment) + " is not below kafka-queue.listeners.",
+						KeyOrigins.of(key, this.environment) + " is not below kafka-queue.listeners.",
 						"Correct the indentation or the spelling. A template for YAML anchors must start with 'x-'.");
 			}
 			if (OURS.matcher(key).matches() && valuesOf(key).get(0).contains("${")) {
@@ -125,8 +125,8 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 			this.environment.getProperty(key);
 		}
 		catch (IllegalArgumentException ex) {
-			throw new QueueConfigurationException(
-					Places.of(key, this.environment) + " has a placeholder without a value: " + ex.getMessage() + ".",
+			throw new QueueConfigurationException(KeyOrigins.of(key, this.environment)
+					+ " has a placeholder without a value: " + ex.getMessage() + ".",
 					"Set the variable, or give a default as in ${NAME:default}.");
 		}
 	}

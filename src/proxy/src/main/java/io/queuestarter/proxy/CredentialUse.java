@@ -15,7 +15,7 @@ import org.springframework.security.oauth2.client.registration.ClientRegistratio
 import org.springframework.security.oauth2.core.AuthorizationGrantType;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.Places;
+import io.queuestarter.autoconfigure.KeyOrigins;
 
 /**
  * Checks that each SSL bundle and OAuth2 client registration that a queue names exists
@@ -41,7 +41,7 @@ record CredentialUse(Environment environment) {
 			if (registration != null && (client == null
 					|| !AuthorizationGrantType.CLIENT_CREDENTIALS.equals(client.getAuthorizationGrantType()))) {
 				throw new QueueConfigurationException(
-						Places.of(key + "oauth2-registration", this.environment) + " is '" + registration
+						KeyOrigins.of(key + "oauth2-registration", this.environment) + " is '" + registration
 								+ "', but there is no such registration with the grant type client_credentials.",
 						"Configure spring.security.oauth2.client.registration." + registration + ".");
 			}
@@ -51,7 +51,7 @@ record CredentialUse(Environment environment) {
 	private void checkBundle(String key, String name, SslBundles bundles) {
 		if (!bundles.getBundleNames().contains(name)) {
 			throw new QueueConfigurationException(
-					Places.of(key, this.environment) + " is '" + name + "', but there is no such bundle.",
+					KeyOrigins.of(key, this.environment) + " is '" + name + "', but there is no such bundle.",
 					"Configure it in spring.ssl.bundle, or use one of " + bundles.getBundleNames() + ".");
 		}
 		try {
@@ -63,7 +63,7 @@ record CredentialUse(Environment environment) {
 	}
 
 	static QueueConfigurationException unusable(String key, Environment environment, RuntimeException error) {
-		return new QueueConfigurationException(Places.of(key, environment) + " cannot be used: "
+		return new QueueConfigurationException(KeyOrigins.of(key, environment) + " cannot be used: "
 				+ NestedExceptionUtils.getMostSpecificCause(error) + ".", "Correct these credentials.");
 	}
 

@@ -32,14 +32,14 @@ import io.queuestarter.setting.QueueProperties;
  * one.</li>
  * </ul>
  */
-final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
+final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(TypedValues.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(LenientValueBinding.class);
 
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
 
 	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
-	private static @Nullable Object reread(String text, Class<?> type) {
+	private static @Nullable Object parseLeniently(String text, Class<?> type) {
 		if (type == QueueProperties.Dlq.class) {
 			// As in the annotation, a plain value for 'dlq' is the name of the topic.
 			return text.isEmpty() ? null
@@ -49,16 +49,16 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 		return ValueParser.tryParse(text, type).orElse(null);
 	}
 
-	static void checkUnit(String place, String text, Object value) {
+	static void warnIfUnitIsMissing(String location, String text, Object value) {
 		if (!text.matches("\\+?0*[1-9]\\d*")) {
 			return;
 		}
 		if (value instanceof Duration duration) {
-			LOGGER.warn("{} is {} without a unit, and is read as {} milliseconds; add ms, s, m, h or d", place, text,
+			LOGGER.warn("{} is {} without a unit, and is read as {} milliseconds; add ms, s, m, h or d", location, text,
 					duration.toMillis());
 		}
 		else if (value instanceof DataSize size) {
-			LOGGER.warn("{} is {} without a unit, and is read as {} bytes; add B, KB or MB", place, text,
+			LOGGER.warn("{} is {} without a unit, and is read as {} bytes; add B, KB or MB", location, text,
 					size.toBytes());
 		}
 	}
@@ -73,7 +73,7 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 				ConfigurationProperty property = context.getConfigurationProperty();
 				if (PREFIX.isAncestorOf(name) && property != null
 						&& (result instanceof Duration || result instanceof DataSize)) {
-					checkUnit(name + " (" + property.getOrigin() + ")", text(name, context), result);
+					warnIfUnitIsMissing(name + " (" + property.getOrigin() + ")", text(name, context), result);
 				}
 				return super.onSuccess(name, target, context, result);
 			}
@@ -82,8 +82,10 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 			public @Nullable Object onFailure(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					Exception error) throws Exception {
 				Class<?> type = target.getType().toClass();
-				boolean isTyped = type == Duration.class || type == DataSize.class || type == QueueProperties.Dlq.class;
-				Object value = (isTyped && PREFIX.isAncestorOf(name)) ? reread(text(name, context), type) : null;
+				boolean hasLenientForm = type == Duration.class || type == DataSize.class
+						|| type == QueueProperties.Dlq.class;
+				Object value = (hasLenientForm && PREFIX.isAncestorOf(name)) ? parseLeniently(text(name, context), type)
+						: null;
 				return (value != null) ? onSuccess(name, target, context, value)
 						: super.onFailure(name, target, context, error);
 			}

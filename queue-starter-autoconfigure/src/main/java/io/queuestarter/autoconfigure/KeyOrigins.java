@@ -13,9 +13,9 @@ import org.springframework.core.env.Environment;
  *
  * @since 0.1.0
  */
-public final class Places {
+public final class KeyOrigins {
 
-	private Places() {
+	private KeyOrigins() {
 	}
 
 	/**
