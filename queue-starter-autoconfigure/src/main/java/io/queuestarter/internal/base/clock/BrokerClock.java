@@ -26,7 +26,7 @@ public final class BrokerClock {
 	 * An older estimate is ignored, because the monotonic clock stands still while a host
 	 * is suspended.
 	 */
-	private static final long LIFE_NANOS = TimeUnit.HOURS.toNanos(1);
+	private static final long MAX_ESTIMATE_AGE_NANOS = TimeUnit.HOURS.toNanos(1);
 
 	/**
 	 * After this time without a record from the estimate's topic, the timestamps of any
@@ -71,13 +71,13 @@ public final class BrokerClock {
 			return Duration.ZERO;
 		}
 		long before = this.local.nanoTime();
-		long own = this.local.now().toEpochMilli();
+		long hostMillis = this.local.now().toEpochMilli();
 		// The monotonic clock is read before and after the time of day, because the
 		// thread may be suspended between two readings.
-		boolean agrees = own > last.millisAt(before) - TOLERANCE_MILLIS
-				&& own < last.millisAt(this.local.nanoTime()) + TOLERANCE_MILLIS;
-		return (agrees || before - last.nanos() > LIFE_NANOS) ? Duration.ZERO
-				: Duration.ofMillis(own - last.millisAt(before));
+		boolean agrees = hostMillis > last.millisAt(before) - TOLERANCE_MILLIS
+				&& hostMillis < last.millisAt(this.local.nanoTime()) + TOLERANCE_MILLIS;
+		return (agrees || before - last.nanos() > MAX_ESTIMATE_AGE_NANOS) ? Duration.ZERO
+				: Duration.ofMillis(hostMillis - last.millisAt(before));
 	}
 
 	/**
