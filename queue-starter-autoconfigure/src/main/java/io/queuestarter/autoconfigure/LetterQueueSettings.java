@@ -59,7 +59,7 @@ record LetterQueueSettings(Queue mainQueue) {
 			case "retry.side-topic" -> "none";
 			case "inbox" -> (this.mainQueue.settings().inbox() != null) ? IdentityRule.RECORD : "none";
 			case "reports.topic" ->
-				values.reports().topic().replace("{group}", TopicState.legal(this.mainQueue.group()));
+				values.reports().topic().replace("{group}", TopicState.toLegalName(this.mainQueue.group()));
 			case "zone.header" -> values.zone().header();
 			case "zone.own" -> values.zone().own();
 			case "zone.mode" -> QueueProperties.ZoneMode.PREFER;

@@ -84,7 +84,7 @@ class KafkaContractTests {
 	void deletedTopicLosesItsIdAndItsCommits(Side side) {
 		KafkaCluster cluster = connect(side);
 		create(side);
-		Uuid id = cluster.topics().quietly().state(this.topic).id();
+		Uuid id = cluster.topics().withDenialBackoff().state(this.topic).id();
 		cluster.groups().commit(this.topic, Map.of(this.first, new OffsetAndMetadata(0, "pause")));
 
 		switch (side) {
@@ -94,8 +94,8 @@ class KafkaContractTests {
 
 		QueueApp.eventually().until(() -> cluster.groups().commits(this.topic).isEmpty());
 		create(side);
-		assertThat(Broker.await(cluster.topics().sight(List.of(this.topic)).topics().get(this.topic)).topicId())
-			.isNotEqualTo(id);
+		assertThat(Broker.await(cluster.topics().requestDescriptions(List.of(this.topic)).topics().get(this.topic))
+			.topicId()).isNotEqualTo(id);
 	}
 
 	@ParameterizedTest

@@ -23,12 +23,12 @@ final class AdminConnection {
 	 * Minimum age at which a failing client is replaced, because each new client logs a
 	 * hundred lines.
 	 */
-	private static final Duration LIFE = Duration.ofMinutes(1);
+	private static final Duration MIN_CLIENT_AGE = Duration.ofMinutes(1);
 
 	/** Time until the next try, after a client could not be created. */
 	private static final Duration CREATION_PAUSE = Duration.ofSeconds(10);
 
-	private final Supplier<Map<String, Object>> user;
+	private final Supplier<Map<String, Object>> userProperties;
 
 	private final ClientFactory clients;
 
@@ -44,11 +44,11 @@ final class AdminConnection {
 
 	/** Why the last client could not be created. */
 	@GuardedBy("this")
-	private @Nullable KafkaException failure;
+	private @Nullable KafkaException creationFailure;
 
-	AdminConnection(Supplier<Map<String, Object>> user, ClientFactory clients) {
+	AdminConnection(Supplier<Map<String, Object>> userProperties, ClientFactory clients) {
 		this.clients = clients;
-		this.user = user;
+		this.userProperties = userProperties;
 	}
 
 	TimeSource time() {
@@ -57,18 +57,18 @@ final class AdminConnection {
 
 	synchronized Admin client() {
 		if (this.client == null) {
-			if (this.failure != null && !isOlderThan(CREATION_PAUSE)) {
-				throw this.failure;
+			if (this.creationFailure != null && !isOlderThan(CREATION_PAUSE)) {
+				throw this.creationFailure;
 			}
-			Map<String, Object> properties = this.user.get();
+			Map<String, Object> properties = this.userProperties.get();
 			this.login = ClientProperties.login(properties);
 			this.createdNanos = this.clients.time().nanoTime();
-			this.failure = null;
+			this.creationFailure = null;
 			try {
 				this.client = this.clients.admin(ClientProperties.admin(properties));
 			}
 			catch (KafkaException ex) {
-				this.failure = ex;
+				this.creationFailure = ex;
 				throw ex;
 			}
 		}
@@ -79,8 +79,9 @@ final class AdminConnection {
 	 * Call this after a request has timed out or a login has failed. It closes the client
 	 * if that is older than a minute, or if the application's credentials have changed.
 	 */
-	synchronized void failed() {
-		if (this.client != null && (isOlderThan(LIFE) || !this.login.equals(ClientProperties.login(this.user.get())))) {
+	synchronized void onConnectionFailure() {
+		if (this.client != null && (isOlderThan(MIN_CLIENT_AGE)
+				|| !this.login.equals(ClientProperties.login(this.userProperties.get())))) {
 			disconnect();
 		}
 	}

@@ -48,7 +48,7 @@ final class ClientProperties {
 	private static final Pattern LOGIN = Pattern.compile("(?i)ssl|sasl|security");
 
 	/** Makes client ids unique: duplicate ids cause MBean conflicts. */
-	private static final AtomicLong NUMBER = new AtomicLong();
+	private static final AtomicLong CLIENT_COUNTER = new AtomicLong();
 
 	private ClientProperties() {
 	}
@@ -77,7 +77,7 @@ final class ClientProperties {
 	 * Whether a consumer property of a listener also applies to the admin clients and
 	 * producers of its queue.
 	 */
-	static boolean isShared(String name) {
+	static boolean appliesToOtherClients(String name) {
 		return !name.equals(CommonClientConfigs.CLIENT_ID_CONFIG)
 				&& (AdminClientConfig.configNames().contains(name) || TUNING.contains(name));
 	}
@@ -86,7 +86,7 @@ final class ClientProperties {
 	 * Returns the properties of the application's producers, overridden by the
 	 * {@link #TUNING} settings that a listener has.
 	 */
-	static Map<String, Object> tuned(Map<String, Object> producer, Map<String, String> listener) {
+	static Map<String, Object> withListenerTuning(Map<String, Object> producer, Map<String, String> listener) {
 		Map<String, Object> properties = new HashMap<>(producer);
 		TUNING.stream().filter(listener::containsKey).forEach((name) -> properties.put(name, listener.get(name)));
 		return properties;
@@ -102,18 +102,18 @@ final class ClientProperties {
 	 * Keeps the properties that any kind of client needs to connect, and sets a unique
 	 * client id.
 	 */
-	private static Map<String, Object> connection(Map<String, Object> user, String client) {
-		Map<String, Object> properties = new HashMap<>(user);
+	private static Map<String, Object> connection(Map<String, Object> userProperties, String clientIdPrefix) {
+		Map<String, Object> properties = new HashMap<>(userProperties);
 		properties.keySet()
 			.removeIf((name) -> !AdminClientConfig.configNames().contains(name)
 					&& (ConsumerConfig.configNames().contains(name) || ProducerConfig.configNames().contains(name)));
 		properties.remove(CommonClientConfigs.RETRIES_CONFIG);
-		properties.put(CommonClientConfigs.CLIENT_ID_CONFIG, client + "-" + NUMBER.incrementAndGet());
+		properties.put(CommonClientConfigs.CLIENT_ID_CONFIG, clientIdPrefix + "-" + CLIENT_COUNTER.incrementAndGet());
 		return properties;
 	}
 
-	static Map<String, Object> admin(Map<String, Object> user) {
-		Map<String, Object> properties = connection(user, "queue-topics");
+	static Map<String, Object> admin(Map<String, Object> userProperties) {
+		Map<String, Object> properties = connection(userProperties, "queue-topics");
 		// Each request has its own timeout, and the client refuses a short default.
 		properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG);
 		// Without a broker, the client would bootstrap and log a thousand times a second.
@@ -125,17 +125,19 @@ final class ClientProperties {
 
 	/**
 	 * Returns the properties of a producer of copies.
-	 * @param user properties of the application's client whose credentials are used
+	 * @param userProperties properties of the application's client whose credentials are
+	 * used
 	 * @param producer properties of the application's producers, of which only
 	 * {@link #TUNING} is used
 	 */
-	static Map<String, Object> producer(Map<String, Object> user, Map<String, Object> producer, String client) {
-		Map<String, Object> properties = connection(user, client);
+	static Map<String, Object> producer(Map<String, Object> userProperties, Map<String, Object> producer,
+			String clientIdPrefix) {
+		Map<String, Object> properties = connection(userProperties, clientIdPrefix);
 		properties.put(ProducerConfig.BUFFER_MEMORY_CONFIG, BUFFER_BYTES);
 		properties.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, Integer.MAX_VALUE);
 		properties.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
 		properties.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 5_000);
-		for (Map<String, Object> application : List.of(user, producer)) {
+		for (Map<String, Object> application : List.of(userProperties, producer)) {
 			TUNING.stream()
 				.filter(application::containsKey)
 				.forEach((name) -> properties.put(name, application.get(name)));
@@ -163,7 +165,7 @@ final class ClientProperties {
 				ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG,
 				ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG)
 			.forEach(properties::remove);
-		properties.put(ConsumerConfig.CLIENT_ID_CONFIG, "queue-dead-letter-reader-" + NUMBER.incrementAndGet());
+		properties.put(ConsumerConfig.CLIENT_ID_CONFIG, "queue-dead-letter-reader-" + CLIENT_COUNTER.incrementAndGet());
 		properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
 		properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
 		properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
@@ -179,9 +181,9 @@ final class ClientProperties {
 		return properties;
 	}
 
-	private static void atMost(Map<String, Object> properties, String name, int most) {
-		properties.putIfAbsent(name, most);
-		properties.put(name, Math.min(most, number(properties, name)));
+	private static void atMost(Map<String, Object> properties, String name, int max) {
+		properties.putIfAbsent(name, max);
+		properties.put(name, Math.min(max, number(properties, name)));
 	}
 
 	private static int number(Map<String, Object> properties, String name) {

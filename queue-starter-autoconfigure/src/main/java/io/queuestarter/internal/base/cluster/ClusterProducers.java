@@ -51,9 +51,9 @@ final class ClusterProducers implements CopyProducers {
 	private static final int JOB_TIMEOUT_MILLIS = 120_000;
 
 	/** Timeout of each request with which {@link #hasOutage} checks the cluster. */
-	private static final Duration OUTAGE_TIMEOUT = Duration.ofSeconds(3);
+	private static final Duration OUTAGE_CHECK_TIMEOUT = Duration.ofSeconds(3);
 
-	private final Users users;
+	private final KafkaUsers users;
 
 	private final Purpose purpose;
 
@@ -64,11 +64,11 @@ final class ClusterProducers implements CopyProducers {
 	private volatile boolean isGzipRefused;
 
 	/** The user whose write was denied last, by topic. */
-	private final Map<String, User> denied = new ConcurrentHashMap<>();
+	private final Map<String, KafkaUser> deniedUsers = new ConcurrentHashMap<>();
 
 	private final Map<Variant, Producer<byte[], byte[]>> producers = new ConcurrentHashMap<>();
 
-	ClusterProducers(Users users, Purpose purpose) {
+	ClusterProducers(KafkaUsers users, Purpose purpose) {
 		this.users = users;
 		this.purpose = purpose;
 	}
@@ -77,7 +77,7 @@ final class ClusterProducers implements CopyProducers {
 	public Producer<byte[], byte[]> of(String topic, Compression compression) {
 		Writer writer = this.writers.get(topic);
 		if (writer == null) {
-			writer = choose(topic);
+			writer = chooseWriter(topic);
 			this.writers.put(topic, writer);
 		}
 		Variant wanted = variant(writer.user(), compression);
@@ -92,7 +92,7 @@ final class ClusterProducers implements CopyProducers {
 		return this.producers.computeIfAbsent(wanted, this::create);
 	}
 
-	private Variant variant(User user, Compression compression) {
+	private Variant variant(KafkaUser user, Compression compression) {
 		return new Variant(user, compression, user.isIdempotenceDenied(),
 				this.purpose == Purpose.REPORTS && !this.isGzipRefused);
 	}
@@ -101,11 +101,11 @@ final class ClusterProducers implements CopyProducers {
 	 * Chooses the consumers' user, unless it lacks the permission or was just denied, and
 	 * the producers' user may write.
 	 */
-	private Writer choose(String topic) {
-		User consumer = this.users.consumer();
-		TopicState state = consumer.topics().quietly().state(topic);
+	private Writer chooseWriter(String topic) {
+		KafkaUser consumer = this.users.consumer();
+		TopicState state = consumer.topics().withDenialBackoff().state(topic);
 		Writer own = new Writer(consumer, state.allows(AclOperation.WRITE));
-		if (own.isAllowed() && !consumer.equals(this.denied.remove(topic))) {
+		if (own.isAllowed() && !consumer.equals(this.deniedUsers.remove(topic))) {
 			return own;
 		}
 		return this.users.producer()
@@ -114,7 +114,7 @@ final class ClusterProducers implements CopyProducers {
 			.orElse(own);
 	}
 
-	private static boolean mayWrite(User other, TopicState topic) {
+	private static boolean mayWrite(KafkaUser other, TopicState topic) {
 		try {
 			TopicState seen = other.topics().state(topic.name());
 			// Also compare the topic ids, because two clusters that were set up from one
@@ -130,7 +130,7 @@ final class ClusterProducers implements CopyProducers {
 
 	private Producer<byte[], byte[]> create(Variant variant) {
 		Map<String, Object> properties = ClientProperties.producer(variant.user().properties(),
-				this.users.producerProperties(), this.purpose.client);
+				this.users.producerProperties(), this.purpose.clientIdPrefix);
 		if (variant.prefersGzip()) {
 			properties.putIfAbsent(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
 		}
@@ -164,13 +164,13 @@ final class ClusterProducers implements CopyProducers {
 		Writer writer = this.writers.get(topic);
 		// The user may write the topic, so a denial on the cluster concerns idempotence.
 		if (writer != null && writer.isAllowed() && cause instanceof ClusterAuthorizationException) {
-			return giveUpIdempotence(writer.user());
+			return disableIdempotence(writer.user());
 		}
 		if (writer != null && cause instanceof AuthorizationException) {
 			this.writers.remove(topic);
-			this.denied.put(topic, writer.user());
+			this.deniedUsers.put(topic, writer.user());
 		}
-		return this.purpose == Purpose.REPORTS && Compression.mayBeRefused(cause) && giveUpGzip(cause);
+		return this.purpose == Purpose.REPORTS && Compression.mayBeRefused(cause) && disableGzip(cause);
 	}
 
 	/**
@@ -179,8 +179,8 @@ final class ClusterProducers implements CopyProducers {
 	 * @return whether idempotence may have caused the failure, so that a new write can
 	 * succeed
 	 */
-	private static boolean giveUpIdempotence(User user) {
-		if (user.denyIdempotence()) {
+	private static boolean disableIdempotence(KafkaUser user) {
+		if (user.markIdempotenceDenied()) {
 			LOGGER
 				.warn("Cluster {} denies idempotent writes, so the queues write without them; after a lost connection, a copy may be written twice. "
 						+ "To avoid that, grant IDEMPOTENT_WRITE on the cluster (kafka-cluster:WriteDataIdempotently on Amazon MSK), and restart",
@@ -194,7 +194,7 @@ final class ClusterProducers implements CopyProducers {
 	 * @return whether a producer that prefers gzip is still open, and so may have caused
 	 * the failure
 	 */
-	private boolean giveUpGzip(Throwable cause) {
+	private boolean disableGzip(Throwable cause) {
 		if (!this.isGzipRefused) {
 			this.isGzipRefused = true;
 			LOGGER.info("Reports are no longer compressed by default, because the cluster has refused one: {}",
@@ -207,8 +207,8 @@ final class ClusterProducers implements CopyProducers {
 	public boolean hasOutage(String topic) {
 		Writer writer = this.writers.get(topic);
 		TopicAdmin admin = ((writer != null) ? writer.user() : this.users.consumer()).topics()
-			.quietly()
-			.within(OUTAGE_TIMEOUT);
+			.withDenialBackoff()
+			.withTimeout(OUTAGE_CHECK_TIMEOUT);
 		try {
 			TopicState state = admin.state(topic);
 			return lacksReplicas(state, admin)
@@ -230,7 +230,7 @@ final class ClusterProducers implements CopyProducers {
 			.map(ConfigEntry::value)
 			.map(Integer::valueOf)
 			.orElse(Integer.MAX_VALUE);
-		return topic.placement()
+		return topic.partitionInfos()
 			.stream()
 			.anyMatch((partition) -> partition.isr().size() < Math.min(needed, partition.replicas().size()));
 	}
@@ -271,26 +271,26 @@ final class ClusterProducers implements CopyProducers {
 		/** Reports, which must not delay a shutdown. */
 		REPORTS("queue-reports", 1);
 
-		private final String client;
+		private final String clientIdPrefix;
 
 		/** Time in which a producer may finish its writes when it is closed. */
 		private final int closeSeconds;
 
-		Purpose(String client, int closeSeconds) {
-			this.client = client;
+		Purpose(String clientIdPrefix, int closeSeconds) {
+			this.clientIdPrefix = clientIdPrefix;
 			this.closeSeconds = closeSeconds;
 		}
 
 	}
 
 	/** The user that writes a topic, and whether it is known to have the permission. */
-	private record Writer(User user, boolean isAllowed) {
+	private record Writer(KafkaUser user, boolean isAllowed) {
 	}
 
 	/**
 	 * The settings in which producers differ. There is one producer for each variant.
 	 */
-	private record Variant(User user, Compression compression, boolean isIdempotenceDenied, boolean prefersGzip) {
+	private record Variant(KafkaUser user, Compression compression, boolean isIdempotenceDenied, boolean prefersGzip) {
 	}
 
 }

@@ -14,9 +14,9 @@ import org.springframework.kafka.core.ConsumerFactory;
  */
 public final class Clusters implements AutoCloseable {
 
-	private final Supplier<Map<String, Object>> consumer;
+	private final Supplier<Map<String, Object>> consumerProperties;
 
-	private final Supplier<Map<String, Object>> producer;
+	private final Supplier<Map<String, Object>> producerProperties;
 
 	private final ClientFactory clients;
 
@@ -24,15 +24,15 @@ public final class Clusters implements AutoCloseable {
 
 	/**
 	 * Creates the clusters, without connecting.
-	 * @param consumer current properties of the application's consumers
-	 * @param producer current properties of its producers
+	 * @param consumerProperties current properties of the application's consumers
+	 * @param producerProperties current properties of its producers
 	 * @param clients creates their clients
 	 */
-	public Clusters(Supplier<Map<String, Object>> consumer, Supplier<Map<String, Object>> producer,
+	public Clusters(Supplier<Map<String, Object>> consumerProperties, Supplier<Map<String, Object>> producerProperties,
 			ClientFactory clients) {
 		this.clients = clients;
-		this.consumer = consumer;
-		this.producer = producer;
+		this.consumerProperties = consumerProperties;
+		this.producerProperties = producerProperties;
 	}
 
 	public ClientFactory clients() {
@@ -56,17 +56,22 @@ public final class Clusters implements AutoCloseable {
 	public KafkaCluster of(ConsumerOverrides overrides) {
 		ConsumerFactory<?, ?> factory = overrides.factory();
 		Map<String, String> listener = overrides.properties();
-		Map<String, String> own = listener.keySet().stream().anyMatch(ClientProperties::isShared) ? listener : Map.of();
+		Map<String, String> connectionOverrides = listener.keySet()
+			.stream()
+			.anyMatch(ClientProperties::appliesToOtherClients) ? listener : Map.of();
 		Supplier<Map<String, Object>> current = () -> {
 			Map<String, Object> properties = new HashMap<>(
-					(factory != null) ? factory.getConfigurationProperties() : this.consumer.get());
-			properties.putAll(own);
+					(factory != null) ? factory.getConfigurationProperties() : this.consumerProperties.get());
+			properties.putAll(connectionOverrides);
 			return properties;
 		};
-		User user = new User(current.get(), current, this.clients);
-		return this.clusters.computeIfAbsent(new Key(user.address(), new ConsumerOverrides(factory, own)),
-				(key) -> new KafkaCluster(new Users(user, () -> ClientProperties.tuned(this.producer.get(), own),
-						factory != null || own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
+		KafkaUser user = new KafkaUser(current.get(), current, this.clients);
+		return this.clusters.computeIfAbsent(
+				new Key(user.address(), new ConsumerOverrides(factory, connectionOverrides)),
+				(key) -> new KafkaCluster(new KafkaUsers(user,
+						() -> ClientProperties.withListenerTuning(this.producerProperties.get(), connectionOverrides),
+						factory != null
+								|| connectionOverrides.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
 	}
 
 	/**

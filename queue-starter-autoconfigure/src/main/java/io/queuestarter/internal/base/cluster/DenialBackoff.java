@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class DenialBackoff {
 
-	private static final long LIST_NANOS = TimeUnit.SECONDS.toNanos(15);
+	private static final long LIST_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
+	private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
 	private final LongSupplier nanoTime;
 
@@ -45,21 +45,21 @@ final class DenialBackoff {
 	 * Returns the last denial for a topic or group, or null if the request may be sent.
 	 * @param visible lists the resources that may be described
 	 */
-	@Nullable ClusterException standing(String name, Supplier<Set<String>> visible) {
+	@Nullable ClusterException activeDenial(String name, Supplier<Set<String>> visible) {
 		Denial denial = this.denials.get(name);
 		if (denial == null) {
 			return null;
 		}
 		long now = this.nanoTime.getAsLong();
-		long pause = Math.min(LONGEST_NANOS, 2 * LIST_NANOS + denial.lastNanos() - denial.firstNanos());
+		long pause = Math.min(MAX_PAUSE_NANOS, 2 * LIST_INTERVAL_NANOS + denial.lastNanos() - denial.firstNanos());
 		long waited = now - denial.lastNanos();
-		boolean isDue = waited >= pause || (waited >= LIST_NANOS && listed(visible, now).contains(name));
+		boolean isDue = waited >= pause || (waited >= LIST_INTERVAL_NANOS && listed(visible, now).contains(name));
 		return isDue ? null : denial.error();
 	}
 
 	private Set<String> listed(Supplier<Set<String>> visible, long now) {
 		Listing last = this.listing;
-		if (last == null || now - last.nanos() >= LIST_NANOS) {
+		if (last == null || now - last.nanos() >= LIST_INTERVAL_NANOS) {
 			// If the list fails, it is not requested again at once.
 			this.listing = new Listing(Set.of(), now);
 			last = new Listing(visible.get().stream().filter(this.denials::containsKey).collect(Collectors.toSet()),
@@ -70,7 +70,7 @@ final class DenialBackoff {
 	}
 
 	/** Sends a request, and remembers whether it was denied or refused. */
-	<T> T note(String name, Supplier<T> request) {
+	<T> T sendAndTrack(String name, Supplier<T> request) {
 		try {
 			T answer = request.get();
 			this.denials.remove(name);

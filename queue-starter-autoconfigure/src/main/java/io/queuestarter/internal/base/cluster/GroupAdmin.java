@@ -38,9 +38,9 @@ public final class GroupAdmin {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(GroupAdmin.class);
 
-	private final Requests requests;
+	private final AdminRequests requests;
 
-	GroupAdmin(Requests requests) {
+	GroupAdmin(AdminRequests requests) {
 		this.requests = requests;
 	}
 
@@ -48,13 +48,13 @@ public final class GroupAdmin {
 	 * Returns a view for background checks. It throws a recent denial again instead of
 	 * repeating the request, because brokers log each denied request.
 	 */
-	public GroupAdmin quietly() {
-		return new GroupAdmin(this.requests.quietly());
+	public GroupAdmin withDenialBackoff() {
+		return new GroupAdmin(this.requests.withDenialBackoff());
 	}
 
 	/** Returns a view whose requests have another timeout. */
-	public GroupAdmin within(Duration timeout) {
-		return new GroupAdmin(this.requests.within(timeout));
+	public GroupAdmin withTimeout(Duration timeout) {
+		return new GroupAdmin(this.requests.withTimeout(timeout));
 	}
 
 	/** Returns the members of a group; none if the group does not exist. */
@@ -62,7 +62,7 @@ public final class GroupAdmin {
 		return find(group, "describe",
 				(admin) -> admin
 					.describeConsumerGroups(Set.of(group),
-							new DescribeConsumerGroupsOptions().timeoutMs(this.requests.millis()))
+							new DescribeConsumerGroupsOptions().timeoutMs(this.requests.timeoutMillis()))
 					.all())
 			.map((found) -> found.values().iterator().next().members())
 			.orElse(List.of());
@@ -75,7 +75,7 @@ public final class GroupAdmin {
 		try {
 			return this.requests
 				.send((admin) -> admin.describeConsumerGroups(Set.of(group),
-						new DescribeConsumerGroupsOptions().timeoutMs(this.requests.millis()))
+						new DescribeConsumerGroupsOptions().timeoutMs(this.requests.timeoutMillis()))
 					.all())
 				.toCompletionStage()
 				.thenApply((found) -> GroupDescription.of(found.values().iterator().next()))
@@ -102,7 +102,7 @@ public final class GroupAdmin {
 	 */
 	public Supplier<Map<TopicPartition, OffsetAndMetadata>> requestCommits(String group) {
 		DenialBackoff denials = this.requests.denials("group");
-		ClusterException denial = this.requests.isQuiet() ? denials.standing(group, this::visible) : null;
+		ClusterException denial = this.requests.hasDenialBackoff() ? denials.activeDenial(group, this::visible) : null;
 		if (denial != null) {
 			return () -> {
 				throw denial;
@@ -110,11 +110,11 @@ public final class GroupAdmin {
 		}
 		KafkaFuture<Map<TopicPartition, OffsetAndMetadata>> answer = this.requests
 			.send((admin) -> Objects.requireNonNull(this.requests.commits()
-				.ask(Set.of(group), this.requests.millis(), (groups) -> commits(admin, groups))
+				.ask(Set.of(group), this.requests.timeoutMillis(), (groups) -> commits(admin, groups))
 				.get(group)));
 		return () -> {
 			Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-			denials.note(group, () -> this.requests.find("read the offsets of group '" + group + "'", answer))
+			denials.sendAndTrack(group, () -> this.requests.find("read the offsets of group '" + group + "'", answer))
 				.ifPresent(commits::putAll);
 			commits.values().removeIf(Objects::isNull);
 			return commits;
@@ -125,27 +125,30 @@ public final class GroupAdmin {
 		ListConsumerGroupOffsetsResult answers = admin.listConsumerGroupOffsets(
 				groups.stream()
 					.collect(Collectors.toMap(Function.identity(), (group) -> new ListConsumerGroupOffsetsSpec())),
-				new ListConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()));
+				new ListConsumerGroupOffsetsOptions().timeoutMs(this.requests.timeoutMillis()));
 		return groups.stream().collect(Collectors.toMap(Function.identity(), answers::partitionsToOffsetAndMetadata));
 	}
 
 	/** Commits for a group that has no members. */
 	public void commit(String group, Map<TopicPartition, OffsetAndMetadata> commits) {
-		this.requests.ask("commit for group '" + group + "'",
+		this.requests.sendAndAwait("commit for group '" + group + "'",
 				(admin) -> admin
 					.alterConsumerGroupOffsets(group, commits,
-							new AlterConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()))
+							new AlterConsumerGroupOffsetsOptions().timeoutMs(this.requests.timeoutMillis()))
 					.all());
 	}
 
 	/** Deletes commits of a group that has no members. */
 	public void deleteCommits(String group, Set<TopicPartition> partitions) {
-		this.requests.find("delete offsets of group '" + group + "'",
-				this.requests.send((admin) -> admin
-					.deleteConsumerGroupOffsets(group, partitions,
-							new DeleteConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()))
-					.all()
-					.thenApply((none) -> true)));
+		this.requests
+			.find("delete offsets of group '" + group + "'",
+					this.requests.send(
+							(admin) -> admin
+								.deleteConsumerGroupOffsets(group, partitions,
+										new DeleteConsumerGroupOffsetsOptions()
+											.timeoutMs(this.requests.timeoutMillis()))
+								.all()
+								.thenApply((none) -> true)));
 	}
 
 	private <T> Optional<T> find(String group, String verb, Function<Admin, KafkaFuture<T>> request) {
@@ -165,9 +168,9 @@ public final class GroupAdmin {
 	@SuppressWarnings({ "deprecation", "removal" })
 	private Set<String> names(Function<ListConsumerGroupsResult, KafkaFuture<Collection<ConsumerGroupListing>>> part) {
 		return this.requests
-			.ask("list the groups",
+			.sendAndAwait("list the groups",
 					(admin) -> part.apply(admin
-						.listConsumerGroups(new ListConsumerGroupsOptions().timeoutMs(this.requests.millis()))))
+						.listConsumerGroups(new ListConsumerGroupsOptions().timeoutMs(this.requests.timeoutMillis()))))
 			.stream()
 			.map(ConsumerGroupListing::groupId)
 			.collect(Collectors.toSet());

@@ -24,7 +24,7 @@ import io.queuestarter.internal.base.thread.QueueThreads;
  */
 public final class KafkaCluster {
 
-	private final Users users;
+	private final KafkaUsers users;
 
 	private final ClusterProducers producers;
 
@@ -41,7 +41,7 @@ public final class KafkaCluster {
 
 	private final AtomicInteger generation = new AtomicInteger();
 
-	KafkaCluster(Users users) {
+	KafkaCluster(KafkaUsers users) {
 		this.clock = new BrokerClock(users.consumer().clients().time());
 		this.time = new TimeWithSkew(users.consumer().clients().time(), this::clock);
 		this.users = users;
@@ -68,7 +68,7 @@ public final class KafkaCluster {
 	 * permission.
 	 */
 	public WrittenTopics writtenTopics() {
-		return new WrittenTopics(this.users, User::topics);
+		return new WrittenTopics(this.users, KafkaUser::topics);
 	}
 
 	/** Producers that all queues share. */
@@ -133,7 +133,7 @@ public final class KafkaCluster {
 
 	/** Closes the shared clients. The next use creates new ones. */
 	void disconnect() {
-		this.users.forEach(User::disconnect);
+		this.users.forEach(KafkaUser::disconnect);
 		this.producers.reset();
 	}
 
@@ -156,7 +156,7 @@ public final class KafkaCluster {
 	}
 
 	void close() {
-		this.users.forEach(User::close);
+		this.users.forEach(KafkaUser::close);
 		this.producers.close();
 	}
 

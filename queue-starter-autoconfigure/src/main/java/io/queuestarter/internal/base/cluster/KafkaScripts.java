@@ -26,7 +26,7 @@ public record KafkaScripts(String server) {
 	 * Maximum number of partitions in one reassignment, to keep it readable. Once these
 	 * are repaired, the next message lists the next partitions.
 	 */
-	private static final int MOST_PARTITIONS = 50;
+	private static final int MAX_PARTITIONS = 50;
 
 	/**
 	 * Command that grants permissions on a topic or group. It reads the user from {@code
@@ -62,7 +62,7 @@ public record KafkaScripts(String server) {
 	 * Command that adds partitions to a topic.
 	 * @param partitions number of partitions afterwards
 	 */
-	public String grow(String topic, int partitions) {
+	public String addPartitions(String topic, int partitions) {
 		return script("topics") + " --alter --topic " + topic + " --partitions " + partitions;
 	}
 
@@ -95,13 +95,15 @@ public record KafkaScripts(String server) {
 	 */
 	String addReplicas(TopicState topic, TopicState source) {
 		int wanted = source.replicas();
-		String partitions = topic.placement()
+		String partitions = topic.partitionInfos()
 			.stream()
 			.filter((partition) -> partition.replicas().size() < wanted)
-			.limit(MOST_PARTITIONS)
+			.limit(MAX_PARTITIONS)
 			.map((partition) -> {
-				TopicPartitionInfo model = source.placement().get(partition.partition() % source.placement().size());
-				List<Integer> brokers = Stream.concat(partition.replicas().stream(), model.replicas().stream())
+				TopicPartitionInfo sourcePartition = source.partitionInfos()
+					.get(partition.partition() % source.partitionInfos().size());
+				List<Integer> brokers = Stream
+					.concat(partition.replicas().stream(), sourcePartition.replicas().stream())
 					.map(Node::id)
 					.distinct()
 					.limit(wanted)

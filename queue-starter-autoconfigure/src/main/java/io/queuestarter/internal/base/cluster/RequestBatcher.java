@@ -32,7 +32,7 @@ final class RequestBatcher<V> {
 	 * Maximum wait for an earlier request, so that a silent broker does not hold up
 	 * queries to other brokers.
 	 */
-	private static final long PATIENCE_MILLIS = 500;
+	private static final long MAX_WAIT_MILLIS = 500;
 
 	/** The queries that are not sent yet, by topic or group. */
 	@GuardedBy("this")
@@ -45,7 +45,7 @@ final class RequestBatcher<V> {
 	private @Nullable Sender<V> sender;
 
 	@GuardedBy("this")
-	private int longestMillis;
+	private int senderTimeoutMillis;
 
 	@GuardedBy("this")
 	private boolean isBusy;
@@ -53,19 +53,19 @@ final class RequestBatcher<V> {
 	/**
 	 * Adds a query, and returns a future for each name. Never blocks.
 	 * @param names groups or topics
-	 * @param millis timeout that the sender gives to its request
-	 * @param own sends a request; it may also get the names of other callers, and may be
-	 * called on the admin client's thread
+	 * @param timeoutMillis timeout that the sender gives to its request
+	 * @param callerSender sends a request; it may also get the names of other callers,
+	 * and may be called on the admin client's thread
 	 */
-	Map<String, KafkaFuture<V>> ask(Collection<String> names, int millis, Sender<V> own) {
+	Map<String, KafkaFuture<V>> ask(Collection<String> names, int timeoutMillis, Sender<V> callerSender) {
 		Map<String, KafkaFuture<V>> answers = new HashMap<>();
 		boolean isFirst;
 		synchronized (this) {
 			names.forEach(
 					(name) -> answers.put(name, this.waiting.computeIfAbsent(name, (key) -> new KafkaFutureImpl<>())));
-			if (this.sender == null || millis >= this.longestMillis) {
-				this.sender = own;
-				this.longestMillis = millis;
+			if (this.sender == null || timeoutMillis >= this.senderTimeoutMillis) {
+				this.sender = callerSender;
+				this.senderTimeoutMillis = timeoutMillis;
 			}
 			isFirst = !this.isBusy;
 			this.isBusy = true;
@@ -77,10 +77,10 @@ final class RequestBatcher<V> {
 	}
 
 	private void send() {
-		Map<String, KafkaFutureImpl<V>> questions;
+		Map<String, KafkaFutureImpl<V>> queries;
 		Sender<V> chosen;
 		synchronized (this) {
-			questions = this.waiting;
+			queries = this.waiting;
 			chosen = this.sender;
 			this.waiting = new HashMap<>();
 			this.sender = null;
@@ -91,24 +91,24 @@ final class RequestBatcher<V> {
 		}
 		CompletableFuture<Boolean> answered = new CompletableFuture<>();
 		try {
-			Map<String, KafkaFuture<V>> answers = chosen.send(questions.keySet());
-			questions.forEach((name, question) -> {
+			Map<String, KafkaFuture<V>> answers = chosen.send(queries.keySet());
+			queries.forEach((name, query) -> {
 				KafkaFuture<V> ignored = Objects.requireNonNull(answers.get(name)).whenComplete((value, error) -> {
 					if (error != null) {
-						question.completeExceptionally(error);
+						query.completeExceptionally(error);
 					}
 					else {
-						question.complete(value);
+						query.complete(value);
 					}
 					answered.complete(true);
 				});
 			});
 		}
 		catch (RuntimeException ex) {
-			questions.values().forEach((question) -> question.completeExceptionally(ex));
+			queries.values().forEach((query) -> query.completeExceptionally(ex));
 			answered.complete(true);
 		}
-		Future<?> unused = answered.completeOnTimeout(false, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+		Future<?> unused = answered.completeOnTimeout(false, MAX_WAIT_MILLIS, TimeUnit.MILLISECONDS)
 			.thenRun(this::send);
 	}
 

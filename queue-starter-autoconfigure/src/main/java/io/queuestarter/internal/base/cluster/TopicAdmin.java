@@ -46,9 +46,9 @@ public final class TopicAdmin {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(TopicAdmin.class);
 
-	private final Requests requests;
+	private final AdminRequests requests;
 
-	TopicAdmin(Requests requests) {
+	TopicAdmin(AdminRequests requests) {
 		this.requests = requests;
 	}
 
@@ -57,19 +57,19 @@ public final class TopicAdmin {
 	 * repeating the request, because brokers log each denied request. It also combines
 	 * the descriptions of many callers into one request.
 	 */
-	public TopicAdmin quietly() {
-		return new TopicAdmin(this.requests.quietly());
+	public TopicAdmin withDenialBackoff() {
+		return new TopicAdmin(this.requests.withDenialBackoff());
 	}
 
 	/** Returns a view whose requests have another timeout. */
-	public TopicAdmin within(Duration timeout) {
-		return new TopicAdmin(this.requests.within(timeout));
+	public TopicAdmin withTimeout(Duration timeout) {
+		return new TopicAdmin(this.requests.withTimeout(timeout));
 	}
 
 	/** Returns the names of all topics that the user may see. */
 	public Set<String> names() {
-		return this.requests.ask("list the topics",
-				(admin) -> admin.listTopics(new ListTopicsOptions().timeoutMs(this.requests.millis())).names());
+		return this.requests.sendAndAwait("list the topics",
+				(admin) -> admin.listTopics(new ListTopicsOptions().timeoutMs(this.requests.timeoutMillis())).names());
 	}
 
 	public TopicState state(String topic) {
@@ -85,10 +85,10 @@ public final class TopicAdmin {
 		DenialBackoff denials = this.requests.denials("topic");
 		Set<String> asked = new HashSet<>();
 		for (String topic : topics) {
-			if (topic.length() > TopicState.LONGEST_NAME) {
+			if (topic.length() > TopicState.MAX_NAME_LENGTH) {
 				states.put(topic, TopicState.absent(topic));
 			}
-			else if (this.requests.isQuiet() && denials.standing(topic, this::names) != null) {
+			else if (this.requests.hasDenialBackoff() && denials.activeDenial(topic, this::names) != null) {
 				states.put(topic, TopicState.denied(topic));
 			}
 			else {
@@ -101,18 +101,18 @@ public final class TopicAdmin {
 
 	private Map<String, KafkaFuture<TopicDescription>> describe(Collection<String> topics) {
 		return topics.isEmpty() ? Map.of()
-				: this.requests
-					.send((admin) -> this.requests.isQuiet() ? this.requests.descriptions().of(admin, topics, options())
-							: admin.describeTopics(topics, options()).topicNameValues());
+				: this.requests.send((admin) -> this.requests.hasDenialBackoff()
+						? this.requests.descriptions().describe(admin, topics, options())
+						: admin.describeTopics(topics, options()).topicNameValues());
 	}
 
 	private DescribeTopicsOptions options() {
-		return new DescribeTopicsOptions().includeAuthorizedOperations(true).timeoutMs(this.requests.millis());
+		return new DescribeTopicsOptions().includeAuthorizedOperations(true).timeoutMs(this.requests.timeoutMillis());
 	}
 
 	private TopicState state(String topic, KafkaFuture<TopicDescription> answer, DenialBackoff denials) {
 		try {
-			return denials.note(topic, () -> this.requests.find("describe topic '" + topic + "'", answer))
+			return denials.sendAndTrack(topic, () -> this.requests.find("describe topic '" + topic + "'", answer))
 				.map(TopicState::of)
 				.orElseGet(() -> TopicState.absent(topic));
 		}
@@ -127,20 +127,20 @@ public final class TopicAdmin {
 	/**
 	 * Requests the descriptions of topics and the id of their cluster, without waiting.
 	 */
-	public PendingDescriptions sight(Collection<String> topics) {
+	public PendingDescriptions requestDescriptions(Collection<String> topics) {
 		TopicDescriber descriptions = this.requests.descriptions();
 		return this.requests.send((admin) -> {
-			Map<String, KafkaFuture<TopicDescription>> answers = descriptions.of(admin, topics, options());
-			return new PendingDescriptions(descriptions.cluster(answers.values(), () -> clusterId(admin)), answers);
+			Map<String, KafkaFuture<TopicDescription>> answers = descriptions.describe(admin, topics, options());
+			return new PendingDescriptions(descriptions.clusterId(answers.values(), () -> clusterId(admin)), answers);
 		});
 	}
 
 	String clusterId() {
-		return this.requests.ask("describe the cluster", this::clusterId);
+		return this.requests.sendAndAwait("describe the cluster", this::clusterId);
 	}
 
 	private KafkaFuture<String> clusterId(Admin admin) {
-		return admin.describeCluster(new DescribeClusterOptions().timeoutMs(this.requests.millis())).clusterId();
+		return admin.describeCluster(new DescribeClusterOptions().timeoutMs(this.requests.timeoutMillis())).clusterId();
 	}
 
 	/** Returns the partitions of those topics that exist. */
@@ -160,7 +160,7 @@ public final class TopicAdmin {
 		Map<String, Config> configs = new HashMap<>();
 		this.requests
 			.send((admin) -> admin
-				.describeConfigs(resources, new DescribeConfigsOptions().timeoutMs(this.requests.millis()))
+				.describeConfigs(resources, new DescribeConfigsOptions().timeoutMs(this.requests.timeoutMillis()))
 				.values())
 			.forEach((topic, answer) -> {
 				try {
@@ -199,8 +199,9 @@ public final class TopicAdmin {
 		partitions.forEach((partition) -> specs.put(partition, OffsetSpec.maxTimestamp()));
 		try {
 			return this.requests
-				.ask("read the latest timestamps",
-						(admin) -> admin.listOffsets(specs, new ListOffsetsOptions().timeoutMs(this.requests.millis()))
+				.sendAndAwait("read the latest timestamps",
+						(admin) -> admin
+							.listOffsets(specs, new ListOffsetsOptions().timeoutMs(this.requests.timeoutMillis()))
 							.all())
 				.values()
 				.stream()
@@ -220,7 +221,7 @@ public final class TopicAdmin {
 		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
 		partitions.forEach((partition) -> specs.put(partition, which));
 		ListOffsetsResult answers = this.requests.send((admin) -> admin.listOffsets(specs,
-				new ListOffsetsOptions(isolation).timeoutMs(this.requests.millis())));
+				new ListOffsetsOptions(isolation).timeoutMs(this.requests.timeoutMillis())));
 		Map<TopicPartition, Long> offsets = new HashMap<>();
 		for (TopicPartition partition : partitions) {
 			try {
@@ -240,9 +241,10 @@ public final class TopicAdmin {
 	boolean create(NewTopic topic) {
 
 		try {
-			this.requests.ask("create topic '" + topic.name() + "'",
+			this.requests.sendAndAwait("create topic '" + topic.name() + "'",
 					(admin) -> admin
-						.createTopics(List.of(topic), new CreateTopicsOptions().timeoutMs(this.requests.millis()))
+						.createTopics(List.of(topic),
+								new CreateTopicsOptions().timeoutMs(this.requests.timeoutMillis()))
 						.all());
 			return true;
 		}
@@ -271,7 +273,7 @@ public final class TopicAdmin {
 		Map<TopicPartition, ClusterException> failures = new HashMap<>();
 		this.requests
 			.send((admin) -> admin
-				.deleteRecords(deletions, new DeleteRecordsOptions().timeoutMs(this.requests.millis()))
+				.deleteRecords(deletions, new DeleteRecordsOptions().timeoutMs(this.requests.timeoutMillis()))
 				.lowWatermarks())
 			.forEach((partition, answer) -> {
 				try {

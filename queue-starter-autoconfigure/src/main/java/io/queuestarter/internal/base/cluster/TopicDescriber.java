@@ -42,10 +42,10 @@ final class TopicDescriber {
 	 * The cached id of the cluster. Volatile; cleared whenever a topic is described by
 	 * name, because its id may be new.
 	 */
-	private volatile @Nullable KafkaFuture<String> cluster;
+	private volatile @Nullable KafkaFuture<String> clusterId;
 
 	/** Requests descriptions, in one batch with those of other callers. Never blocks. */
-	Map<String, KafkaFuture<TopicDescription>> of(Admin admin, Collection<String> topics,
+	Map<String, KafkaFuture<TopicDescription>> describe(Admin admin, Collection<String> topics,
 			DescribeTopicsOptions options) {
 		return this.batcher.ask(topics, Objects.requireNonNullElse(options.timeoutMs(), 0),
 				(all) -> request(admin, all, options));
@@ -81,13 +81,13 @@ final class TopicDescriber {
 			admin.describeTopics(topics, options)
 				.topicNameValues()
 				.forEach((topic, answer) -> answers.put(topic,
-						after(answer.thenApply(this::note), (noted, error) -> answer)));
+						after(answer.thenApply(this::rememberId), (noted, error) -> answer)));
 		}
 		return answers;
 	}
 
-	private TopicDescription note(TopicDescription topic) {
-		this.cluster = null;
+	private TopicDescription rememberId(TopicDescription topic) {
+		this.clusterId = null;
 		if (!Uuid.ZERO_UUID.equals(topic.topicId())) {
 			this.ids.put(topic.name(), topic.topicId());
 		}
@@ -99,12 +99,12 @@ final class TopicDescriber {
 	 * blocks.
 	 * @param request asks for the id if none is cached
 	 */
-	KafkaFuture<String> cluster(Collection<KafkaFuture<TopicDescription>> answers,
+	KafkaFuture<String> clusterId(Collection<KafkaFuture<TopicDescription>> answers,
 			Supplier<KafkaFuture<String>> request) {
 		return after(KafkaFuture.allOf(answers.toArray(KafkaFuture<?>[]::new)), (all, error) -> {
-			KafkaFuture<String> last = this.cluster;
+			KafkaFuture<String> last = this.clusterId;
 			KafkaFuture<String> current = (last != null && !last.isCompletedExceptionally()) ? last : request.get();
-			this.cluster = current;
+			this.clusterId = current;
 			return current;
 		});
 	}

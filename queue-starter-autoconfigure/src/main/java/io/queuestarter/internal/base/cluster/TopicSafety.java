@@ -32,7 +32,7 @@ public final class TopicSafety {
 	 * Minimum retention of a new topic. It gives people time to merge records, even if
 	 * the source deletes records sooner.
 	 */
-	private static final long LEAST_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
+	private static final long MIN_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
 
 	/**
 	 * A shorter retention is reported even if somebody set it on the topic, because a
@@ -71,11 +71,11 @@ public final class TopicSafety {
 		Map<String, String> settings = new TreeMap<>();
 		settings.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE);
 		settings.put(TopicConfig.RETENTION_MS_CONFIG,
-				text(isKnown ? Math.max(LEAST_RETENTION_MS, highest(TopicConfig.RETENTION_MS_CONFIG)) : UNLIMITED));
+				text(isKnown ? Math.max(MIN_RETENTION_MS, highest(TopicConfig.RETENTION_MS_CONFIG)) : UNLIMITED));
 		// No size limit, because one partition may receive the records of all partitions
 		// of the source.
 		settings.put(TopicConfig.RETENTION_BYTES_CONFIG, text(UNLIMITED));
-		long inSync = Math.max(inSync(), (!isKnown && replicas() > 2) ? replicas() / 2 + 1 : 0);
+		long inSync = Math.max(minInSyncReplicas(), (!isKnown && replicas() > 2) ? replicas() / 2 + 1 : 0);
 		if (inSync > 0 || replicas() == 1) {
 			settings.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, text(Math.max(inSync, 1)));
 		}
@@ -83,10 +83,10 @@ public final class TopicSafety {
 		if (size > 0) {
 			settings.put(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, text(Math.min(size + HEADERS_BYTES, Integer.MAX_VALUE)));
 		}
-		chosen(TopicConfig.COMPRESSION_TYPE_CONFIG).filter((type) -> !type.equals("uncompressed"))
+		valuesSetOnSources(TopicConfig.COMPRESSION_TYPE_CONFIG).filter((type) -> !type.equals("uncompressed"))
 			.findFirst()
 			.ifPresent((type) -> settings.put(TopicConfig.COMPRESSION_TYPE_CONFIG, type));
-		if (chosen(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG).anyMatch("false"::equals)) {
+		if (valuesSetOnSources(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG).anyMatch("false"::equals)) {
 			settings.put(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false");
 		}
 		return settings;
@@ -97,27 +97,28 @@ public final class TopicSafety {
 	 * important setting first.
 	 */
 	TopicChoices choices() {
-		String none = TopicChoices.DEFAULT;
+		String brokerDefault = TopicChoices.DEFAULT;
 		Map<String, String> settings = settings();
-		UnaryOperator<String> best = (name) -> settings.getOrDefault(name, none);
+		UnaryOperator<String> best = (name) -> settings.getOrDefault(name, brokerDefault);
 		// Compaction would delete records. So the cleanup policy may be left to the
 		// broker only if a source shows that its default does not compact.
 		boolean deletesByDefault = entries(TopicConfig.CLEANUP_POLICY_CONFIG)
-			.anyMatch((entry) -> !isChosen(entry) && !isWeak(entry));
+			.anyMatch((entry) -> !isSetOnTopic(entry) && !isWeak(entry));
 		String delete = TopicConfig.CLEANUP_POLICY_DELETE;
 		long retention = highest(TopicConfig.RETENTION_MS_CONFIG);
 		long size = highest(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
 		TopicChoices choices = TopicChoices.NONE
-			.then(TopicChoices.REPLICAS, (replicas() > 0) ? text(replicas()) : none, none)
-			.then(TopicConfig.CLEANUP_POLICY_CONFIG, delete, deletesByDefault ? none : delete)
-			.then(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, best.apply(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG), none)
-			.then(TopicConfig.RETENTION_MS_CONFIG, best.apply(TopicConfig.RETENTION_MS_CONFIG),
-					text(LEAST_RETENTION_MS), (retention >= SHORT_RETENTION_MS) ? text(retention) : none, none)
+			.then(TopicChoices.REPLICAS, (replicas() > 0) ? text(replicas()) : brokerDefault, brokerDefault)
+			.then(TopicConfig.CLEANUP_POLICY_CONFIG, delete, deletesByDefault ? brokerDefault : delete)
+			.then(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, best.apply(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG),
+					brokerDefault)
+			.then(TopicConfig.RETENTION_MS_CONFIG, best.apply(TopicConfig.RETENTION_MS_CONFIG), text(MIN_RETENTION_MS),
+					(retention >= SHORT_RETENTION_MS) ? text(retention) : brokerDefault, brokerDefault)
 			.then(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, best.apply(TopicConfig.MAX_MESSAGE_BYTES_CONFIG),
-					(size > 0) ? text(size) : none, none);
+					(size > 0) ? text(size) : brokerDefault, brokerDefault);
 		for (String name : List.of(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
 				TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.COMPRESSION_TYPE_CONFIG)) {
-			choices = choices.then(name, best.apply(name), none);
+			choices = choices.then(name, best.apply(name), brokerDefault);
 		}
 		return choices;
 	}
@@ -157,16 +158,16 @@ public final class TopicSafety {
 		return switch (entry.name()) {
 			case TopicConfig.CLEANUP_POLICY_CONFIG -> entry.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT);
 			case TopicConfig.RETENTION_MS_CONFIG -> number(entry) < Math.max(highest(entry.name()),
-					isChosen(entry) ? SHORT_RETENTION_MS : LEAST_RETENTION_MS);
+					isSetOnTopic(entry) ? SHORT_RETENTION_MS : MIN_RETENTION_MS);
 			case TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.MAX_MESSAGE_BYTES_CONFIG ->
 				number(entry) < highest(entry.name());
-			case TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG -> number(entry) < inSync();
+			case TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG -> number(entry) < minInSyncReplicas();
 			case TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG -> Boolean.parseBoolean(entry.value());
 			default -> false;
 		};
 	}
 
-	private long inSync() {
+	private long minInSyncReplicas() {
 		return Math.min(replicas(), highest(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG));
 	}
 
@@ -177,8 +178,8 @@ public final class TopicSafety {
 		return entries(name).mapToLong(TopicSafety::number).max().orElse(0);
 	}
 
-	private Stream<String> chosen(String name) {
-		return entries(name).filter(TopicSafety::isChosen).map(ConfigEntry::value);
+	private Stream<String> valuesSetOnSources(String name) {
+		return entries(name).filter(TopicSafety::isSetOnTopic).map(ConfigEntry::value);
 	}
 
 	private Stream<ConfigEntry> entries(String name) {
@@ -188,7 +189,7 @@ public final class TopicSafety {
 	}
 
 	/** Whether a value is set on the topic itself, and not a default. */
-	private static boolean isChosen(ConfigEntry entry) {
+	private static boolean isSetOnTopic(ConfigEntry entry) {
 		return entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG;
 	}
 

@@ -27,7 +27,7 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	/**
 	 * Maximum length of a topic name.
 	 */
-	public static final int LONGEST_NAME = 249;
+	public static final int MAX_NAME_LENGTH = 249;
 
 	static TopicState of(TopicDescription topic) {
 		// Some clusters do not list the allowed operations. Then assume all, because
@@ -105,10 +105,12 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	 * @throws ClusterException if the topic is denied
 	 */
 	public List<TopicPartition> partitions() {
-		return placement().stream().map((partition) -> new TopicPartition(this.name, partition.partition())).toList();
+		return partitionInfos().stream()
+			.map((partition) -> new TopicPartition(this.name, partition.partition()))
+			.toList();
 	}
 
-	List<TopicPartitionInfo> placement() {
+	List<TopicPartitionInfo> partitionInfos() {
 		return exists() ? Objects.requireNonNull(this.description).partitions() : List.of();
 	}
 
@@ -117,7 +119,7 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	 * partition has extra replicas while it is reassigned.
 	 */
 	int replicas() {
-		return placement().stream().mapToInt((partition) -> partition.replicas().size()).min().orElse(0);
+		return partitionInfos().stream().mapToInt((partition) -> partition.replicas().size()).min().orElse(0);
 	}
 
 	/**
@@ -137,7 +139,7 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	}
 
 	/** Replaces each character that Kafka does not allow in a topic name with '_'. */
-	public static String legal(String text) {
+	public static String toLegalName(String text) {
 		return text.replaceAll("[^a-zA-Z0-9._-]", "_");
 	}
 

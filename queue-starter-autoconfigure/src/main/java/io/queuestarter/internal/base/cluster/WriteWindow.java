@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteWindow {
 
-	private static final long LEAST_BYTES = 128 * 1024;
+	private static final long MIN_BYTES = 128 * 1024;
 
-	private static final long MOST_BYTES = Math.min(16 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 64);
+	private static final long MAX_BYTES = Math.min(16 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 64);
 
 	private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -31,75 +31,76 @@ public final class WriteWindow {
 	 * Only a third of the written bytes counts, because Kafka allows a burst of ten
 	 * seconds before it throttles.
 	 */
-	private static final int PARTS = 3;
+	private static final int WRITTEN_BYTES_DIVISOR = 3;
 
 	private final LongSupplier nanoTime;
 
 	@GuardedBy("this")
-	private long unanswered;
+	private long unansweredBytes;
 
 	/** Bytes that were written in this period. */
 	@GuardedBy("this")
-	private long current;
+	private long currentPeriodBytes;
 
 	@GuardedBy("this")
-	private long previous;
+	private long previousPeriodBytes;
 
 	@GuardedBy("this")
-	private long periodNanos;
+	private long periodStartNanos;
 
 	@GuardedBy("this")
-	private boolean isAwaited;
+	private boolean isWriterWaiting;
 
 	public WriteWindow(LongSupplier nanoTime) {
 		this.nanoTime = nanoTime;
-		this.periodNanos = nanoTime.getAsLong();
+		this.periodStartNanos = nanoTime.getAsLong();
 	}
 
 	/**
 	 * Whether another record of any size may be sent.
 	 * @return {@code false} if the writer must wait for {@link #answered}
 	 */
-	public synchronized boolean hasRoom() {
-		if (this.unanswered < LEAST_BYTES) {
+	public synchronized boolean maySend() {
+		if (this.unansweredBytes < MIN_BYTES) {
 			return true;
 		}
-		turnPeriod();
-		boolean hasRoom = this.unanswered < Math.min(MOST_BYTES, LEAST_BYTES + (this.current + this.previous) / PARTS);
-		this.isAwaited |= !hasRoom;
-		return hasRoom;
+		advancePeriod();
+		boolean maySend = this.unansweredBytes < Math.min(MAX_BYTES,
+				MIN_BYTES + (this.currentPeriodBytes + this.previousPeriodBytes) / WRITTEN_BYTES_DIVISOR);
+		this.isWriterWaiting |= !maySend;
+		return maySend;
 	}
 
 	/** Whether the unanswered bytes have reached the upper bound of the limit. */
 	public synchronized boolean isAtMaximum() {
-		return this.unanswered >= MOST_BYTES;
+		return this.unansweredBytes >= MAX_BYTES;
 	}
 
 	/** Counts a record that was passed to the producer. */
 	public synchronized void sent(long bytes) {
-		this.unanswered += bytes;
+		this.unansweredBytes += bytes;
 	}
 
 	/**
 	 * Counts a write that has succeeded or failed.
-	 * @return whether a writer waits, and should call {@link #hasRoom} again
+	 * @return whether a writer waits, and should call {@link #maySend} again
 	 */
 	public synchronized boolean answered(long bytes, boolean isWritten) {
-		turnPeriod();
-		this.unanswered -= bytes;
-		this.current += isWritten ? bytes : 0;
-		boolean wakes = this.isAwaited;
-		this.isAwaited = false;
+		advancePeriod();
+		this.unansweredBytes -= bytes;
+		this.currentPeriodBytes += isWritten ? bytes : 0;
+		boolean wakes = this.isWriterWaiting;
+		this.isWriterWaiting = false;
 		return wakes;
 	}
 
 	@GuardedBy("this")
-	private void turnPeriod() {
-		long periods = (this.nanoTime.getAsLong() - this.periodNanos) / PERIOD_NANOS;
+	private void advancePeriod() {
+		long periods = (this.nanoTime.getAsLong() - this.periodStartNanos) / PERIOD_NANOS;
 		if (periods > 0) {
-			this.previous = (periods == 1) ? this.current : 0;
-			this.current = 0;
-			this.periodNanos += periods * PERIOD_NANOS;
+			this.previousPeriodBytes = (periods == 1) ? this.currentPeriodBytes : 0;
+			this.currentPeriodBytes = 0;
+			this.periodStartNanos += periods * PERIOD_NANOS;
 		}
 	}
 

@@ -27,13 +27,13 @@ public final class WrittenTopics {
 	private static final Logger LOGGER = LoggerFactory.getLogger(WrittenTopics.class);
 
 	/** Maximum wait until the brokers know a topic that the controller has created. */
-	private static final Duration PROPAGATION = Duration.ofSeconds(5);
+	private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(5);
 
-	private final Users users;
+	private final KafkaUsers users;
 
-	private final Function<User, TopicAdmin> admin;
+	private final Function<KafkaUser, TopicAdmin> admin;
 
-	WrittenTopics(Users users, Function<User, TopicAdmin> admin) {
+	WrittenTopics(KafkaUsers users, Function<KafkaUser, TopicAdmin> admin) {
 		this.users = users;
 		this.admin = admin;
 	}
@@ -42,8 +42,8 @@ public final class WrittenTopics {
 	 * Returns a view for background checks. It answers with a recent denial instead of
 	 * repeating the request, because brokers log each denied request.
 	 */
-	public WrittenTopics quietly() {
-		return new WrittenTopics(this.users, (user) -> user.topics().quietly());
+	public WrittenTopics withDenialBackoff() {
+		return new WrittenTopics(this.users, (user) -> user.topics().withDenialBackoff());
 	}
 
 	/** Describes a topic. Its state allows writing if either user may write. */
@@ -54,16 +54,16 @@ public final class WrittenTopics {
 	/** Describes topics. A state allows writing if either user may write. */
 	public Map<String, TopicState> states(Collection<String> topics) {
 		Map<String, TopicState> states = this.admin.apply(this.users.consumer()).states(topics);
-		List<String> closed = states.values()
+		List<String> unwritable = states.values()
 			.stream()
 			.filter((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.WRITE)))
 			.map(TopicState::name)
 			.toList();
-		if (!closed.isEmpty()) {
+		if (!unwritable.isEmpty()) {
 			try {
 				this.users.producer()
 					.ifPresent((other) -> this.admin.apply(other)
-						.states(closed)
+						.states(unwritable)
 						.forEach((name, seen) -> states.merge(name, seen, TopicState::with)));
 			}
 			catch (ClusterException ex) {
@@ -134,10 +134,10 @@ public final class WrittenTopics {
 
 	private TopicState awaitVisible(String topic) {
 		TimeSource time = this.users.consumer().clients().time();
-		long limit = time.nanoTime() + PROPAGATION.toNanos();
+		long deadlineNanos = time.nanoTime() + PROPAGATION_TIMEOUT.toNanos();
 		TopicState state = state(topic);
 		while (!state.exists()) {
-			if (time.nanoTime() - limit > 0) {
+			if (time.nanoTime() - deadlineNanos > 0) {
 				throw new ClusterException("describe the new topic '" + topic + "'",
 						new UnknownTopicOrPartitionException("The brokers do not know it yet"));
 			}

@@ -61,7 +61,7 @@ final class LetterLogs {
 		KafkaCluster cluster = access.cluster();
 		Duration timeout = Collections.max(List.of(wanted, LEAST_TIMEOUT));
 		this.timeout = timeout;
-		this.admin = (isQuiet ? cluster.topics().quietly() : cluster.topics()).within(timeout);
+		this.admin = (isQuiet ? cluster.topics().withDenialBackoff() : cluster.topics()).withTimeout(timeout);
 		// Topic ids are read first. If a topic is created again meanwhile, its new id
 		// must not be paired with the old offsets.
 		this.topics = this.admin.states(sources.stream().flatMap((source) -> source.topics().stream()).toList());
@@ -72,7 +72,7 @@ final class LetterLogs {
 			.toList();
 		// Only half of the timeout, so that a partition without a leader leaves time for
 		// the others.
-		this.starts = this.admin.within(timeout.dividedBy(2))
+		this.starts = this.admin.withTimeout(timeout.dividedBy(2))
 			.knownOffsets(partitions, OffsetSpec.earliest(), access.isolation());
 		this.ends = this.admin.knownOffsets(this.starts.keySet(), OffsetSpec.latest(), access.isolation());
 		Set<String> filled = this.ends.entrySet()
@@ -82,7 +82,7 @@ final class LetterLogs {
 			.collect(Collectors.toSet());
 		// Commits are read last, so that letters which are merged meanwhile do not count
 		// as unresolved.
-		GroupAdmin groups = (isQuiet ? cluster.groups().quietly() : cluster.groups()).within(timeout);
+		GroupAdmin groups = (isQuiet ? cluster.groups().withDenialBackoff() : cluster.groups()).withTimeout(timeout);
 		for (LetterSource source : sources) {
 			if (!source.topics().isEmpty() && isReadable(source)
 					&& (!isQuiet || !Collections.disjoint(filled, source.topics()))) {

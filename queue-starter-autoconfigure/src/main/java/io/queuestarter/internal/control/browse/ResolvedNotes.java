@@ -124,7 +124,7 @@ public final class ResolvedNotes {
 		if (starts.isEmpty()) {
 			return Map.of();
 		}
-		TopicAdmin admin = source.cluster().topics().within(timeout);
+		TopicAdmin admin = source.cluster().topics().withTimeout(timeout);
 		Map<TopicPartition, Long> logStarts = admin.offsets(ends.keySet(), OffsetSpec.earliest());
 		Map<TopicPartition, Long> limits = admin.offsets(ends.keySet(), OffsetSpec.latest());
 		ends.forEach((partition, end) -> limits.merge(partition, end, Math::min));

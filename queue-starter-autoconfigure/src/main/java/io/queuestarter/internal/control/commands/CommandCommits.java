@@ -84,7 +84,7 @@ final class CommandCommits {
 	Map<TopicPartition, CommandMetadata> read(boolean isQuiet) {
 		GroupAdmin groups = cluster().groups();
 		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>();
-		(isQuiet ? groups.quietly() : groups).commits(this.group).forEach((place, commit) -> {
+		(isQuiet ? groups.withDenialBackoff() : groups).commits(this.group).forEach((place, commit) -> {
 			CommandMetadata sheet = CommandMetadata.of(commit);
 			if (this.places.owns(place, sheet)) {
 				sheets.put(place, sheet);
@@ -137,7 +137,7 @@ final class CommandCommits {
 	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
 		return partitions.isEmpty() ? Map.of()
 				: cluster().topics()
-					.within(END_TIMEOUT)
+					.withTimeout(END_TIMEOUT)
 					.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
 	}
 

@@ -64,7 +64,7 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 	 */
 	Source source(String topic) {
 		String name = sourceOf(topic);
-		return new Source(name, this.cluster.get().topics().quietly().state(name).identity());
+		return new Source(name, this.cluster.get().topics().withDenialBackoff().state(name).identity());
 	}
 
 	/**
@@ -80,7 +80,7 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 		String topic = subject.topic();
 		List<String> topics = (this.sideTopics.exist() && this.consumes.test(topic))
 				? List.of(this.sideTopics.nameFor(topic), topic) : List.of(topic);
-		Map<String, TopicState> states = this.cluster.get().topics().quietly().states(topics);
+		Map<String, TopicState> states = this.cluster.get().topics().withDenialBackoff().states(topics);
 		Stream<TopicPartition> usable = topics.stream()
 			.map((name) -> Objects.requireNonNull(states.get(name)))
 			.filter((state) -> state.allows(AclOperation.READ))
@@ -96,7 +96,7 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 
 	/** Whether a partition exists. Waits for the broker. */
 	boolean exists(TopicPartition place) {
-		return this.cluster.get().topics().quietly().state(place.topic()).partitions().contains(place);
+		return this.cluster.get().topics().withDenialBackoff().state(place.topic()).partitions().contains(place);
 	}
 
 }

@@ -61,7 +61,7 @@ final class SideTopicAnnouncer {
 	private void mark(CommandStore store, String topic) {
 		try {
 			Map<TopicPartition, Long> ends = store.commits()
-				.ends(this.places.cluster().get().topics().quietly().state(topic).partitions());
+				.ends(this.places.cluster().get().topics().withDenialBackoff().state(topic).partitions());
 			Optional<TopicPartition> used = ends.keySet()
 				.stream()
 				.filter((partition) -> ends.getOrDefault(partition, 0L) > 0)

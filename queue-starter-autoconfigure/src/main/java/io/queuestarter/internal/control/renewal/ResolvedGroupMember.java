@@ -70,7 +70,7 @@ public final class ResolvedGroupMember {
 		}
 		KafkaCluster cluster = this.queue.cluster();
 		String group = Resolved.group(this.queue.group());
-		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().quietly().commits(group);
+		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().withDenialBackoff().commits(group);
 		this.hadNoCommits = commits.isEmpty();
 		Set<String> topics = (commits.isEmpty() || mustStayOut(cluster, commits)) ? Set.of()
 				: JobLock.subscription(cluster, group, Set.of());
@@ -85,7 +85,7 @@ public final class ResolvedGroupMember {
 	 * no member subscribes expire at once, and operators cannot delete damaged offsets.
 	 */
 	private boolean mustStayOut(KafkaCluster cluster, Map<TopicPartition, OffsetAndMetadata> commits) {
-		TopicAdmin admin = cluster.topics().quietly();
+		TopicAdmin admin = cluster.topics().withDenialBackoff();
 		// A member subscribes to the topics of the group's other queues, too.
 		Collection<TopicState> committed = admin.states(commits.keySet().stream().map(TopicPartition::topic).toList())
 			.values();

@@ -52,7 +52,7 @@ final class CopyScanner implements AutoCloseable {
 	 */
 	static List<TopicState> filledTopics(Queue queue, Collection<String> sources) {
 		List<String> names = sources.stream().flatMap(queue.topics().sideTopics()::allFor).toList();
-		return new TreeMap<>(queue.cluster().topics().quietly().states(names)).values()
+		return new TreeMap<>(queue.cluster().topics().withDenialBackoff().states(names)).values()
 			.stream()
 			.filter((topic) -> topic.allows(AclOperation.READ) && !TopicCatalog.ends(queue.cluster(), topic).isEmpty())
 			.toList();

@@ -57,7 +57,7 @@ final class EmptyTopics {
 	 * A topic is empty if the start offset equals the end offset in all its partitions.
 	 */
 	private List<String> findEmpty(List<String> names) {
-		TopicAdmin admin = this.cluster.topics().quietly();
+		TopicAdmin admin = this.cluster.topics().withDenialBackoff();
 		List<TopicState> topics = admin.states(names)
 			.values()
 			.stream()

@@ -112,7 +112,8 @@ final class FormerTopics {
 			names.addAll(search.candidates(this.topics.sources()));
 		}
 		List<Finding> findings = new ArrayList<>();
-		for (TopicState topic : new TreeMap<>(this.queue.cluster().topics().quietly().states(names)).values()) {
+		for (TopicState topic : new TreeMap<>(this.queue.cluster().topics().withDenialBackoff().states(names))
+			.values()) {
 			try {
 				if (isReadable(topic, search, grants)) {
 					Optional.ofNullable(this.found.get(topic.name()))

@@ -67,7 +67,9 @@ public final class LogBoundsReader {
 			.distinct()
 			.toList();
 		Map<TopicPartition, Long> ends = paused.isEmpty() ? Map.of()
-				: cluster.topics().within(Duration.ofSeconds(2)).knownOffsets(paused, OffsetSpec.latest(), isolation);
+				: cluster.topics()
+					.withTimeout(Duration.ofSeconds(2))
+					.knownOffsets(paused, OffsetSpec.latest(), isolation);
 		queues.forEach((queue) -> queue.ends(ends));
 	}
 
@@ -78,7 +80,7 @@ public final class LogBoundsReader {
 			return;
 		}
 		try {
-			Map<TopicPartition, LogBounds> bounds = ask(cluster.topics().quietly(), partitions);
+			Map<TopicPartition, LogBounds> bounds = ask(cluster.topics().withDenialBackoff(), partitions);
 			queues.forEach((queue) -> queue.logs(bounds));
 		}
 		catch (ClusterException ex) {

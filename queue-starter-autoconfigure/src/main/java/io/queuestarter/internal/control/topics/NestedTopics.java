@@ -121,7 +121,7 @@ final class NestedTopics {
 	 * harm, because the first record would create the queue's topics again.
 	 */
 	private boolean isOfNeighbour(String source) {
-		TopicState topic = this.queue.cluster().topics().quietly().state(source);
+		TopicState topic = this.queue.cluster().topics().withDenialBackoff().state(source);
 		if (topic.isDenied()) {
 			return false;
 		}
@@ -143,7 +143,7 @@ final class NestedTopics {
 	 * end. Writers commit nothing in a dead-letter topic, so such a topic must be empty.
 	 */
 	private boolean isDrained(String name, Supplier<Map<String, Map<TopicPartition, OffsetAndMetadata>>> commits) {
-		TopicState topic = this.queue.cluster().topics().quietly().state(name);
+		TopicState topic = this.queue.cluster().topics().withDenialBackoff().state(name);
 		if (!topic.allows(AclOperation.READ)) {
 			return false;
 		}
@@ -169,7 +169,7 @@ final class NestedTopics {
 	}
 
 	private Map<String, Map<TopicPartition, OffsetAndMetadata>> commitsByGroup() {
-		GroupAdmin groups = this.queue.cluster().groups().quietly();
+		GroupAdmin groups = this.queue.cluster().groups().withDenialBackoff();
 		Map<String, Supplier<Map<TopicPartition, OffsetAndMetadata>>> requests = groups.names()
 			.stream()
 			.collect(Collectors.toMap(Function.identity(), groups::requestCommits));

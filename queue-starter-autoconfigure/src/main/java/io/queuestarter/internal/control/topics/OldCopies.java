@@ -99,7 +99,7 @@ public final class OldCopies {
 		this.queue = queue;
 		this.nowMillis = Math.min(queue.time().now().toEpochMilli(), queue.time().brokerNow().toEpochMilli());
 		this.lastReport = Optional.ofNullable(queue.settings().reportTopicOf(queue.group()))
-			.map(queue.cluster().topics().quietly()::state)
+			.map(queue.cluster().topics().withDenialBackoff()::state)
 			.filter((topic) -> topic.description() != null)
 			.flatMap((topic) -> queue.cluster().topics().latestTimestamp(topic.partitions()))
 			.filter(Instant.EPOCH::isBefore);

@@ -79,7 +79,7 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 
 	private Optional<Finding> examine(String source, String name) {
 		KafkaCluster cluster = this.queue.cluster();
-		TopicState topic = cluster.topics().quietly().state(name);
+		TopicState topic = cluster.topics().withDenialBackoff().state(name);
 		Predicate<TopicSample.Copy> isOwn = (copy) -> copy.group().equals(this.queue.group())
 				&& copy.source().equals(source);
 		boolean mayBeOwn = topic.allows(AclOperation.READ)

@@ -112,7 +112,7 @@ public final class SidePlacement {
 		}
 		Set<String> names = new HashSet<>(read);
 		read.forEach((topic) -> names.add(this.topics.role(topic).source()));
-		Map<String, TopicState> states = this.queue.cluster().topics().quietly().states(names);
+		Map<String, TopicState> states = this.queue.cluster().topics().withDenialBackoff().states(names);
 		Function<String, TopicState> state = (topic) -> Objects.requireNonNull(states.get(topic));
 		read.stream().map(state).forEach(this::checkExists);
 		Set<String> orphans = read.stream()
@@ -187,7 +187,7 @@ public final class SidePlacement {
 			Set<TopicPartition> assigned = new HashSet<>();
 			this.queue.cluster()
 				.groups()
-				.quietly()
+				.withDenialBackoff()
 				.members(this.queue.group())
 				.forEach((member) -> assigned.addAll(member.assignment().topicPartitions()));
 			return assigned.isEmpty() ? null : assigned;

@@ -83,7 +83,7 @@ final class StoppedGroups {
 		added.stream().flatMap(names::allFor).filter(names::isRead).forEach(this.inherited::add);
 		this.seenSources.addAll(added);
 		List<Finding> findings = new ArrayList<>();
-		for (TopicState topic : new TreeMap<>(cluster.topics().quietly().states(this.inherited)).values()) {
+		for (TopicState topic : new TreeMap<>(cluster.topics().withDenialBackoff().states(this.inherited)).values()) {
 			List<String> groups = topic.allows(AclOperation.READ) ? otherGroupsIn(topic) : List.of();
 			groups.forEach((group) -> examine(topic, group).ifPresent(findings::add));
 			if (groups.isEmpty()) {
@@ -106,7 +106,7 @@ final class StoppedGroups {
 	}
 
 	private Optional<Finding> examine(TopicState topic, String group) {
-		GroupAdmin groups = this.queue.cluster().groups().quietly();
+		GroupAdmin groups = this.queue.cluster().groups().withDenialBackoff();
 		// The list has only groups that this application may see. Checking it first
 		// avoids a denied request, which the broker would log.
 		boolean isVisible = groups.names().contains(group);

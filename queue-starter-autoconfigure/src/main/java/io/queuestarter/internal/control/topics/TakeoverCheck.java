@@ -98,7 +98,7 @@ public final class TakeoverCheck {
 
 	private void checkGroup(List<TopicPartition> partitions) {
 		String id = this.queue.id();
-		GroupAdmin groups = this.queue.cluster().groups().quietly();
+		GroupAdmin groups = this.queue.cluster().groups().withDenialBackoff();
 		try {
 			// The list has only groups that this application may see. Checking it first
 			// avoids a denied request, which the broker would log.

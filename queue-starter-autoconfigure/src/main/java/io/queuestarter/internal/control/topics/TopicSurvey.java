@@ -82,7 +82,7 @@ final class TopicSurvey {
 		Set<String> sources = new TreeSet<>(this.topics.sources());
 		this.targets.forEach((target) -> sources.addAll(target.sources()));
 		this.states.putAll(this.cluster.writtenTopics()
-			.quietly()
+			.withDenialBackoff()
 			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.removeIf(this::isUnneeded);
 		this.lackedTopics = lacksOwnTopics();
@@ -159,7 +159,7 @@ final class TopicSurvey {
 			if (!state.isDenied()
 					&& (state.exists() || (this.topics.isAwaited(target) && !visibleSources(target).isEmpty()))) {
 				state = target.ensure(state, this.cluster,
-						this.topics.creates() ? this.cluster.writtenTopics().quietly() : null);
+						this.topics.creates() ? this.cluster.writtenTopics().withDenialBackoff() : null);
 				this.states.put(target.name(), state);
 			}
 		}
@@ -227,7 +227,7 @@ final class TopicSurvey {
 	 */
 	private Optional<Map<TopicPartition, OffsetAndMetadata>> commitsOf(String name, String consequence) {
 		try {
-			return Optional.of(this.cluster.groups().quietly().commits(name));
+			return Optional.of(this.cluster.groups().withDenialBackoff().commits(name));
 		}
 		catch (ClusterException ex) {
 			if (!ex.isDenied()) {
@@ -290,7 +290,7 @@ final class TopicSurvey {
 		int wanted = visibleSources(target).stream().mapToInt((source) -> source.partitions().size()).max().orElse(0);
 		return (cost != null && topic.partitions().size() < wanted)
 				? target + " has fewer partitions than its source, so " + cost + ". Add some:\n"
-						+ this.cluster.scripts().grow(target.name(), wanted)
+						+ this.cluster.scripts().addPartitions(target.name(), wanted)
 				: null;
 	}
 

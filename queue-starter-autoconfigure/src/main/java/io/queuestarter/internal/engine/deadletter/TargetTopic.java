@@ -40,7 +40,7 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 		TopicState present = state.exists() ? state : create(cluster, creator);
 		if (this.kind == Destination.Kind.SCHEDULED && present.partitions().size() < Schedule.PARTITIONS) {
 			throw new QueueException(this + " has too few partitions. Add some:\n"
-					+ cluster.scripts().grow(this.name, Schedule.PARTITIONS), null);
+					+ cluster.scripts().addPartitions(this.name, Schedule.PARTITIONS), null);
 		}
 		return present;
 	}
@@ -50,10 +50,10 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 	 * @throws QueueConfigurationException if Kafka does not allow it
 	 */
 	public void requireLegalName() {
-		if (this.name.length() > TopicState.LONGEST_NAME) {
+		if (this.name.length() > TopicState.MAX_NAME_LENGTH) {
 			throw new QueueConfigurationException(
 					this + " cannot exist: its name has " + this.name.length() + " characters, and Kafka allows "
-							+ TopicState.LONGEST_NAME + ".",
+							+ TopicState.MAX_NAME_LENGTH + ".",
 					"Set a shorter name with " + this.kind.alternative
 							+ (this.kind.isRead ? ", or set that to none." : "."));
 		}

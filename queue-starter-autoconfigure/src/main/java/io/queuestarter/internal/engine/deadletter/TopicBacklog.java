@@ -94,7 +94,7 @@ final class TopicBacklog {
 	}
 
 	private boolean hasRoom() {
-		return this.window.hasRoom() || this.unanswered.isOverdue()
+		return this.window.maySend() || this.unanswered.isOverdue()
 				|| this.time.nanoTime() - this.pausedNanos < UNLIMITED_NANOS;
 	}
 

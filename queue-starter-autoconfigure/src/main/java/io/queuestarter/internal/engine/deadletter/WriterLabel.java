@@ -76,7 +76,7 @@ public record WriterLabel(String group, String source) {
 			return (suffix.equals("-dlq") && !queue.isEmpty()) ? new WriterLabel(group, source) : null;
 		}
 		if (!queue.isEmpty()) {
-			return side.group(1).equals(TopicState.legal(queue)) ? internal(group) : null;
+			return side.group(1).equals(TopicState.toLegalName(queue)) ? internal(group) : null;
 		}
 		// Without a queue's id, this is either the copy of a record that has not failed,
 		// or a copy by Spring Kafka, which has an exception. The topic's name alone

@@ -60,7 +60,10 @@ final class AdoptionObstacles {
 					"Its class is a ConsumerSeekAware, and queues do not seek.")
 			.add(!ObjectUtils.isEmpty(listener.endpoint().getTopicPartitionsToAssign()),
 					"It has 'topicPartitions', and queues get their partitions from the group.")
-			.add(listener.ofMethod().getTopics().stream().anyMatch((topic) -> !TopicState.legal(topic).equals(topic)),
+			.add(listener.ofMethod()
+				.getTopics()
+				.stream()
+				.anyMatch((topic) -> !TopicState.toLegalName(topic).equals(topic)),
 					"One of its topics has an invalid name.")
 
 			.add(errorHandler instanceof ConsumerAwareListenerErrorHandler,

@@ -85,7 +85,7 @@ final class LetterConsumer implements InvocationHandler {
 			try {
 				this.hasTopic = !this.first.cluster()
 					.topics()
-					.quietly()
+					.withDenialBackoff()
 					.partitions(this.kafka.subscription())
 					.isEmpty();
 			}

@@ -59,7 +59,7 @@ record WorkerConsumer(Queue queue, KnownPartitions partitions) implements Invoca
 	private static List<PartitionInfo> partitionsOf(Queue queue, String topic) {
 		return queue.cluster()
 			.topics()
-			.quietly()
+			.withDenialBackoff()
 			.states(List.of(topic))
 			.values()
 			.stream()

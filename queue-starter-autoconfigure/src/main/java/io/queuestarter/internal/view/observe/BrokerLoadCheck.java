@@ -73,7 +73,7 @@ final class BrokerLoadCheck {
 				countTopics(queue, cluster, now);
 				if (asked.add(groupOf(queue))) {
 					this.groups.computeIfAbsent(groupOf(queue), (key) -> new MemberHistory(queue.group()))
-						.add(cluster.groups().quietly().members(queue.group()), now);
+						.add(cluster.groups().withDenialBackoff().members(queue.group()), now);
 				}
 			}
 			catch (ClusterException ex) {

@@ -39,7 +39,7 @@ record InboxCheck(Duration retention) {
 			return;
 		}
 		try {
-			TopicAdmin admin = queue.cluster().topics().quietly();
+			TopicAdmin admin = queue.cluster().topics().withDenialBackoff();
 			Map<String, Config> configs = admin.configs(admin.states(queue.topics().deadLetters()).values());
 			List<Finding> findings = new ArrayList<>();
 			for (TopicOverview topic : letters.topics()) {

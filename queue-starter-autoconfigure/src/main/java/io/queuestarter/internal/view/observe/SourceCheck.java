@@ -86,7 +86,7 @@ final class SourceCheck {
 			return queue.topics()
 				.subscription()
 				.stream()
-				.filter((topic) -> !cluster.topics().quietly().state(topic).exists())
+				.filter((topic) -> !cluster.topics().withDenialBackoff().state(topic).exists())
 				.toList();
 		}
 		return (queue.partitions().isEmpty() && cluster.topics().names().stream().noneMatch(queue.topics()::consumes))
@@ -99,7 +99,7 @@ final class SourceCheck {
 	 */
 	private static boolean isUnread(String group, KafkaCluster cluster) {
 		return cluster.groups()
-			.quietly()
+			.withDenialBackoff()
 			.members(group)
 			.stream()
 			.allMatch((member) -> member.assignment().topicPartitions().isEmpty());

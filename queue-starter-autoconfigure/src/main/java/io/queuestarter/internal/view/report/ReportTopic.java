@@ -173,14 +173,14 @@ final class ReportTopic {
 			return "Queue '" + queue.id() + "' has records in '" + this.name
 					+ "'. Set 'reports.topic' to another name.";
 		}
-		if (this.name.length() > TopicState.LONGEST_NAME) {
+		if (this.name.length() > TopicState.MAX_NAME_LENGTH) {
 			return "The name '" + this.name + "' is too long for a topic. Set 'reports.topic' to a shorter one.";
 		}
 		boolean creates = queue.settings().properties().dlq().create();
-		TopicState topic = cluster.writtenTopics().quietly().state(this.name);
+		TopicState topic = cluster.writtenTopics().withDenialBackoff().state(this.name);
 		if (!topic.isDenied() && !topic.exists()) {
 			TopicState source = cluster.topics()
-				.quietly()
+				.withDenialBackoff()
 				.states(queue.topics().sources())
 				.values()
 				.stream()
@@ -194,7 +194,9 @@ final class ReportTopic {
 				return "Topic '" + this.name + "' does not exist. Create it:\n"
 						+ cluster.scripts().create(this.name, PARTITIONS, SETTINGS.best());
 			}
-			topic = cluster.writtenTopics().quietly().create(this.name, PARTITIONS, SETTINGS.thenReplicasOf(source));
+			topic = cluster.writtenTopics()
+				.withDenialBackoff()
+				.create(this.name, PARTITIONS, SETTINGS.thenReplicasOf(source));
 		}
 		List<AclOperation> missing = new ArrayList<>(List.of(AclOperation.READ, AclOperation.WRITE));
 		missing.removeAll(topic.allowed());
@@ -205,7 +207,7 @@ final class ReportTopic {
 			return lacks(cluster, missing);
 		}
 		return (topic.partitions().size() >= PARTITIONS) ? null : "Topic '" + this.name + "' needs " + PARTITIONS
-				+ " partitions. Add them:\n" + cluster.scripts().grow(this.name, PARTITIONS);
+				+ " partitions. Add them:\n" + cluster.scripts().addPartitions(this.name, PARTITIONS);
 	}
 
 	private String lacks(KafkaCluster cluster, List<AclOperation> operations) {

@@ -127,7 +127,7 @@ public final class RecordSearch {
 		// transaction is open.
 		Map<TopicPartition, Long> written = this.queue.cluster()
 			.topics()
-			.within(SCAN)
+			.withTimeout(SCAN)
 			.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
 		Map<TopicPartition, LogSpan> readable = scanner.spans(partitions, timeout);
 		readable.forEach((partition, log) -> {
@@ -165,7 +165,7 @@ public final class RecordSearch {
 		List<TopicPartition> partitions = new ArrayList<>();
 		Set<String> names = new TreeSet<>(this.queue.topics().waiting());
 		names.addAll(this.queue.topics().sources());
-		for (TopicState topic : this.queue.cluster().topics().quietly().states(names).values()) {
+		for (TopicState topic : this.queue.cluster().topics().withDenialBackoff().states(names).values()) {
 			if (topic.allows(AclOperation.READ)) {
 				partitions.addAll(topic.partitions());
 				this.topicIds.put(topic.name(), Origin.shortId(topic.identity()));

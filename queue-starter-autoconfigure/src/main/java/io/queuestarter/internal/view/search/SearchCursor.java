@@ -80,7 +80,7 @@ final class SearchCursor {
 			}
 			for (int left = Math.min(in.readInt(), MOST_PARTITIONS); left > 0; left--) {
 				String topic = in.readUTF();
-				Assert.isTrue(topic.length() <= TopicState.LONGEST_NAME, "No topic");
+				Assert.isTrue(topic.length() <= TopicState.MAX_NAME_LENGTH, "No topic");
 				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
 			}
 			// Without dangerous records the text ends here, as earlier versions expect.

@@ -73,7 +73,8 @@ class ClientPropertiesTests {
 
 	@Test
 	void limitOfAListenerOverridesThatOfTheProducers() {
-		assertThat(producer(ClientProperties.tuned(Map.of("max.request.size", "1"), Map.of("max.request.size", "2"))))
+		assertThat(producer(
+				ClientProperties.withListenerTuning(Map.of("max.request.size", "1"), Map.of("max.request.size", "2"))))
 			.containsEntry("max.request.size", "2");
 	}
 
@@ -85,12 +86,11 @@ class ClientPropertiesTests {
 		Map<String, Object> producer = new HashMap<>(Map.of("bootstrap.servers", address));
 		producer.computeIfAbsent("security.protocol", (name) -> protocol);
 
-		assertThat(
-				new Users(new User(consumer, () -> consumer, new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM)),
-						() -> producer, false)
-					.producer()
-					.isPresent())
-			.isEqualTo(expected);
+		assertThat(new KafkaUsers(
+				new KafkaUser(consumer, () -> consumer, new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM)),
+				() -> producer, false)
+			.producer()
+			.isPresent()).isEqualTo(expected);
 	}
 
 	private static Map<String, Object> producer(Map<String, Object> application) {

@@ -32,10 +32,10 @@ class DenialBackoffTests {
 	private int requestsWithin(Duration time, Set<String> visible) {
 		int requests = 0;
 		for (int second = 0; second < time.toSeconds(); second++) {
-			if (this.denials.standing("trips", () -> visible) == null) {
+			if (this.denials.activeDenial("trips", () -> visible) == null) {
 				requests++;
 				assertThatExceptionOfType(ClusterException.class)
-					.isThrownBy(() -> this.denials.note("trips", TopicState.denied("trips")::exists));
+					.isThrownBy(() -> this.denials.sendAndTrack("trips", TopicState.denied("trips")::exists));
 			}
 			this.clock.advance(Duration.ofSeconds(1));
 		}

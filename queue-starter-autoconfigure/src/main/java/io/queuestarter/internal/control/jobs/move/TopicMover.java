@@ -107,7 +107,7 @@ public final class TopicMover implements Mover {
 	@Override
 	public boolean hasRoom() {
 		// Repeated records need their own batch, or they might be refused again.
-		return this.repeats == 0 && this.failures.get() == 0 && this.window.hasRoom()
+		return this.repeats == 0 && this.failures.get() == 0 && this.window.maySend()
 				&& this.inFlight < this.limit.getLimit();
 	}
 

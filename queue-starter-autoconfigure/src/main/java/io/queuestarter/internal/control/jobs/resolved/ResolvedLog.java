@@ -98,7 +98,7 @@ public final class ResolvedLog implements AutoCloseable {
 		// resolved.
 		Map<TopicPartition, Long> ends = source.cluster()
 			.topics()
-			.within(TIMEOUT)
+			.withTimeout(TIMEOUT)
 			.offsets(starts.keySet(), OffsetSpec.latest());
 		Map<String, TopicState> topics = source.cluster().topics().states(source.topics());
 		UnreadableCommits.refuse(source, topics.values(), committed);

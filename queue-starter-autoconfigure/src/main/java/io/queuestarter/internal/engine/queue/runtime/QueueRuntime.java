@@ -164,7 +164,7 @@ public class QueueRuntime implements AutoCloseable {
 	}
 
 	public ClusterAccess accessTo(ClusterLink cluster, CopyTopics targets) {
-		return new ClusterAccess(cluster, targets, (names) -> cluster.get().topics().sight(names),
+		return new ClusterAccess(cluster, targets, (names) -> cluster.get().topics().requestDescriptions(names),
 				(group) -> cluster.get().groups().requestDescription(group));
 	}
 

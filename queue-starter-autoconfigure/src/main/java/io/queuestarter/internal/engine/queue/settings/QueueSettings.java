@@ -70,7 +70,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	/** Name of the report topic of a group, or null if reports are off. */
 	public @Nullable String reportTopicOf(String group) {
 		String topic = reportTopic();
-		return (topic != null) ? topic.replace("{group}", TopicState.legal(group)) : null;
+		return (topic != null) ? topic.replace("{group}", TopicState.toLegalName(group)) : null;
 	}
 
 	/** Limits of buffered records. */
@@ -121,7 +121,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 * of the id that Kafka does not allow become '_'.
 	 */
 	public static String topicName(String name, String id) {
-		return name.replace("{id}", TopicState.legal(id));
+		return name.replace("{id}", TopicState.toLegalName(id));
 	}
 
 	/**

@@ -25,14 +25,15 @@ import org.springframework.core.NestedExceptionUtils;
  * becomes a {@link ClusterException}. <em>Thread-safe.</em>
  *
  * @param timeout maximum duration of a request
- * @param isQuiet whether a recent denial is thrown again instead of repeating the
- * request; background checks use that, because brokers log each denied request
+ * @param hasDenialBackoff whether a recent denial is thrown again instead of repeating
+ * the request; background checks use that, because brokers log each denied request
  * @param denials recent denials by kind of request, such as "topic" or "group"
  * @param descriptions describes topics for checks that repeat
  * @param commits combines the requests for the committed offsets of groups
  */
-record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, DenialBackoff> denials,
-		TopicDescriber descriptions, RequestBatcher<Map<TopicPartition, OffsetAndMetadata>> commits) {
+record AdminRequests(AdminConnection connection, Duration timeout, boolean hasDenialBackoff,
+		Map<String, DenialBackoff> denials, TopicDescriber descriptions,
+		RequestBatcher<Map<TopicPartition, OffsetAndMetadata>> commits) {
 
 	/**
 	 * A caller waits this much longer than the timeout. So the client expires the request
@@ -40,20 +41,21 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 	 */
 	private static final long MARGIN_MILLIS = 2_000;
 
-	Requests(AdminConnection connection) {
+	AdminRequests(AdminConnection connection) {
 		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>(), new TopicDescriber(),
 				new RequestBatcher<>());
 	}
 
-	Requests quietly() {
-		return new Requests(this.connection, this.timeout, true, this.denials, this.descriptions, this.commits);
+	AdminRequests withDenialBackoff() {
+		return new AdminRequests(this.connection, this.timeout, true, this.denials, this.descriptions, this.commits);
 	}
 
-	Requests within(Duration limit) {
-		return new Requests(this.connection, limit, this.isQuiet, this.denials, this.descriptions, this.commits);
+	AdminRequests withTimeout(Duration limit) {
+		return new AdminRequests(this.connection, limit, this.hasDenialBackoff, this.denials, this.descriptions,
+				this.commits);
 	}
 
-	int millis() {
+	int timeoutMillis() {
 		return (int) Math.min(this.timeout.toMillis(), Integer.MAX_VALUE);
 	}
 
@@ -67,11 +69,11 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 	 * @param visible lists the resources that the user may see now
 	 */
 	<T> T unlessDenied(String kind, String name, Supplier<Set<String>> visible, Supplier<T> request) {
-		ClusterException denial = this.isQuiet ? denials(kind).standing(name, visible) : null;
+		ClusterException denial = this.hasDenialBackoff ? denials(kind).activeDenial(name, visible) : null;
 		if (denial != null) {
 			throw denial;
 		}
-		return denials(kind).note(name, request);
+		return denials(kind).sendAndTrack(name, request);
 	}
 
 	<T> T send(Function<Admin, T> request) {
@@ -87,7 +89,7 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 	 * Sends a request and waits for its answer.
 	 * @param what continues the error message "Could not"
 	 */
-	<T> T ask(String what, Function<Admin, KafkaFuture<T>> request) {
+	<T> T sendAndAwait(String what, Function<Admin, KafkaFuture<T>> request) {
 		return await(what, send(request));
 	}
 
@@ -106,7 +108,7 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 
 	<T> T await(String what, KafkaFuture<T> answer) {
 		try {
-			return answer.get(millis() + MARGIN_MILLIS, TimeUnit.MILLISECONDS);
+			return answer.get(timeoutMillis() + MARGIN_MILLIS, TimeUnit.MILLISECONDS);
 		}
 		catch (ExecutionException ex) {
 			throw failed(what, Objects.requireNonNullElse(ex.getCause(), ex));
@@ -125,8 +127,8 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 		ClusterException error = new ClusterException(what, cause);
 		// If a request with a very short timeout expires, that does not show a broken
 		// connection.
-		if ((error.isUnanswered() && millis() > MARGIN_MILLIS) || cause instanceof AuthenticationException) {
-			this.connection.failed();
+		if ((error.isUnanswered() && timeoutMillis() > MARGIN_MILLIS) || cause instanceof AuthenticationException) {
+			this.connection.onConnectionFailure();
 		}
 		return error;
 	}

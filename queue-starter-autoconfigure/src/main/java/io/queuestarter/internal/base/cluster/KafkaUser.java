@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * password. If the application switches to other servers, this user keeps the last
  * properties for its own servers. <em>Thread-safe.</em>
  */
-final class User {
+final class KafkaUser {
 
 	private final String address;
 
-	private final Supplier<Map<String, Object>> application;
+	private final Supplier<Map<String, Object>> applicationProperties;
 
-	private final Requests requests;
+	private final AdminRequests requests;
 
 	private final ClientFactory clients;
 
@@ -28,7 +28,7 @@ final class User {
 	 * When the cluster first denied this user the producer id that idempotent writes
 	 * need; null if it never did.
 	 */
-	private final AtomicReference<@Nullable Long> idempotenceDenied = new AtomicReference<>();
+	private final AtomicReference<@Nullable Long> idempotenceDeniedNanos = new AtomicReference<>();
 
 	/** Volatile; the last properties that named the address. */
 	private volatile Map<String, Object> properties;
@@ -36,16 +36,16 @@ final class User {
 	/** Volatile; set once. */
 	private volatile boolean isClosed;
 
-	User(Map<String, Object> first, Supplier<Map<String, Object>> application, ClientFactory clients) {
+	KafkaUser(Map<String, Object> first, Supplier<Map<String, Object>> applicationProperties, ClientFactory clients) {
 		this.address = ClientProperties.address(first);
 		this.properties = new HashMap<>(first);
-		this.application = application;
+		this.applicationProperties = applicationProperties;
 		this.clients = clients;
-		this.requests = new Requests(new AdminConnection(this::properties, clients));
+		this.requests = new AdminRequests(new AdminConnection(this::properties, clients));
 	}
 
 	boolean isIdempotenceDenied() {
-		return this.idempotenceDenied.get() != null;
+		return this.idempotenceDeniedNanos.get() != null;
 	}
 
 	/**
@@ -53,15 +53,15 @@ final class User {
 	 * producers may still fail.
 	 */
 	boolean isDenialRecent() {
-		Long nanos = this.idempotenceDenied.get();
+		Long nanos = this.idempotenceDeniedNanos.get();
 		return nanos != null && this.clients.time().nanoTime() - nanos < TimeUnit.SECONDS.toNanos(30);
 	}
 
 	/**
 	 * Remembers that the cluster denies idempotent writes. Returns true the first time.
 	 */
-	boolean denyIdempotence() {
-		return this.idempotenceDenied.compareAndSet(null, this.clients.time().nanoTime());
+	boolean markIdempotenceDenied() {
+		return this.idempotenceDeniedNanos.compareAndSet(null, this.clients.time().nanoTime());
 	}
 
 	ClientFactory clients() {
@@ -77,7 +77,7 @@ final class User {
 		if (this.isClosed) {
 			throw new IllegalStateException("The application has shut down");
 		}
-		Map<String, Object> current = new HashMap<>(this.application.get());
+		Map<String, Object> current = new HashMap<>(this.applicationProperties.get());
 		if (ClientProperties.address(current).equals(this.address)) {
 			this.properties = current;
 		}

@@ -15,16 +15,16 @@ import org.springframework.util.StringUtils;
  * consumers, and perhaps a second user of its producers. Queues fall back to the second
  * user if the first may not write or create a topic. <em>Thread-safe.</em>
  */
-final class Users {
+final class KafkaUsers {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Users.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(KafkaUsers.class);
 
-	private final User consumer;
+	private final KafkaUser consumer;
 
 	private final Supplier<Map<String, Object>> producerProperties;
 
 	/** The producers' user, by its bootstrap servers. */
-	private final Map<String, User> producers = new ConcurrentHashMap<>();
+	private final Map<String, KafkaUser> producers = new ConcurrentHashMap<>();
 
 	/** Whether bootstrap servers lead to the consumers' cluster. */
 	private final Map<String, Boolean> sameCluster = new ConcurrentHashMap<>();
@@ -33,16 +33,16 @@ final class Users {
 	 * Whether a listener has its own consumer factory or bootstrap servers. The servers
 	 * of the application's producers may then not even exist.
 	 */
-	private final boolean isOfListener;
+	private final boolean isChosenByListener;
 
-	Users(User consumer, Supplier<Map<String, Object>> producerProperties, boolean isOfListener) {
-		this.isOfListener = isOfListener;
+	KafkaUsers(KafkaUser consumer, Supplier<Map<String, Object>> producerProperties, boolean isChosenByListener) {
+		this.isChosenByListener = isChosenByListener;
 		this.consumer = consumer;
 		this.producerProperties = producerProperties;
 		this.sameCluster.put(consumer.address(), true);
 	}
 
-	User consumer() {
+	KafkaUser consumer() {
 		return this.consumer;
 	}
 
@@ -55,7 +55,7 @@ final class Users {
 	 * be on the same cluster. Its credentials go to the producers' own bootstrap servers
 	 * only. May block.
 	 */
-	Optional<User> producer() {
+	Optional<KafkaUser> producer() {
 		Map<String, Object> properties = producerProperties();
 		String address = ClientProperties.address(properties);
 		if (address.isEmpty() || !isSecondUser(properties)) {
@@ -63,7 +63,7 @@ final class Users {
 		}
 		return Optional
 			.of(this.producers.computeIfAbsent(address,
-					(key) -> new User(properties, this.producerProperties, this.consumer.clients())))
+					(key) -> new KafkaUser(properties, this.producerProperties, this.consumer.clients())))
 			.filter(this::isOnSameCluster);
 	}
 
@@ -76,12 +76,13 @@ final class Users {
 	private boolean isSecondUser(Map<String, Object> producer) {
 		Map<String, Object> own = this.consumer.properties();
 		String protocol = ClientProperties.protocol(producer);
-		boolean fits = ClientProperties.address(producer).equals(this.consumer.address())
-				? protocol.equals(ClientProperties.protocol(own)) : !this.isOfListener;
-		return fits && !protocol.isEmpty() && !ClientProperties.login(producer).equals(ClientProperties.login(own));
+		boolean isSafeToConnect = ClientProperties.address(producer).equals(this.consumer.address())
+				? protocol.equals(ClientProperties.protocol(own)) : !this.isChosenByListener;
+		return isSafeToConnect && !protocol.isEmpty()
+				&& !ClientProperties.login(producer).equals(ClientProperties.login(own));
 	}
 
-	private boolean isOnSameCluster(User user) {
+	private boolean isOnSameCluster(KafkaUser user) {
 		Boolean known = this.sameCluster.get(user.address());
 		if (known != null) {
 			return known;
@@ -103,7 +104,7 @@ final class Users {
 		}
 	}
 
-	void forEach(Consumer<User> action) {
+	void forEach(Consumer<KafkaUser> action) {
 		action.accept(this.consumer);
 		this.producers.values().forEach(action);
 	}
