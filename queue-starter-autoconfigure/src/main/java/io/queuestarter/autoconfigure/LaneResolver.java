@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.context.ContextRules;
-import io.queuestarter.internal.base.context.HeaderNames;
+import io.queuestarter.internal.base.context.HeaderValueMapper;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -94,7 +94,7 @@ final class LaneResolver {
 	}
 
 	private LaneSettings withoutLanes() {
-		HeaderNames zones = zoneMapper();
+		HeaderValueMapper zones = zoneMapper();
 		if (zones == null) {
 			return LaneSettings.NONE;
 		}
@@ -104,7 +104,7 @@ final class LaneResolver {
 				lanes.get(0), Map.of(), Foreign.HOLD, null);
 	}
 
-	private @Nullable HeaderNames zoneMapper() {
+	private @Nullable HeaderValueMapper zoneMapper() {
 		QueueProperties values = this.queueSettings.properties();
 		String header = values.zone().header();
 		checkHeader("zone.header", header);
@@ -113,7 +113,7 @@ final class LaneResolver {
 		}
 		this.lookup.require(values.zone().own() == null || !values.isOrdered(), "zone.own", "unset while ordering is "
 				+ values.ordering() + ", because zones change the order; or unset zone.header");
-		return new HeaderNames(header, Map.of(), null);
+		return new HeaderValueMapper(header, Map.of(), null);
 	}
 
 	/**
@@ -160,15 +160,16 @@ final class LaneResolver {
 		}
 	}
 
-	private HeaderNames laneMapper(String header, Set<String> known, Map<String, Lane> named) {
-		Map<String, HeaderNames.Values> rules = new LinkedHashMap<>();
+	private HeaderValueMapper laneMapper(String header, Set<String> known, Map<String, Lane> named) {
+		Map<String, HeaderValueMapper.Values> rules = new LinkedHashMap<>();
 		for (String lane : known) {
 			Lane rule = named.get(lane);
-			rules.put(lane, new HeaderNames.Values((rule != null && rule.values() != null) ? rule.values() : List.of(),
-					(rule != null) ? rule.pattern() : null));
+			rules.put(lane,
+					new HeaderValueMapper.Values((rule != null && rule.values() != null) ? rule.values() : List.of(),
+							(rule != null) ? rule.pattern() : null));
 		}
 		try {
-			return new HeaderNames(header, rules, ContextRules.UNKNOWN_LANE);
+			return new HeaderValueMapper(header, rules, ContextRules.UNKNOWN_LANE);
 		}
 		catch (IllegalArgumentException ex) {
 			throw this.lookup.refusal("lanes.named", "lanes with distinct header values, but " + ex.getMessage());

@@ -21,7 +21,7 @@ import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
@@ -190,7 +190,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	private static void normalizeInbox(SettingLookup lookup) {
 		String text = lookup.get("inbox", String.class);
 		Matcher header = INBOX_HEADER.matcher(text);
-		String part = header.matches() ? IdentityRule.HEADER + TypedHeaders.plain(header.group(1))
+		String part = header.matches() ? IdentityRule.HEADER + LenientHeaders.unquoted(header.group(1))
 				: SettingLookup.isNone(text) ? "none" : text.toLowerCase(Locale.ROOT);
 		lookup.require(part.matches("none|record|key|header:.+"), "inbox",
 				"'record', 'key', 'header:' and the name of a header, or 'none'");

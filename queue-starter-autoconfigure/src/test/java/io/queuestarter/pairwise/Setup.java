@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 import io.queuestarter.QueueCircuitKey;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 
 /**
  * Settings, topics and instances of a {@link World}.
@@ -30,7 +30,7 @@ final class Setup {
 	QueueCircuitKey circuitKey;
 
 	Setup withProviderKeys() {
-		this.circuitKey = (queue, record) -> TypedHeaders.text(record.headers(), "provider");
+		this.circuitKey = (queue, record) -> LenientHeaders.text(record.headers(), "provider");
 		return this;
 	}
 

@@ -31,25 +31,25 @@ public final class ContextRules {
 	 */
 	public static final ContextRules NONE = new ContextRules();
 
-	private final @Nullable HeaderNames lanes;
+	private final @Nullable HeaderValueMapper lanes;
 
-	private final @Nullable HeaderNames zones;
+	private final @Nullable HeaderValueMapper zones;
 
 	private final @Nullable String ownZone;
 
 	private final List<String> headers;
 
 	/** The context of records without the lane header. */
-	private final RecordContext missing;
+	private final RecordContext defaultContext;
 
-	private final Map<String, RecordContext> contexts = new HashMap<>();
+	private final Map<String, RecordContext> contextsByLane = new HashMap<>();
 
 	private ContextRules() {
 		this.lanes = null;
 		this.zones = null;
 		this.ownZone = null;
 		this.headers = List.of();
-		this.missing = RecordContext.DEFAULT;
+		this.defaultContext = RecordContext.DEFAULT;
 	}
 
 	/**
@@ -63,18 +63,22 @@ public final class ContextRules {
 	 * @param zones maps a header to zones, or {@code null} if there are none
 	 * @param ownZone zone of this instance, or {@code null} if it has none
 	 */
-	public ContextRules(@Nullable HeaderNames lanes, Collection<String> known, String defaultLane, List<String> served,
-			@Nullable HeaderNames zones, @Nullable String ownZone) {
+	public ContextRules(@Nullable HeaderValueMapper lanes, Collection<String> known, String defaultLane,
+			List<String> served, @Nullable HeaderValueMapper zones, @Nullable String ownZone) {
 		this.lanes = lanes;
 		this.zones = zones;
 		this.ownZone = ownZone;
-		this.headers = Stream.of(lanes, zones).filter(Objects::nonNull).map(HeaderNames::header).distinct().toList();
+		this.headers = Stream.of(lanes, zones)
+			.filter(Objects::nonNull)
+			.map(HeaderValueMapper::header)
+			.distinct()
+			.toList();
 		for (String lane : known) {
-			this.contexts.put(lane, context(lane, served.indexOf(lane)));
+			this.contextsByLane.put(lane, context(lane, served.indexOf(lane)));
 		}
-		this.contexts.put(UNKNOWN_LANE, context(UNKNOWN_LANE, served.indexOf(UNKNOWN_LANE)));
-		this.missing = context(defaultLane, served.indexOf(defaultLane));
-		this.contexts.put(defaultLane, this.missing);
+		this.contextsByLane.put(UNKNOWN_LANE, context(UNKNOWN_LANE, served.indexOf(UNKNOWN_LANE)));
+		this.defaultContext = context(defaultLane, served.indexOf(defaultLane));
+		this.contextsByLane.put(defaultLane, this.defaultContext);
 	}
 
 	private RecordContext context(String lane, int index) {
@@ -85,7 +89,7 @@ public final class ContextRules {
 	 * Whether a lane exists: the default lane, a named lane or {@value #UNKNOWN_LANE}.
 	 */
 	public boolean knows(String lane) {
-		return this.contexts.containsKey(lane);
+		return this.contextsByLane.containsKey(lane);
 	}
 
 	/**
@@ -94,17 +98,17 @@ public final class ContextRules {
 	 * configured
 	 */
 	public Set<String> lanes() {
-		return (this.lanes != null) ? Collections.unmodifiableSet(new TreeSet<>(this.contexts.keySet()))
-				: Set.of(this.missing.lane());
+		return (this.lanes != null) ? Collections.unmodifiableSet(new TreeSet<>(this.contextsByLane.keySet()))
+				: Set.of(this.defaultContext.lane());
 	}
 
 	public RecordContext of(Headers headers) {
-		RecordContext context = this.missing;
+		RecordContext context = this.defaultContext;
 		if (this.lanes != null) {
 			String lane = this.lanes.nameIn(headers);
-			context = (lane != null) ? this.contexts.getOrDefault(lane, context(lane, -1)) : this.missing;
+			context = (lane != null) ? this.contextsByLane.getOrDefault(lane, context(lane, -1)) : this.defaultContext;
 		}
-		return (this.zones != null) ? context.in(this.zones.nameIn(headers), this.ownZone) : context;
+		return (this.zones != null) ? context.withZone(this.zones.nameIn(headers), this.ownZone) : context;
 	}
 
 }

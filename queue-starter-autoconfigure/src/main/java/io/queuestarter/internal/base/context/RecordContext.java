@@ -40,7 +40,7 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 	}
 
 	/** Whether lanes or zones are configured, so that there may be headers to copy. */
-	public boolean isTold() {
+	public boolean hasLanesOrZones() {
 		return !this.headers.isEmpty();
 	}
 
@@ -51,11 +51,11 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 	 */
 	public void copy(Headers from, Headers to) {
 		for (String key : this.headers) {
-			if (TypedHeaders.last(to, key) == null) {
+			if (LenientHeaders.last(to, key) == null) {
 				Header[] all = from.toArray();
-				boolean isExact = TypedHeaders.hasExactly(all, key);
+				boolean isExact = LenientHeaders.hasExactly(all, key);
 				for (Header header : all) {
-					if (isExact ? header.key().equals(key) : TypedHeaders.isNamed(header.key(), key)) {
+					if (isExact ? header.key().equals(key) : LenientHeaders.isNamed(header.key(), key)) {
 						to.add(key, header.value());
 					}
 				}
@@ -64,7 +64,7 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 	}
 
 	/** Returns this context with the zone of a record, if the record has one. */
-	RecordContext in(@Nullable String recordZone, @Nullable String ownZone) {
+	RecordContext withZone(@Nullable String recordZone, @Nullable String ownZone) {
 		return (recordZone != null) ? new RecordContext(this.lane, this.index, recordZone,
 				ownZone != null && !ownZone.equalsIgnoreCase(recordZone), this.headers) : this;
 	}

@@ -20,7 +20,7 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.ContextRules;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 
 /**
@@ -286,7 +286,7 @@ public final class LetterFilter {
 			add("header", name + value.substring(separator), (letter) -> {
 				for (Header header : letter.record().headers().headers(name)) {
 					if (text.isAllOf(header.value())
-							|| (wanted.startsWith("0x") && wanted.equals(TypedHeaders.text(header.value())))) {
+							|| (wanted.startsWith("0x") && wanted.equals(LenientHeaders.text(header.value())))) {
 						return true;
 					}
 				}

@@ -20,7 +20,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicState;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.ReadAccess;
@@ -138,7 +138,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 			String source = copy.originTopic();
 			ConsumerRecord<?, ?> record = copy.record();
 			boolean isScheduled = record.topic().endsWith(SideTopics.SCHEDULED)
-					&& TypedHeaders.last(record.headers(), QueueSchedule.HEADER) != null;
+					&& LenientHeaders.last(record.headers(), QueueSchedule.HEADER) != null;
 			// A record that was moved without a failure names no listener. Spring
 			// Kafka's dead letters name none either, but they have an exception.
 			boolean isHealthy = copy.listener() == null

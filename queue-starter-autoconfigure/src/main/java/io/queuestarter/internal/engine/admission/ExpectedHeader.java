@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.setting.QueueProperties;
 
@@ -63,7 +63,7 @@ public final class ExpectedHeader {
 		if (this.isSeen) {
 			return;
 		}
-		if (TypedHeaders.last(headers, this.name) != null) {
+		if (LenientHeaders.last(headers, this.name) != null) {
 			this.isSeen = true;
 		}
 		else {

@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
@@ -58,7 +58,7 @@ record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) i
 	private String valueIn(ConsumerRecord<?, ?> record) {
 		String header = Objects.toString(this.lanes.header());
 		return "header '" + header + "' is '"
-				+ Text.printable(Objects.toString(TypedHeaders.text(record.headers(), header)))
+				+ Text.printable(Objects.toString(LenientHeaders.text(record.headers(), header)))
 				+ "', which names no lane or several";
 	}
 

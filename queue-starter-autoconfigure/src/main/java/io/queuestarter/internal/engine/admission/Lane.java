@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.outage.Circuits;
@@ -41,7 +41,7 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 	/** Sets the tenant of a record that was just polled, from its header. */
 	void label(Delivery delivery, ConsumerRecord<?, ?> record) {
 		if (this.sharingHeader != null) {
-			String tenant = TypedHeaders.text(record.headers(), this.sharingHeader);
+			String tenant = LenientHeaders.text(record.headers(), this.sharingHeader);
 			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.tenants != null);
 		}
 	}

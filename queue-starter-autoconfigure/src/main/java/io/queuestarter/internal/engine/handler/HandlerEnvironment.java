@@ -90,7 +90,7 @@ public final class HandlerEnvironment {
 		};
 		try {
 			fill(first);
-			if (first.delivery().context().isTold()) {
+			if (first.delivery().context().hasLanesOrZones()) {
 				CurrentContext.set(first);
 			}
 			return end;

@@ -56,7 +56,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 		catch (Throwable ex) {
 			this.environment.incomplete(this.attempt, ex);
 		}
-		if (this.attempt.delivery().context().isTold()) {
+		if (this.attempt.delivery().context().hasLanesOrZones()) {
 			CurrentContext.set(this.attempt);
 		}
 	}
@@ -83,7 +83,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	 */
 	void close() {
 		TransactionGuard.set(null);
-		if (this.attempt.delivery().context().isTold()) {
+		if (this.attempt.delivery().context().hasLanesOrZones()) {
 			CurrentContext.set(null);
 		}
 		if (this.observed != null) {

@@ -20,7 +20,7 @@ import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.util.ClassUtils;
 
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -183,8 +183,8 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	 */
 	private void refuseOtherRoute(ConsumerRecord<?, ?> changed, Attempt attempt) {
 		Stream.concat(attempt.delivery().context().headers().stream(), this.readBefore.stream()).forEach((name) -> {
-			String value = TypedHeaders.text(changed.headers(), name);
-			if (value != null && !value.equals(TypedHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
+			String value = LenientHeaders.text(changed.headers(), name);
+			if (value != null && !value.equals(LenientHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
 				throw new ConversionException(
 						"An interceptor changed the header '" + name + "' after the queue had read it. "
 								+ "Declare it as ConsumerInterceptor<byte[], byte[]>, which runs before",

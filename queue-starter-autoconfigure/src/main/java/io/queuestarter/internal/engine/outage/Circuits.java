@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.log.Text;
@@ -107,7 +107,7 @@ public final class Circuits {
 	}
 
 	private static Function<ConsumerRecord<byte[], byte[]>, @Nullable String> header(String name) {
-		return (record) -> TypedHeaders.text(record.headers(), name);
+		return (record) -> LenientHeaders.text(record.headers(), name);
 	}
 
 	private Circuit create(@Nullable String key) {

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.base.names.Spelling;
@@ -29,7 +29,7 @@ public record AdoptedIds(List<String> ids, String place, Set<String> configured)
 	 */
 	public AdoptedIds {
 		ids = ids.stream()
-			.map((id) -> TypedHeaders.plain(id.replaceAll("[\\[\\]\"']", "")))
+			.map((id) -> LenientHeaders.unquoted(id.replaceAll("[\\[\\]\"']", "")))
 			.filter((id) -> !id.matches("(?i)|none|false|off"))
 			.toList();
 	}

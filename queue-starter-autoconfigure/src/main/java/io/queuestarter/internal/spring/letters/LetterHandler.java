@@ -18,7 +18,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.context.ContextRules;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.internal.control.browse.DeadLetter;
@@ -113,7 +113,7 @@ final class LetterHandler implements Handler {
 			if (isOfRival(DeadLetter.of(attempt.record()))) {
 				QueueConfigurationException problem = this.methods.get(0)
 					.sharesGroupWith(Text.printable(
-							TypedHeaders.text(attempt.record().headers(), DeadLetterHeaders.LISTENER) + "-letters"));
+							LenientHeaders.text(attempt.record().headers(), DeadLetterHeaders.LISTENER) + "-letters"));
 				if (!this.hasNamedRival.getAndSet(true)) {
 					LOGGER.error(
 							"{} Its letters are held here, so that they are not lost. {} If you renamed this queue's group instead, change it back until they are processed",

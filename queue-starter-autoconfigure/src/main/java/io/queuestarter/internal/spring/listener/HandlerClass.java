@@ -23,7 +23,7 @@ import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Headers;
 
 import io.queuestarter.QueueContext;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
@@ -100,7 +100,7 @@ final class HandlerClass implements PayloadTypes {
 
 	@Override
 	public @Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
-		String name = TypedHeaders.text(record.headers(), JsonPayloads.TYPE_HEADER);
+		String name = LenientHeaders.text(record.headers(), JsonPayloads.TYPE_HEADER);
 		if (name == null) {
 			return this.common;
 		}
@@ -127,7 +127,7 @@ final class HandlerClass implements PayloadTypes {
 		if (this.hasDefault || !matching((type) -> type.isInstance(message.getPayload())).isEmpty()) {
 			return message;
 		}
-		String name = TypedHeaders.text(record.headers(), JsonPayloads.TYPE_HEADER);
+		String name = LenientHeaders.text(record.headers(), JsonPayloads.TYPE_HEADER);
 		String what = (record.value() == null) ? "a tombstone" : (name != null)
 				? "the type '" + Text.printable(name) + "'"
 				: message.getPayload().getClass().getSimpleName() + " without the header " + JsonPayloads.TYPE_HEADER;

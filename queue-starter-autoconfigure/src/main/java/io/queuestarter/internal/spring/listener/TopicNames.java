@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 
 /**
  * Splits and checks the attribute {@code topics} of a queue. One placeholder may resolve
@@ -21,7 +21,7 @@ final class TopicNames {
 		String[] topics = typed.stream()
 			.flatMap((text) -> Stream
 				.of(StringUtils.tokenizeToStringArray(text.strip().replaceAll("^\\[(.*)]$", "$1"), ",; \t\r\n")))
-			.map(TypedHeaders::plain)
+			.map(LenientHeaders::unquoted)
 			.distinct()
 			.toArray(String[]::new);
 		String place = "'topics' of queue '" + definition.id() + "' (method " + definition.methodName() + ") is "

@@ -13,8 +13,8 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.base.names.Quotes;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -59,7 +59,7 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 		Queue queue = this.queues.all()
 			.stream()
 			.filter((each) -> lanesOf(each).header() != null
-					&& TypedHeaders.last(headers, Objects.toString(lanesOf(each).header())) != null)
+					&& LenientHeaders.last(headers, Objects.toString(lanesOf(each).header())) != null)
 			.max(Comparator.comparing((each) -> each.topics().consumes(topic)))
 			.orElse(null);
 		Lanes lanes = (queue != null) ? lanesOf(queue) : this.defaults;
@@ -69,7 +69,8 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 		String known = (queue != null) ? queue.settings().lanes().rules().of(headers).lane()
 				: ContextRules.UNKNOWN_LANE;
 		String lane = known.equals(ContextRules.UNKNOWN_LANE)
-				? nameOf(Objects.toString(TypedHeaders.text(headers, Quotes.strip(lanes.header())), ""), lanes) : known;
+				? nameOf(Objects.toString(LenientHeaders.text(headers, Quotes.strip(lanes.header())), ""), lanes)
+				: known;
 		return lane.equals(Objects.requireNonNullElse(lanes.defaultLane(), RecordContext.DEFAULT_LANE)) ? "" : lane;
 	}
 

@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 class RecordContextTests {
 
-	private final ContextRules rules = new ContextRules(new HeaderNames("tenancy", Map.of(), "unknown"),
-			List.of("default"), "default", List.of("default"), new HeaderNames("zone", Map.of(), null), null);
+	private final ContextRules rules = new ContextRules(new HeaderValueMapper("tenancy", Map.of(), "unknown"),
+			List.of("default"), "default", List.of("default"), new HeaderValueMapper("zone", Map.of(), null), null);
 
 	private final Headers received = new RecordHeaders().add("zone", new byte[] { 'e', 'u' })
 		.add("tenancy", new byte[] { (byte) 0xff, 0 })
@@ -47,7 +47,7 @@ class RecordContextTests {
 		RecordContext context = ContextRules.NONE.of(this.received);
 		context.copy(this.received, sent);
 
-		assertThat(context.isTold()).isFalse();
+		assertThat(context.hasLanesOrZones()).isFalse();
 		assertThat(sent.toArray()).isEmpty();
 	}
 

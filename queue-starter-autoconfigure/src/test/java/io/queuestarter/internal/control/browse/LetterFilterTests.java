@@ -14,7 +14,7 @@ import org.springframework.kafka.listener.ListenerExecutionFailedException;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.context.ContextRules;
-import io.queuestarter.internal.base.context.HeaderNames;
+import io.queuestarter.internal.base.context.HeaderValueMapper;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -130,8 +130,8 @@ class LetterFilterTests {
 	@ParameterizedTest
 	@CsvSource({ "prod, false", "test, true", "unknown, false" })
 	void laneIsToldByTheRulesOfTheQueue(String lane, boolean matches) {
-		HeaderNames names = new HeaderNames("tenancy",
-				Map.of("test", new HeaderNames.Values(List.of("load-test"), null)), ContextRules.UNKNOWN_LANE);
+		HeaderValueMapper names = new HeaderValueMapper("tenancy",
+				Map.of("test", new HeaderValueMapper.Values(List.of("load-test"), null)), ContextRules.UNKNOWN_LANE);
 		ContextRules rules = new ContextRules(names, List.of("prod", "test"), "prod", List.of("prod"), null, null);
 		LetterFilter filter = LetterFilter.parse(Map.of("lane", lane), rules);
 

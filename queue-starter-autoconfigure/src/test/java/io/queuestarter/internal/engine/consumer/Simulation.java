@@ -19,8 +19,8 @@ import io.queuestarter.Ordering;
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.context.ContextRules;
-import io.queuestarter.internal.base.context.HeaderNames;
-import io.queuestarter.internal.base.context.HeaderNames.Values;
+import io.queuestarter.internal.base.context.HeaderValueMapper;
+import io.queuestarter.internal.base.context.HeaderValueMapper.Values;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.queue.Directives;
@@ -112,8 +112,8 @@ final class Simulation {
 	}
 
 	private static LaneSettings lanes(QueueSettings queue) {
-		HeaderNames names = new HeaderNames(SimulatedLog.LANE, Map.of(SimulatedLog.LANE, new Values(List.of(), null)),
-				ContextRules.UNKNOWN_LANE);
+		HeaderValueMapper names = new HeaderValueMapper(SimulatedLog.LANE,
+				Map.of(SimulatedLog.LANE, new Values(List.of(), null)), ContextRules.UNKNOWN_LANE);
 		List<String> lanes = List.of(RecordContext.DEFAULT_LANE, SimulatedLog.LANE);
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.forEach((lane) -> served.put(lane, queue));

@@ -17,7 +17,7 @@ import org.springframework.kafka.core.KafkaTemplate;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueTemplate;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 
@@ -98,7 +98,7 @@ class QueueTemplateTests {
 			}
 			this.times.put(trip.card(), Instant.now());
 			this.runs.put(trip.card(),
-					context.lane() + " " + record.key() + " " + TypedHeaders.text(record.headers(), "note"));
+					context.lane() + " " + record.key() + " " + LenientHeaders.text(record.headers(), "note"));
 		}
 
 	}

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
@@ -193,7 +193,7 @@ public final class PendingRecords {
 		this.dropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), 0, RangeMemory.sizeOf(record), none, none,
 				new RecordHeaders(
-						Stream.ofNullable(TypedHeaders.last(record.headers(), QueueSchedule.HEADER)).toList()),
+						Stream.ofNullable(LenientHeaders.last(record.headers(), QueueSchedule.HEADER)).toList()),
 				record.leaderEpoch());
 	}
 

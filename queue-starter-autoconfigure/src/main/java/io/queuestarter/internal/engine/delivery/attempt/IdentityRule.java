@@ -10,7 +10,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
@@ -127,7 +127,7 @@ public record IdentityRule(String group, String part, String lane) {
 			named = record.key();
 		}
 		else if (this.part.startsWith(HEADER)) {
-			Header header = TypedHeaders.last(record.headers(), this.part.substring(HEADER.length()));
+			Header header = LenientHeaders.last(record.headers(), this.part.substring(HEADER.length()));
 			named = (header != null) ? header.value() : null;
 		}
 		return (named != null && named.length > 0) ? named : null;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.converter.ConversionException;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
 
 /**
@@ -129,9 +129,8 @@ final class DueTime {
 
 	/** The value as text. A value above the maximum length is cut, and stays invalid. */
 	private static String text(byte @Nullable [] value) {
-		return (value != null)
-				? TypedHeaders.plain(new String(value, 0, Math.min(value.length, MOST_BYTES), StandardCharsets.UTF_8))
-				: "";
+		return (value != null) ? LenientHeaders
+			.unquoted(new String(value, 0, Math.min(value.length, MOST_BYTES), StandardCharsets.UTF_8)) : "";
 	}
 
 	static ConversionException invalid(byte @Nullable [] value, String expected, @Nullable Throwable cause) {

@@ -10,7 +10,7 @@ import org.springframework.kafka.support.converter.ConversionException;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.context.LenientHeaders;
 
 /**
  * Reads when a record is due, and chooses the partition of the schedule topic in which it
@@ -64,7 +64,7 @@ public final class Schedule {
 
 	/** The due time of a record with these headers. */
 	public static long dueMillis(Headers headers, TimeSource time) {
-		Header header = TypedHeaders.last(headers, QueueSchedule.HEADER);
+		Header header = LenientHeaders.last(headers, QueueSchedule.HEADER);
 		if (header == null) {
 			return 0;
 		}
@@ -91,7 +91,7 @@ public final class Schedule {
 	public static void check(Header header, QueueContext attempt) {
 		// A record that is due in more than 30 days runs at once, in order to be
 		// rejected here. Comparing with half of that limit allows for clock differences.
-		if (TypedHeaders.isNamed(header.key(), QueueSchedule.HEADER)
+		if (LenientHeaders.isNamed(header.key(), QueueSchedule.HEADER)
 				&& DueTime.read(header.value()) > attempt.deadline().toEpochMilli() + MOST_MILLIS / 2) {
 			throw DueTime.invalid(header.value(), "at most 30 days ahead", null);
 		}

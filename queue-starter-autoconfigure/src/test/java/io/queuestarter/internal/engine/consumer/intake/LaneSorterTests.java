@@ -9,7 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.base.context.ContextRules;
-import io.queuestarter.internal.base.context.HeaderNames;
+import io.queuestarter.internal.base.context.HeaderValueMapper;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
@@ -37,7 +37,7 @@ class LaneSorterTests {
 		}, (task, slot) -> true, NOBODY);
 		Dispatcher<Delivery> test = new Dispatcher<>(1, 0, (worker) -> {
 		}, (task, slot) -> true, NOBODY);
-		ContextRules rules = new ContextRules(new HeaderNames("tenancy", Map.of(), null), List.of("prod", "test"),
+		ContextRules rules = new ContextRules(new HeaderValueMapper("tenancy", Map.of(), null), List.of("prod", "test"),
 				"prod", List.of("prod", "test"), null, null);
 		LaneSorter lanes = new LaneSorter(rules, List.of(prod, test), false, (delivery) -> true, (delivery) -> {
 		});

@@ -25,13 +25,13 @@ import io.queuestarter.internal.base.log.Text;
  * "LOAD_TEST"} finds {@code load-test}. Patterns match text only, never binary values. A
  * header with a {@code null} value counts as absent.
  */
-public final class HeaderNames {
+public final class HeaderValueMapper {
 
 	/**
 	 * The character that stands for bytes that are not valid UTF-8. It marks a binary
 	 * value.
 	 */
-	private static final char NO_TEXT = '\uFFFD';
+	private static final char REPLACEMENT_CHARACTER = '\uFFFD';
 
 	/**
 	 * Longest value that is compared with patterns, in bytes. Matching runs on the
@@ -41,39 +41,39 @@ public final class HeaderNames {
 
 	private final String header;
 
-	private final Map<String, String> names = new LinkedHashMap<>();
+	private final Map<String, String> namesByValue = new LinkedHashMap<>();
 
 	private final Map<String, Pattern> patterns = new LinkedHashMap<>();
 
 	/**
 	 * Names by {@link #fold folded} value. More than one name makes a value ambiguous.
 	 */
-	private final Map<String, Set<String>> folded = new HashMap<>();
+	private final Map<String, Set<String>> namesByFoldedValue = new HashMap<>();
 
-	private final Map<String, Pattern> anyCase = new LinkedHashMap<>();
+	private final Map<String, Pattern> caseInsensitivePatterns = new LinkedHashMap<>();
 
-	private final @Nullable String unknown;
+	private final @Nullable String unknownName;
 
 	/**
 	 * Creates a mapping.
 	 * @param header key of the header
 	 * @param rules header values by name; a name without values matches itself
-	 * @param unknown name for values without exactly one match, and for records whose
+	 * @param unknownName name for values without exactly one match, and for records whose
 	 * headers have several names; {@code null} to use an unmapped value as the name
 	 * @throws IllegalArgumentException if a value belongs to several names
 	 */
-	public HeaderNames(String header, Map<String, Values> rules, @Nullable String unknown) {
+	public HeaderValueMapper(String header, Map<String, Values> rules, @Nullable String unknownName) {
 		this.header = header;
-		this.unknown = unknown;
+		this.unknownName = unknownName;
 		rules.forEach((name, values) -> {
 			if (values.pattern() != null) {
 				this.patterns.put(name, values.pattern());
-				this.anyCase.put(name, Pattern.compile(values.pattern().pattern(),
+				this.caseInsensitivePatterns.put(name, Pattern.compile(values.pattern().pattern(),
 						values.pattern().flags() | Pattern.CASE_INSENSITIVE));
 			}
 			for (String value : values.of(name)) {
-				this.folded.computeIfAbsent(fold(value), (same) -> new HashSet<>()).add(name);
-				String other = this.names.put(value, name);
+				this.namesByFoldedValue.computeIfAbsent(fold(value), (same) -> new HashSet<>()).add(name);
+				String other = this.namesByValue.put(value, name);
 				if (other != null && !other.equals(name)) {
 					throw new IllegalArgumentException(
 							"value '" + value + "' belongs to both '" + other + "' and '" + name + "'");
@@ -95,13 +95,13 @@ public final class HeaderNames {
 	public @Nullable String nameIn(Headers headers) {
 		String found = null;
 		Header[] all = headers.toArray();
-		boolean isExact = TypedHeaders.hasExactly(all, this.header);
+		boolean isExact = LenientHeaders.hasExactly(all, this.header);
 		for (Header candidate : all) {
-			if ((isExact ? candidate.key().equals(this.header) : TypedHeaders.isNamed(candidate.key(), this.header))
+			if ((isExact ? candidate.key().equals(this.header) : LenientHeaders.isNamed(candidate.key(), this.header))
 					&& candidate.value() != null) {
 				String name = nameOf(candidate.value());
 				if (found != null && !found.equals(name)) {
-					return this.unknown;
+					return this.unknownName;
 				}
 				found = name;
 			}
@@ -111,14 +111,14 @@ public final class HeaderNames {
 
 	private @Nullable String nameOf(byte[] bytes) {
 		if (bytes.length > MAX_BYTES) {
-			return (this.unknown != null) ? this.unknown
+			return (this.unknownName != null) ? this.unknownName
 					: Text.printable(new String(bytes, 0, MAX_BYTES, StandardCharsets.UTF_8));
 		}
 		return nameOf(new String(bytes, StandardCharsets.UTF_8));
 	}
 
 	private @Nullable String nameOf(String value) {
-		String name = this.names.get(value);
+		String name = this.namesByValue.get(value);
 		if (name != null) {
 			return name;
 		}
@@ -127,12 +127,12 @@ public final class HeaderNames {
 			if (found.size() == 1) {
 				return found.iterator().next();
 			}
-			return (this.unknown != null || !found.isEmpty()) ? this.unknown
-					: Text.printable(TypedHeaders.plain(value));
+			return (this.unknownName != null || !found.isEmpty()) ? this.unknownName
+					: Text.printable(LenientHeaders.unquoted(value));
 		}
 		catch (StackOverflowError ex) {
 			// The value is too long for a pattern with repeated alternatives.
-			return this.unknown;
+			return this.unknownName;
 		}
 	}
 
@@ -141,19 +141,19 @@ public final class HeaderNames {
 		if (!found.isEmpty()) {
 			return found;
 		}
-		String plain = TypedHeaders.plain(value);
-		String name = this.names.get(plain);
+		String plain = LenientHeaders.unquoted(value);
+		String name = this.namesByValue.get(plain);
 		found = (name != null) ? Set.of(name) : matches(this.patterns, plain);
 		if (found.isEmpty()) {
-			found = matches(this.anyCase, plain);
-			found.addAll(this.folded.getOrDefault(fold(plain), Set.of()));
+			found = matches(this.caseInsensitivePatterns, plain);
+			found.addAll(this.namesByFoldedValue.getOrDefault(fold(plain), Set.of()));
 		}
 		return found;
 	}
 
 	private static Set<String> matches(Map<String, Pattern> rules, String value) {
 		Set<String> found = new HashSet<>();
-		if (value.indexOf(NO_TEXT) < 0) {
+		if (value.indexOf(REPLACEMENT_CHARACTER) < 0) {
 			rules.forEach((name, pattern) -> {
 				if (pattern.matcher(value).matches()) {
 					found.add(name);
@@ -168,7 +168,7 @@ public final class HeaderNames {
 	 * {@code load-test}.
 	 */
 	private static String fold(String value) {
-		return TypedHeaders.plain(value).toLowerCase(Locale.ROOT).replace('_', '-');
+		return LenientHeaders.unquoted(value).toLowerCase(Locale.ROOT).replace('_', '-');
 	}
 
 	/**

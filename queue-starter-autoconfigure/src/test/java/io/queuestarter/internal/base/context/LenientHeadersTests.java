@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Header values as the names of tenants and circuits.
  */
-class TypedHeadersTests {
+class LenientHeadersTests {
 
 	@Test
 	void differentNumbersHaveDifferentTexts() {
@@ -31,7 +31,7 @@ class TypedHeadersTests {
 	}
 
 	private static String text(byte[] value) {
-		return TypedHeaders.text(new RecordHeaders().add("tenant", value), "tenant");
+		return LenientHeaders.text(new RecordHeaders().add("tenant", value), "tenant");
 	}
 
 }

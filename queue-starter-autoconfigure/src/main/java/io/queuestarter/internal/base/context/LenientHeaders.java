@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * tenant-id}. Spring writes values such as enums as JSON, so quotes around a value are
  * removed.
  */
-public final class TypedHeaders {
+public final class LenientHeaders {
 
-	private TypedHeaders() {
+	private LenientHeaders() {
 	}
 
 	/**
@@ -38,10 +38,10 @@ public final class TypedHeaders {
 	 * spaces, and the difference between '-' and '_'.
 	 */
 	public static boolean isNamed(String key, String name) {
-		String typed = key.strip();
-		boolean isSame = typed.length() == name.length();
+		String stripped = key.strip();
+		boolean isSame = stripped.length() == name.length();
 		for (int index = 0; isSame && index < name.length(); index++) {
-			isSame = fold(typed.charAt(index)) == fold(name.charAt(index));
+			isSame = fold(stripped.charAt(index)) == fold(name.charAt(index));
 		}
 		return isSame;
 	}
@@ -66,7 +66,7 @@ public final class TypedHeaders {
 		if (value == null) {
 			return null;
 		}
-		String text = plain(new String(value, StandardCharsets.UTF_8));
+		String text = unquoted(new String(value, StandardCharsets.UTF_8));
 		return isBinary(text, value) ? "0x" + HexFormat.of().formatHex(value) : text;
 	}
 
@@ -86,7 +86,7 @@ public final class TypedHeaders {
 	}
 
 	/** Removes the spaces and quotes around a value. */
-	public static String plain(String value) {
+	public static String unquoted(String value) {
 		int start = 0;
 		int end = value.length();
 		while (start < end && isPadding(value.charAt(start))) {

@@ -19,12 +19,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Whatever does not stand for exactly one name is unknown.
  */
-class HeaderNamesTests {
+class HeaderValueMapperTests {
 
-	private final HeaderNames names = new HeaderNames("tenancy",
-			Map.of("prod", new HeaderNames.Values(List.of(), null), "test",
-					new HeaderNames.Values(List.of("load-test"), Pattern.compile("ci-.*")), "nightly",
-					new HeaderNames.Values(List.of(), Pattern.compile(".*-night"))),
+	private final HeaderValueMapper names = new HeaderValueMapper("tenancy",
+			Map.of("prod", new HeaderValueMapper.Values(List.of(), null), "test",
+					new HeaderValueMapper.Values(List.of("load-test"), Pattern.compile("ci-.*")), "nightly",
+					new HeaderValueMapper.Values(List.of(), Pattern.compile(".*-night"))),
 			ContextRules.UNKNOWN_LANE);
 
 	@ParameterizedTest
@@ -38,8 +38,10 @@ class HeaderNamesTests {
 	@ParameterizedTest
 	@CsvSource({ "prod, lower", "PROD, upper", "\"PROD\", upper", "'prod ', lower", "Prod, unknown" })
 	void caseCountsIfTwoLanesDifferOnlyInThat(String value, String name) {
-		HeaderNames twins = new HeaderNames("tenancy", Map.of("lower", new HeaderNames.Values(List.of("prod"), null),
-				"upper", new HeaderNames.Values(List.of("PROD"), null)), ContextRules.UNKNOWN_LANE);
+		HeaderValueMapper twins = new HeaderValueMapper("tenancy",
+				Map.of("lower", new HeaderValueMapper.Values(List.of("prod"), null), "upper",
+						new HeaderValueMapper.Values(List.of("PROD"), null)),
+				ContextRules.UNKNOWN_LANE);
 
 		assertThat(twins.nameIn(new RecordHeaders().add(value(value)))).isEqualTo(name);
 	}
@@ -62,9 +64,9 @@ class HeaderNamesTests {
 
 	@Test
 	void valueThatAPatternCannotBeAppliedToIsUnknown() {
-		HeaderNames alternatives = new HeaderNames("tenancy",
-				Map.of("prod", new HeaderNames.Values(List.of(), Pattern.compile("a.*")), "test",
-						new HeaderNames.Values(List.of(), Pattern.compile("(a|b)*c"))),
+		HeaderValueMapper alternatives = new HeaderValueMapper("tenancy",
+				Map.of("prod", new HeaderValueMapper.Values(List.of(), Pattern.compile("a.*")), "test",
+						new HeaderValueMapper.Values(List.of(), Pattern.compile("(a|b)*c"))),
 				ContextRules.UNKNOWN_LANE);
 
 		assertThat(alternatives.nameIn(new RecordHeaders().add(value("a".repeat(1_000_000))))).isEqualTo("unknown");
@@ -72,8 +74,8 @@ class HeaderNamesTests {
 
 	@Test
 	void longValueIsNotComparedWithPatterns() {
-		HeaderNames slow = new HeaderNames("tenancy",
-				Map.of("test", new HeaderNames.Values(List.of(), Pattern.compile(".*a.*b.*c.*d"))),
+		HeaderValueMapper slow = new HeaderValueMapper("tenancy",
+				Map.of("test", new HeaderValueMapper.Values(List.of(), Pattern.compile(".*a.*b.*c.*d"))),
 				ContextRules.UNKNOWN_LANE);
 
 		assertThat(slow.nameIn(new RecordHeaders().add(value("abc".repeat(150_000))))).isEqualTo("unknown");
@@ -81,7 +83,7 @@ class HeaderNamesTests {
 
 	@Test
 	void nameTakenFromAHeaderIsShortAndPrintable() {
-		HeaderNames zones = new HeaderNames("zone", Map.of(), null);
+		HeaderValueMapper zones = new HeaderValueMapper("zone", Map.of(), null);
 
 		assertThat(zones.nameIn(new RecordHeaders().add(new RecordHeader("zone", Broker.bytes("east\nERROR forged")))))
 			.isEqualTo("east?ERROR forged");
