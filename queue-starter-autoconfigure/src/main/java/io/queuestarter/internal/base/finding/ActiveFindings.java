@@ -66,14 +66,14 @@ public final class ActiveFindings {
 	}
 
 	/** Reports that a check could not run, so the state that it checks is unknown. */
-	public void unknown(String check, String consequence, RuntimeException error) {
+	public void reportFailedCheck(String check, String consequence, RuntimeException error) {
 		report(check, List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(), consequence
 				+ "; the queue keeps trying. " + ((error instanceof QueueException) ? error.getMessage() : error))));
 	}
 
 	private String subject(Finding finding) {
 		return finding.kind() + " of queue '" + this.queue + "'"
-				+ ((finding.topic() != null) ? ", " + finding.place() : "");
+				+ ((finding.topic() != null) ? ", " + finding.topicOrPartition() : "");
 	}
 
 	public synchronized List<Finding> all() {

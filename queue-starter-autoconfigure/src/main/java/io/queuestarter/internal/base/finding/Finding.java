@@ -149,14 +149,15 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 	 * Returns the affected topic or partition, such as {@code trips-0}. Call it only for
 	 * a finding with a topic.
 	 */
-	public String place() {
+	public String topicOrPartition() {
 		return this.topic + ((this.partition != null) ? "-" + this.partition : "");
 	}
 
 	@Override
 	public String toString() {
-		String place = (this.topic != null) ? place() + ((this.offset != null) ? "@" + this.offset : "") + ": " : "";
-		return place + this.text + " (since " + this.since + ")";
+		String prefix = (this.topic != null)
+				? topicOrPartition() + ((this.offset != null) ? "@" + this.offset : "") + ": " : "";
+		return prefix + this.text + " (since " + this.since + ")";
 	}
 
 }

@@ -230,7 +230,7 @@ public final class Commands {
 				this.isReadable = false;
 				if (!(ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported()))) {
 					this.queue.findings()
-						.unknown("commands",
+						.reportFailedCheck("commands",
 								this.queue.pausesAndLimits().areKnown()
 										? "commands of operators do not reach this instance"
 										: "no new record starts until the stored commands of operators are read",

@@ -68,7 +68,7 @@ public final class CommitRenewal implements AutoCloseable {
 		RuntimeException failure = (commands != null) ? commands : letters;
 		if (failure != null) {
 			queue.findings()
-				.unknown(CHECK,
+				.reportFailedCheck(CHECK,
 						"pauses or resolved dead letters could not be renewed, and Kafka forgets them after offsets.retention.minutes",
 						failure);
 		}

@@ -74,8 +74,8 @@ final class LeftCopies {
 			// One failure is normal for a topic that was just created.
 			if (this.hasFailed) {
 				this.queue.findings()
-					.unknown(CHECK, "side and schedule topics could not be checked for records that were left behind",
-							ex);
+					.reportFailedCheck(CHECK,
+							"side and schedule topics could not be checked for records that were left behind", ex);
 			}
 			this.hasFailed = true;
 		}

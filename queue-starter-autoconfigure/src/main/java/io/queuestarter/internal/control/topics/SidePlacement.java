@@ -94,7 +94,8 @@ public final class SidePlacement {
 				LOGGER.debug("Queue '{}' could not place its side partitions", this.queue.id(), ex);
 				return SOON;
 			}
-			this.queue.findings().unknown("placement", "records in side and schedule topics may not be read", ex);
+			this.queue.findings()
+				.reportFailedCheck("placement", "records in side and schedule topics may not be read", ex);
 			return USUAL;
 		}
 	}

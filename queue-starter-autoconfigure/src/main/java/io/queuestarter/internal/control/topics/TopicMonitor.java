@@ -139,7 +139,8 @@ public final class TopicMonitor {
 			return SECOND_TRY;
 		}
 		this.queue.findings()
-			.unknown("survey", "the queue's topics could not be checked, so records may wait in them unnoticed", error);
+			.reportFailedCheck("survey",
+					"the queue's topics could not be checked, so records may wait in them unnoticed", error);
 		return SURVEY_SOON;
 	}
 

@@ -376,7 +376,8 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void gapsRead(@Nullable RuntimeException error) {
 		if (error != null) {
-			this.findings.unknown("gaps", "fresh-first cannot read beside the consumer, so records wait", error);
+			this.findings.reportFailedCheck("gaps", "fresh-first cannot read beside the consumer, so records wait",
+					error);
 		}
 		else {
 			this.findings.report("gaps", List.of());
@@ -479,7 +480,7 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void readerOpened(@Nullable RuntimeException error) {
 		if (error != null) {
-			this.findings.unknown("reader", "records in side and schedule topics are not read", error);
+			this.findings.reportFailedCheck("reader", "records in side and schedule topics are not read", error);
 		}
 		else {
 			this.findings.report("reader", List.of());

@@ -52,7 +52,7 @@ record InboxCheck(Duration retention) {
 			queue.findings().report(CHECK, findings);
 		}
 		catch (QueueException ex) {
-			queue.findings().unknown(CHECK, "dead letters may outlive the ids of the inbox", ex);
+			queue.findings().reportFailedCheck(CHECK, "dead letters may outlive the ids of the inbox", ex);
 		}
 	}
 

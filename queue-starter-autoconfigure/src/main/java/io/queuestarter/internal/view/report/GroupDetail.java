@@ -168,7 +168,8 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 
 		static Notice of(Finding finding, List<String> instances) {
 			String place = (finding.topic() != null)
-					? finding.place() + ((finding.offset() != null) ? "@" + finding.offset() : "") + ": " : "";
+					? finding.topicOrPartition() + ((finding.offset() != null) ? "@" + finding.offset() : "") + ": "
+					: "";
 			return new Notice(finding.kind(), place + finding.text(), finding.since(), instances);
 		}
 
