@@ -17,7 +17,7 @@ public final class BriefLock extends ReentrantLock {
 	private static final long serialVersionUID = 1L;
 
 	/** Spinning is useless on a single core, because the owner cannot run meanwhile. */
-	private static final int LOOKS = (Runtime.getRuntime().availableProcessors() > 1) ? 100 : 0;
+	private static final int MAX_SPINS = (Runtime.getRuntime().availableProcessors() > 1) ? 100 : 0;
 
 	@Override
 	public void lock() {
@@ -54,7 +54,7 @@ public final class BriefLock extends ReentrantLock {
 	 */
 	public boolean tryBriefly() {
 		boolean taken = tryLock();
-		for (int look = 0; look < LOOKS && !taken; look++) {
+		for (int spin = 0; spin < MAX_SPINS && !taken; spin++) {
 			Thread.onSpinWait();
 			taken = tryLock();
 		}
