@@ -33,7 +33,7 @@ public final class Errors {
 	 * library write them when a record does not fit its handler, or when a push request
 	 * fails.
 	 */
-	private static final Pattern PLAIN = Pattern
+	private static final Pattern SAFE_MESSAGE = Pattern
 		.compile("Cannot convert from \\[[^\\]]{1,200}\\] to \\[[^\\]]{1,200}\\]"
 				+ "|Request could not be sent|Missing header '[^']{1,100}'|Header '[^']{1,100}' must be [^,]{1,100}"
 				+ "|(POST [^ ]{1,200}|[\\w./-]{1,300} on [^ ]{1,100}) (failed|answered \\w{1,30})"
@@ -59,16 +59,16 @@ public final class Errors {
 				}
 			}
 			Throwable root = error;
-			String plain = plainPartOf(error);
+			String safeMessage = safeMessageOf(error);
 			for (int depth = 0; depth < MAX_DEPTH && root.getCause() != null; depth++) {
 				root = root.getCause();
-				plain = (plain != null) ? plain : plainPartOf(root);
+				safeMessage = (safeMessage != null) ? safeMessage : safeMessageOf(root);
 			}
 			if (root != error) {
 				text.append(", caused by ").append(root.getClass().getName());
 			}
-			if (plain != null) {
-				text.append(": ").append(plain);
+			if (safeMessage != null) {
+				text.append(": ").append(safeMessage);
 			}
 		}
 		catch (Throwable ex) {
@@ -77,9 +77,9 @@ public final class Errors {
 		return text.toString();
 	}
 
-	private static @Nullable String plainPartOf(Throwable error) {
+	private static @Nullable String safeMessageOf(Throwable error) {
 		String message = error.getMessage();
-		Matcher part = PLAIN.matcher((message != null) ? message : "");
+		Matcher part = SAFE_MESSAGE.matcher((message != null) ? message : "");
 		return part.lookingAt() ? part.group() : null;
 	}
 

@@ -84,10 +84,10 @@ public final class LogContext {
 	 * Runs a task with a changed MDC, and restores the previous MDC afterwards. The task
 	 * runs even if the change fails.
 	 */
-	public static void run(Runnable filling, Runnable task) {
+	public static void run(Runnable changeMdc, Runnable task) {
 		LogContext before = current();
 		try {
-			filling.run();
+			changeMdc.run();
 		}
 		catch (Throwable ex) {
 			failed(ex);

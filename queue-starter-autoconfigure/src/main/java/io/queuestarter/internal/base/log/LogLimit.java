@@ -29,12 +29,12 @@ public final class LogLimit {
 	 * Runs the delayed warning. By default this is the timer's own thread, because
 	 * starting a new thread may fail under load.
 	 */
-	private final Executor later;
+	private final Executor delayedExecutor;
 
 	/** Time from which the next event is logged at once; changed by compare-and-set. */
-	private final AtomicLong next;
+	private final AtomicLong nextWarningNanos;
 
-	private final LongAdder untold = new LongAdder();
+	private final LongAdder suppressedCount = new LongAdder();
 
 	/** Whether a delayed warning is scheduled. */
 	private final AtomicBoolean pending = new AtomicBoolean();
@@ -50,10 +50,10 @@ public final class LogLimit {
 		this(nanoTime, CompletableFuture.delayedExecutor(INTERVAL_NANOS, TimeUnit.NANOSECONDS, Runnable::run));
 	}
 
-	LogLimit(LongSupplier nanoTime, Executor later) {
+	LogLimit(LongSupplier nanoTime, Executor delayedExecutor) {
 		this.nanoTime = nanoTime;
-		this.later = later;
-		this.next = new AtomicLong(nanoTime.getAsLong());
+		this.delayedExecutor = delayedExecutor;
+		this.nextWarningNanos = new AtomicLong(nanoTime.getAsLong());
 	}
 
 	/**
@@ -63,23 +63,23 @@ public final class LogLimit {
 	 */
 	public void warn(Logger logger, String text, @Nullable Object... arguments) {
 		long nowNanos = this.nanoTime.getAsLong();
-		long due = this.next.get();
-		if (nowNanos - due >= 0 && this.next.compareAndSet(due, nowNanos + INTERVAL_NANOS)) {
-			tell(new Event(logger, text, arguments, nowNanos), 0, this.untold.sumThenReset());
+		long due = this.nextWarningNanos.get();
+		if (nowNanos - due >= 0 && this.nextWarningNanos.compareAndSet(due, nowNanos + INTERVAL_NANOS)) {
+			logWarning(new Event(logger, text, arguments, nowNanos), 0, this.suppressedCount.sumThenReset());
 			return;
 		}
 		// Count first: a thread that reads the event must also see its count.
-		this.untold.increment();
+		this.suppressedCount.increment();
 		this.last = new Event(logger, text, arguments, nowNanos);
 		if (this.pending.compareAndSet(false, true)) {
-			tellLater();
+			scheduleDelayedWarning();
 		}
 		log((line, values) -> logger.debug(line, values), text, arguments);
 	}
 
-	private void tellLater() {
+	private void scheduleDelayedWarning() {
 		try {
-			this.later.execute(this::tellLast);
+			this.delayedExecutor.execute(this::logLastSuppressed);
 		}
 		catch (Throwable ex) {
 			// No thread available. The next event schedules the warning again.
@@ -88,22 +88,22 @@ public final class LogLimit {
 	}
 
 	/** Logs the last event of the interval. */
-	private void tellLast() {
+	private void logLastSuppressed() {
 		this.pending.set(false);
 		Event event = this.last;
 		this.last = null;
 		// Another event may have logged the count meanwhile.
-		long count = (event != null) ? this.untold.sumThenReset() : 0;
+		long count = (event != null) ? this.suppressedCount.sumThenReset() : 0;
 		if (event != null && count > 0) {
 			long nowNanos = this.nanoTime.getAsLong();
-			this.next.set(nowNanos + INTERVAL_NANOS);
-			tell(event, TimeUnit.NANOSECONDS.toSeconds(nowNanos - event.nanos), count - 1);
+			this.nextWarningNanos.set(nowNanos + INTERVAL_NANOS);
+			logWarning(event, TimeUnit.NANOSECONDS.toSeconds(nowNanos - event.nanos), count - 1);
 		}
 	}
 
-	private static void tell(Event event, long ageSeconds, long more) {
+	private static void logWarning(Event event, long ageSeconds, long otherCount) {
 		String age = (ageSeconds > 0) ? " (logged " + ageSeconds + " s later)" : "";
-		String others = (more > 0) ? ", and " + more + " more since the last such line" : "";
+		String others = (otherCount > 0) ? ", and " + otherCount + " more since the last such line" : "";
 		log((line, values) -> event.logger.warn(line, values), event.text + age + others, event.arguments);
 	}
 
@@ -112,12 +112,12 @@ public final class LogLimit {
 			line.accept(text, arguments);
 		}
 		catch (Throwable ex) {
-			line.accept(text + ": {}", byName(arguments));
+			line.accept(text + ": {}", withExceptionNames(arguments));
 		}
 	}
 
 	/** Replaces exceptions by their class names, so that no user code is called. */
-	private static @Nullable Object[] byName(@Nullable Object[] arguments) {
+	private static @Nullable Object[] withExceptionNames(@Nullable Object[] arguments) {
 		@Nullable Object[] names = arguments.clone();
 		for (int i = 0; i < names.length; i++) {
 			Object argument = names[i];
