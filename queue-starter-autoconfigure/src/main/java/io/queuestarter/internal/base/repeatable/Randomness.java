@@ -23,8 +23,8 @@ public record Randomness(RandomGenerator generator) {
 	 * Returns a random duration of at least {@code minMillis}, and less than {@code
 	 * maxMillis}.
 	 */
-	public Duration millisBetween(long least, long most) {
-		return Duration.ofMillis(this.generator.nextLong(least, most));
+	public Duration millisBetween(long minMillis, long maxMillis) {
+		return Duration.ofMillis(this.generator.nextLong(minMillis, maxMillis));
 	}
 
 }
