@@ -23,24 +23,24 @@ public final class BackgroundScheduler implements AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(BackgroundScheduler.class);
 
-	private static final int MOST_THREADS = 32;
+	private static final int MAX_THREADS_PER_POOL = 32;
 
-	private static final Duration STOP_LIMIT = Duration.ofSeconds(5);
+	private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
 	private final ScheduledExecutorService timer;
 
-	private final Function<String, ExecutorService> newThreads;
+	private final Function<String, ExecutorService> poolFactory;
 
 	private final Map<String, ExecutorService> threads = new ConcurrentHashMap<>();
 
 	public BackgroundScheduler(ScheduledExecutorService timer, QueueThreads threads) {
-		this(timer, (name) -> new ThreadPoolExecutor(0, MOST_THREADS, 5, TimeUnit.SECONDS, new SynchronousQueue<>(),
-				threads.numbered("queue-" + name + "-")));
+		this(timer, (name) -> new ThreadPoolExecutor(0, MAX_THREADS_PER_POOL, 5, TimeUnit.SECONDS,
+				new SynchronousQueue<>(), threads.numbered("queue-" + name + "-")));
 	}
 
-	public BackgroundScheduler(ScheduledExecutorService timer, Function<String, ExecutorService> newThreads) {
+	public BackgroundScheduler(ScheduledExecutorService timer, Function<String, ExecutorService> poolFactory) {
 		this.timer = timer;
-		this.newThreads = newThreads;
+		this.poolFactory = poolFactory;
 	}
 
 	/**
@@ -48,7 +48,7 @@ public final class BackgroundScheduler implements AutoCloseable {
 	 * is or has been called.
 	 */
 	public void add(String name, RecurringTask task) {
-		task.runOn(new RecurringTask.Pool(name, this.threads.computeIfAbsent(name, this.newThreads), this.timer));
+		task.runOn(new RecurringTask.Pool(name, this.threads.computeIfAbsent(name, this.poolFactory), this.timer));
 	}
 
 	/**
@@ -56,7 +56,7 @@ public final class BackgroundScheduler implements AutoCloseable {
 	 * end itself.
 	 */
 	public void startUninterrupted(String name, Duration delay, RecurringTask task) {
-		task.runOn(new RecurringTask.Pool(name, this.newThreads.apply(name), this.timer));
+		task.runOn(new RecurringTask.Pool(name, this.poolFactory.apply(name), this.timer));
 		task.wakeAfter(delay);
 	}
 
@@ -85,11 +85,11 @@ public final class BackgroundScheduler implements AutoCloseable {
 	@Override
 	public void close() {
 		this.threads.values().forEach(ExecutorService::shutdownNow);
-		long nanos = STOP_LIMIT.toNanos();
+		long nanos = STOP_TIMEOUT.toNanos();
 		try {
 			for (Map.Entry<String, ExecutorService> named : this.threads.entrySet()) {
 				if (!named.getValue().awaitTermination(nanos, TimeUnit.NANOSECONDS)) {
-					LOGGER.warn("Background task '{}' did not stop within {}", named.getKey(), STOP_LIMIT);
+					LOGGER.warn("Background task '{}' did not stop within {}", named.getKey(), STOP_TIMEOUT);
 					// Do not wait again, because the other pools have had the same time
 					// to stop.
 					nanos = 0;

@@ -48,10 +48,10 @@ public final class RecurringTask {
 	 * is still due.
 	 */
 	@GuardedBy("this")
-	private boolean isWoken;
+	private boolean isWakePending;
 
 	@GuardedBy("this")
-	private @Nullable Future<?> next;
+	private @Nullable Future<?> nextRun;
 
 	/**
 	 * Creates a task.
@@ -70,23 +70,23 @@ public final class RecurringTask {
 
 	synchronized void runOn(Pool threads) {
 		this.pool = threads;
-		if (this.isWoken) {
+		if (this.isWakePending) {
 			wake();
 		}
 	}
 
 	/** Runs the task now, or right after its current run. Never blocks. */
 	public synchronized void wake() {
-		Pool current = this.pool;
-		this.isWoken = this.isRunning || current == null;
-		if (this.isRunning || current == null || hasEnded(current)) {
+		Pool currentPool = this.pool;
+		this.isWakePending = this.isRunning || currentPool == null;
+		if (this.isRunning || currentPool == null || hasEnded(currentPool)) {
 			return;
 		}
-		if (this.next != null) {
-			this.next.cancel(false);
+		if (this.nextRun != null) {
+			this.nextRun.cancel(false);
 		}
 		try {
-			current.threads().execute(() -> run(current));
+			currentPool.threads().execute(() -> run(currentPool));
 			this.isRunning = true;
 		}
 		catch (RejectedExecutionException | OutOfMemoryError ex) {
@@ -95,18 +95,18 @@ public final class RecurringTask {
 		}
 	}
 
-	private boolean hasEnded(Pool current) {
-		return current.threads().isShutdown() || this.isOver.getAsBoolean();
+	private boolean hasEnded(Pool currentPool) {
+		return currentPool.threads().isShutdown() || this.isOver.getAsBoolean();
 	}
 
-	private void run(Pool current) {
+	private void run(Pool currentPool) {
 		Duration pause = this.afterFailure;
 		try {
 			pause = this.work.get();
 		}
 		catch (Throwable ex) {
-			if (!hasEnded(current)) {
-				LOGGER.warn("Background task '{}' failed; it runs again in {}", current.name(), pause, ex);
+			if (!hasEnded(currentPool)) {
+				LOGGER.warn("Background task '{}' failed; it runs again in {}", currentPool.name(), pause, ex);
 			}
 		}
 		finally {
@@ -121,9 +121,9 @@ public final class RecurringTask {
 	synchronized void wakeAfter(Duration pause) {
 		this.isRunning = false;
 		try {
-			this.next = Objects.requireNonNull(this.pool)
+			this.nextRun = Objects.requireNonNull(this.pool)
 				.timer()
-				.schedule(this::wake, this.isWoken ? 0 : pause.toNanos(), TimeUnit.NANOSECONDS);
+				.schedule(this::wake, this.isWakePending ? 0 : pause.toNanos(), TimeUnit.NANOSECONDS);
 		}
 		catch (RejectedExecutionException ex) {
 			LOGGER.debug("Background tasks end with the application", ex);
