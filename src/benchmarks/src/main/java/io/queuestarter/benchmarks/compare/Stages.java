@@ -59,12 +59,13 @@ final class Stages {
 		FailureRule rule = new FailureRule(Handlers.ATTEMPTS, Duration.ofHours(1),
 				new ExceptionTypes(List.of(), List.of()));
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
-		ParkedRecords room = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
-		this.gate = new StartGate(this.dispatcher, this.circuits, room, null, new FreezeDetector(TimeSource.SYSTEM));
+		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
+		this.gate = new StartGate(this.dispatcher, this.circuits, parkedRecords, null,
+				new FreezeDetector(TimeSource.SYSTEM));
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");
-				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), room,
+				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), parkedRecords,
 				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM), new Outcomes(),
 				TimeSource.SYSTEM, (error) -> {
 					throw new IllegalStateException(error);
