@@ -74,30 +74,31 @@ enum Limiters implements Function<Dispatcher<?>, Limiter> {
 
 	private static final class Adaptive implements Limiter {
 
-		private final ConcurrencyLimit pace;
+		private final ConcurrencyLimit concurrencyLimit;
 
 		Adaptive(Dispatcher<?> dispatcher) {
-			this.pace = new ConcurrencyLimit(dispatcher, true, 0);
+			this.concurrencyLimit = new ConcurrencyLimit(dispatcher, true, 0);
 		}
 
 		@Override
 		public void ended(long startNanos, long nowNanos, int inFlight, boolean succeeded) {
 			if (succeeded) {
-				this.pace.succeeded(startNanos, nowNanos);
+				this.concurrencyLimit.succeeded(startNanos, nowNanos);
 			}
 			else {
-				this.pace.timedOut(this.pace.noteTimeout(startNanos, nowNanos), startNanos, nowNanos);
+				this.concurrencyLimit.timedOut(this.concurrencyLimit.noteTimeout(startNanos, nowNanos), startNanos,
+						nowNanos);
 			}
 		}
 
 		@Override
 		public void share(double share) {
-			this.pace.share(share, 0);
+			this.concurrencyLimit.share(share, 0);
 		}
 
 		@Override
 		public void look(long clockMillis, long nowNanos) {
-			this.pace.look(clockMillis, nowNanos);
+			this.concurrencyLimit.look(clockMillis, nowNanos);
 		}
 
 	}
