@@ -15,7 +15,7 @@ import io.queuestarter.internal.engine.queue.Queue;
  */
 public final class IdleTracker {
 
-	private static final long AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
+	private static final long LONG_IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	private final Queue queue;
 
@@ -27,9 +27,9 @@ public final class IdleTracker {
 
 	/**
 	 * Hash of the poll positions and the commands, which changes with each polled record,
-	 * rebalance and command. Only the thread that calls {@link #look} uses it.
+	 * rebalance and command. Only the thread that calls {@link #refresh} uses it.
 	 */
-	private int outline;
+	private int activityHash;
 
 	IdleTracker(Queue queue) {
 		this.queue = queue;
@@ -40,14 +40,14 @@ public final class IdleTracker {
 	 * Checks the queue for activity. Call it every few seconds.
 	 * @return whether the queue had been idle for ten seconds, and is busy now
 	 */
-	boolean look(Commands commands) {
+	boolean refresh(Commands commands) {
 		int current = Objects.hash(
 				this.queue.partitions().stream().map((view) -> List.of(view.partition(), view.next())).toList(),
 				commands.followed(), commands.oneTimeCommands().results());
-		boolean isBusy = current != this.outline || !this.queue.isIdle() || !this.queue.findings().all().isEmpty()
+		boolean isBusy = current != this.activityHash || !this.queue.isIdle() || !this.queue.findings().all().isEmpty()
 				|| !this.queue.pausesAndLimits().areKnown() || this.queue.pollProblem() != null;
 		boolean becomesBusy = isBusy && isLongIdle();
-		this.outline = current;
+		this.activityHash = current;
 		if (isBusy) {
 			markBusy();
 		}
@@ -60,7 +60,7 @@ public final class IdleTracker {
 	}
 
 	boolean isLongIdle() {
-		return this.queue.time().nanoTime() - this.busyNanos >= AFTER_NANOS;
+		return this.queue.time().nanoTime() - this.busyNanos >= LONG_IDLE_NANOS;
 	}
 
 	/**

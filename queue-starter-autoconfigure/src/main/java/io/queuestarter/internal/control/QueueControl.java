@@ -31,9 +31,9 @@ import io.queuestarter.internal.engine.queue.QueueEvents;
  */
 public final class QueueControl implements QueueEvents {
 
-	private static final Duration COMMANDS = Duration.ofSeconds(2);
+	private static final Duration COMMAND_READ_INTERVAL = Duration.ofSeconds(2);
 
-	private static final Duration COMMANDS_WHILE_IDLE = Duration.ofSeconds(6);
+	private static final Duration IDLE_COMMAND_READ_INTERVAL = Duration.ofSeconds(6);
 
 	private final Queue queue;
 
@@ -43,7 +43,7 @@ public final class QueueControl implements QueueEvents {
 
 	private final IdleTracker idle;
 
-	private final TopicMonitor topics;
+	private final TopicMonitor topicMonitor;
 
 	private final RecurringTask readCommands;
 
@@ -56,12 +56,12 @@ public final class QueueControl implements QueueEvents {
 		this.catalog = catalog;
 		this.idle = new IdleTracker(queue);
 		this.commands = new Commands(queue, this.idle::isLongIdle);
-		this.readCommands = new RecurringTask(this::read, queue::isClosed);
+		this.readCommands = new RecurringTask(this::refreshCommands, queue::isClosed);
 
 		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
 		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics());
 		this.placeSidePartitions = new RecurringTask(placement::look, queue::isClosed);
-		this.topics = new TopicMonitor(queue, catalog, () -> {
+		this.topicMonitor = new TopicMonitor(queue, catalog, () -> {
 			if (placement.surveyed()) {
 				this.placeSidePartitions.wake();
 			}
@@ -92,13 +92,13 @@ public final class QueueControl implements QueueEvents {
 	@Override
 	public void topicsChanged() {
 		this.idle.markBusy();
-		this.topics.searchSoon();
+		this.topicMonitor.searchSoon();
 		Stream.of(this.readCommands, this.surveyTopics, this.placeSidePartitions).forEach(RecurringTask::wake);
 	}
 
 	@Override
 	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
-		if (this.topics.startsFrom(partitions, commits)) {
+		if (this.topicMonitor.startsFrom(partitions, commits)) {
 			this.surveyTopics.wake();
 		}
 	}
@@ -116,9 +116,9 @@ public final class QueueControl implements QueueEvents {
 		}
 	}
 
-	private Duration read() {
+	private Duration refreshCommands() {
 		this.commands.look();
-		return this.idle.isLongIdle() ? COMMANDS_WHILE_IDLE : COMMANDS;
+		return this.idle.isLongIdle() ? IDLE_COMMAND_READ_INTERVAL : COMMAND_READ_INTERVAL;
 	}
 
 	/**
@@ -130,14 +130,14 @@ public final class QueueControl implements QueueEvents {
 			return;
 		}
 		this.commands.apply();
-		if (this.idle.look(this.commands)) {
+		if (this.idle.refresh(this.commands)) {
 			this.readCommands.wake();
 		}
 
 	}
 
 	private Duration survey() {
-		return this.topics.survey(() -> this.idle.skips("survey"), this.commands.isReadable());
+		return this.topicMonitor.survey(() -> this.idle.skips("survey"), this.commands.isReadable());
 	}
 
 	/**

@@ -19,9 +19,9 @@ public final class Queues implements AutoCloseable {
 
 	private final Map<String, Queue> queues = new ConcurrentSkipListMap<>();
 
-	private final List<Consumer<Queue>> listeners = new CopyOnWriteArrayList<>();
+	private final List<Consumer<Queue>> additionListeners = new CopyOnWriteArrayList<>();
 
-	private final List<Consumer<Queue>> removals = new CopyOnWriteArrayList<>();
+	private final List<Consumer<Queue>> removalListeners = new CopyOnWriteArrayList<>();
 
 	private final TopicCatalog catalog = new TopicCatalog();
 
@@ -37,12 +37,12 @@ public final class Queues implements AutoCloseable {
 
 	public void add(Queue queue) {
 		this.queues.put(queue.id(), queue);
-		this.listeners.forEach((listener) -> listener.accept(queue));
+		this.additionListeners.forEach((listener) -> listener.accept(queue));
 	}
 
 	/** Calls a listener for each existing queue and for each queue added later. */
 	public void forEach(Consumer<Queue> listener) {
-		this.listeners.add(listener);
+		this.additionListeners.add(listener);
 		all().forEach(listener);
 	}
 
@@ -50,7 +50,7 @@ public final class Queues implements AutoCloseable {
 	public void remove(Queue queue) {
 		this.queues.remove(queue.id(), queue);
 		QueueControl.of(queue).discard();
-		this.removals.forEach((listener) -> listener.accept(queue));
+		this.removalListeners.forEach((listener) -> listener.accept(queue));
 	}
 
 	/**
@@ -58,7 +58,7 @@ public final class Queues implements AutoCloseable {
 	 * be added later.
 	 */
 	public void onRemoval(Consumer<Queue> listener) {
-		this.removals.add(listener);
+		this.removalListeners.add(listener);
 	}
 
 	/** All queues, sorted by id. */
