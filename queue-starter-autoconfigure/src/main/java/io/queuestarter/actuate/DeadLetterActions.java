@@ -139,9 +139,9 @@ public final class DeadLetterActions {
 	private WebEndpointResponse<?> plan(Queue queue, Map<String, String> given, JobRequest request) {
 		Plan plan = this.planner.plan(queue, request);
 		List<String> undecoded = plan.request().filter().content().undecoded();
-		if (undecoded.size() > ContentSearch.MOST_UNDECODED) {
+		if (undecoded.size() > ContentSearch.MAX_UNDECODED) {
 			return Problem.of("queue/not-compared", "Too many letters cannot be compared", 409,
-					"The deserializer has failed or was too slow for more than " + ContentSearch.MOST_UNDECODED
+					"The deserializer has failed or was too slow for more than " + ContentSearch.MAX_UNDECODED
 							+ " letters.",
 					"Try again if it needs a schema registry, or leave these letters out with a filter such as 'exception' or 'from'.")
 				.response();
@@ -357,7 +357,7 @@ public final class DeadLetterActions {
 
 		static Planned of(Plan plan, String id, Instant expires, @Nullable String confirm) {
 			JobRequest request = plan.request();
-			return new Planned(request.action().name().toLowerCase(Locale.ROOT), request.filter().understood(),
+			return new Planned(request.action().name().toLowerCase(Locale.ROOT), request.filter().parsedValues(),
 					(request.action() != JobAction.PURGE) ? request.target().toString() : null, request.isPurgeOfAll(),
 					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.scanned(), plan.toScan(),
 							plan.complete(), plan.perException(), plan.perTarget(), plan.old(), plan.skipped(),

@@ -139,7 +139,7 @@ public class QueueDlqEndpoint {
 					new LetterRenderer(contents, rulesOf(queue)));
 			SearchProgress progress = SearchProgress.of(trimToNull(cursor), page.nextCursor(), content);
 			return new WebEndpointResponse<>(
-					new Found(filter.understood(), page.records(), page.scanned(), page.records().size(),
+					new Found(filter.parsedValues(), page.records(), page.scanned(), page.records().size(),
 							progress.isComplete(), progress.nextCursor(), page.stoppedBy().tag(), progress.gaps()));
 		});
 	}

@@ -25,7 +25,7 @@ import org.springframework.util.Assert;
  */
 final class BackwardCursor {
 
-	private static final int MOST_PARTITIONS = 100_000;
+	private static final int MAX_PARTITIONS = 100_000;
 
 	/** The cursor of the first page, and the prefix of all later cursors. */
 	static final String NEWEST = "newest";
@@ -37,7 +37,7 @@ final class BackwardCursor {
 	 * Whether a text is a backward cursor. A forward cursor starts with a topic name,
 	 * which may also begin with {@code newest}, but it always contains a slash.
 	 */
-	static boolean isOne(@Nullable String text) {
+	static boolean isBackward(@Nullable String text) {
 		return text != null && text.startsWith(NEWEST) && !text.contains("/");
 	}
 
@@ -72,7 +72,7 @@ final class BackwardCursor {
 			for (int left = Math.min(in.readInt(), topics.size()); left > 0; left--) {
 				String topic = in.readUTF();
 				int size = in.readInt();
-				Assert.isTrue(topics.contains(topic) && size <= MOST_PARTITIONS - ends.size(), "Another topic");
+				Assert.isTrue(topics.contains(topic) && size <= MAX_PARTITIONS - ends.size(), "Another topic");
 				for (int partition = 0; partition < size; partition++) {
 					ends.put(new TopicPartition(topic, partition), in.readLong());
 				}

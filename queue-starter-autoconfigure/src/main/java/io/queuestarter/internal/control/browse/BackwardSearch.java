@@ -38,7 +38,7 @@ final class BackwardSearch<T> {
 	 * shown. A letter above this size is converted at once, so that it does not stay in
 	 * memory.
 	 */
-	private static final int KEPT_BYTES = 4 * 1024;
+	private static final int MAX_BUFFERED_LETTER_BYTES = 4 * 1024;
 
 	private final LetterSource source;
 
@@ -72,11 +72,11 @@ final class BackwardSearch<T> {
 	}
 
 	LetterPage<T> run(LetterScanner scanner, int maxScan, Deadline deadline) {
-		long window = Math.max(2, Math.min(2L * this.search.limit(), FIRST_ROUND / Math.max(1, this.tails.size())));
+		long chunkSize = Math.max(2, Math.min(2L * this.search.limit(), FIRST_ROUND / Math.max(1, this.tails.size())));
 		while (!isFull() && !remaining().isEmpty() && this.compared < maxScan && !deadline.isOver()) {
-			read(scanner, window, deadline);
+			read(scanner, chunkSize, deadline);
 			take(false);
-			window = Math.min(4 * window, LARGEST_ROUND);
+			chunkSize = Math.min(4 * chunkSize, LARGEST_ROUND);
 		}
 		take(true);
 		Map<TopicPartition, Long> remaining = remaining();
@@ -101,10 +101,10 @@ final class BackwardSearch<T> {
 	}
 
 	/** Reads the next chunk of each partition that has no buffered match. */
-	private void read(LetterScanner scanner, long window, Deadline deadline) {
+	private void read(LetterScanner scanner, long chunkSize, Deadline deadline) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		Map<TopicPartition, Long> ends = new HashMap<>();
-		long size = Math.max(2, Math.min(window,
+		long size = Math.max(2, Math.min(chunkSize,
 				LARGEST_ROUND / Math.max(1, this.tails.values().stream().filter(Tail::mustBeRead).count())));
 		this.tails.forEach((partition, tail) -> {
 			if (tail.mustBeRead()) {
@@ -136,8 +136,8 @@ final class BackwardSearch<T> {
 			if (this.search.filter().matches(letter)) {
 				Supplier<T> result = () -> this.view.of(letter, this.plan.isResolved(letter));
 				tail.matches.add(new Match<>(letter.offset(), letter.record().timestamp(),
-						(RangeMemory.sizeOf(letter.record()) > KEPT_BYTES) ? SingletonSupplier.of(result.get())::obtain
-								: result));
+						(RangeMemory.sizeOf(letter.record()) > MAX_BUFFERED_LETTER_BYTES)
+								? SingletonSupplier.of(result.get())::obtain : result));
 			}
 		}
 		if (tail.matches.size() > this.search.limit()) {

@@ -79,7 +79,7 @@ public final class ContentReader {
 		}
 		long start = this.queue.time().nanoTime();
 		DecodedText text = part.apply(decoders)
-			.decode(sourceOf(record), record.headers(), content, () -> obstacle(record));
+			.decode(sourceOf(record), record.headers(), content, () -> reasonNotToDecode(record));
 		long nanos = this.queue.time().nanoTime() - start;
 		this.slowNanos += (nanos >= SLOW_NANOS) ? nanos : 0;
 		return text;
@@ -95,7 +95,7 @@ public final class ContentReader {
 				: Objects.requireNonNullElse(DeadLetter.of(record).originTopic(), record.topic());
 	}
 
-	private @Nullable Cause obstacle(ConsumerRecord<byte[], byte[]> record) {
+	private @Nullable Cause reasonNotToDecode(ConsumerRecord<byte[], byte[]> record) {
 		if (this.slowNanos >= ContentDecoder.TIMEOUT.toNanos()) {
 			return Cause.TOO_SLOW;
 		}

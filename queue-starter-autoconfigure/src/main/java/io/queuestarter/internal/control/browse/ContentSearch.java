@@ -31,7 +31,7 @@ public final class ContentSearch {
 	 * The id of a plan (the dry run of a job) can hold the positions of this many records
 	 * that could not be decoded.
 	 */
-	public static final int MOST_UNDECODED = 1_000;
+	public static final int MAX_UNDECODED = 1_000;
 
 	private static final String NOT_COMPARED = "not_compared";
 
@@ -90,7 +90,7 @@ public final class ContentSearch {
 			boolean matches = isShownIn(
 					(decoded.text() != null) ? decoded.text() : new String(value, StandardCharsets.UTF_8), bytes);
 			if (matches) {
-				this.undecoded.remove(placeOf(letter.record()));
+				this.undecoded.remove(positionOf(letter.record()));
 			}
 			return matches;
 		};
@@ -110,8 +110,8 @@ public final class ContentSearch {
 	private boolean checkReadable(DeadLetter letter, String parts, byte[] content, DecodedText decoded) {
 		DecodedText.Cause problem = decoded.problem();
 		if ((problem == DecodedText.Cause.FAILED || problem == DecodedText.Cause.TOO_SLOW)
-				&& this.undecoded.size() <= MOST_UNDECODED) {
-			this.undecoded.add(placeOf(letter.record()));
+				&& this.undecoded.size() <= MAX_UNDECODED) {
+			this.undecoded.add(positionOf(letter.record()));
 		}
 		if (decoded.text() != null || (!decoded.isLeftOut() && StoredText.isText(content))) {
 			if (problem != null) {
@@ -125,14 +125,14 @@ public final class ContentSearch {
 		return false;
 	}
 
-	private static String placeOf(ConsumerRecord<?, ?> record) {
+	private static String positionOf(ConsumerRecord<?, ?> record) {
 		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
 	/**
 	 * Positions, such as {@code trips-dlq-0@88}, of the records whose decoding failed or
 	 * was too slow, and might succeed next time. If there are too many, the list has one
-	 * more than {@link #MOST_UNDECODED}.
+	 * more than {@link #MAX_UNDECODED}.
 	 */
 	public List<String> undecoded() {
 		return List.copyOf(this.undecoded);
@@ -142,9 +142,9 @@ public final class ContentSearch {
 	 * Keeps a job from decoding the letters that its plan could not decode. Otherwise the
 	 * job might match more letters than the plan has counted.
 	 */
-	public void leaveUndecoded(Collection<String> places) {
-		Set<String> leftOut = new HashSet<>(places);
-		Objects.requireNonNull(this.reader).leaveOut((record) -> leftOut.contains(placeOf(record)));
+	public void leaveUndecoded(Collection<String> positions) {
+		Set<String> leftOut = new HashSet<>(positions);
+		Objects.requireNonNull(this.reader).leaveOut((record) -> leftOut.contains(positionOf(record)));
 	}
 
 	/** Why records were not compared, in sentences. */

@@ -15,7 +15,7 @@ public final class CountedNames {
 	/** Replaces all names beyond the limit. The web page relies on this text. */
 	static final String OTHERS = "(others)";
 
-	static final int MOST = 200;
+	static final int MAX_NAMES = 200;
 
 	private final Map<String, String> names = new HashMap<>();
 
@@ -24,7 +24,7 @@ public final class CountedNames {
 	 * {@link #OTHERS}.
 	 */
 	public String of(String name) {
-		return (this.names.size() < MOST && !name.equals(OTHERS))
+		return (this.names.size() < MAX_NAMES && !name.equals(OTHERS))
 				? this.names.computeIfAbsent(name, Function.identity()) : this.names.getOrDefault(name, OTHERS);
 	}
 

@@ -30,7 +30,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	private final Scanners scanners;
 
-	private final Map<ReadAccess, DeadLetterCounter> censuses = new ConcurrentHashMap<>();
+	private final Map<ReadAccess, DeadLetterCounter> counters = new ConcurrentHashMap<>();
 
 	private final SearchSettings settings;
 
@@ -52,7 +52,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public <T> LetterPage<T> search(LetterSource source, LetterSearch search, LetterView<T> view) {
-		if (BackwardCursor.isOne(search.cursor())) {
+		if (BackwardCursor.isBackward(search.cursor())) {
 			return searchBackward(source, search, view);
 		}
 		ToLongFunction<TopicPartition> cursor = (search.cursor() != null)
@@ -159,7 +159,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 		sources.stream()
 			.collect(Collectors.groupingBy(LetterSource::access))
 			.forEach((access, own) -> found
-				.putAll(this.censuses.computeIfAbsent(access, (key) -> new DeadLetterCounter(access, this.scanners))
+				.putAll(this.counters.computeIfAbsent(access, (key) -> new DeadLetterCounter(access, this.scanners))
 					.count(own, isQuiet)));
 		return sources.stream().map((source) -> Objects.requireNonNull(found.get(source))).toList();
 	}

@@ -22,7 +22,7 @@ import io.queuestarter.QueueException;
  */
 final class DeadLetterCounter {
 
-	private static final Duration TURN = Duration.ofSeconds(2);
+	private static final Duration MAX_TURN_TIME = Duration.ofSeconds(2);
 
 	private final ReadAccess access;
 
@@ -116,20 +116,21 @@ final class DeadLetterCounter {
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		queues.forEach((partitions) -> partitions.forEach((partition, count) -> {
-			if (count.wanted().size() > 0) {
+			if (count.toRead().size() > 0) {
 				readers.computeIfAbsent(partition, (key) -> new ArrayList<>()).add(count);
-				starts.merge(partition, count.wanted().start(), Math::min);
-				ends.merge(partition, count.wanted().end(), Math::max);
+				starts.merge(partition, count.toRead().start(), Math::min);
+				ends.merge(partition, count.toRead().end(), Math::max);
 			}
 		}));
 		if (readers.isEmpty()) {
 			return false;
 		}
 		Scan scan = scanner.get()
-			.scan(starts, ends, Long.MAX_VALUE, this.scanners.deadline().within(TURN).remaining(), (letter) -> {
-				readers.getOrDefault(letter.partition(), List.of()).forEach((count) -> count.add(letter));
-				return ScanDecision.NEXT;
-			});
+			.scan(starts, ends, Long.MAX_VALUE, this.scanners.deadline().within(MAX_TURN_TIME).remaining(),
+					(letter) -> {
+						readers.getOrDefault(letter.partition(), List.of()).forEach((count) -> count.add(letter));
+						return ScanDecision.NEXT;
+					});
 		scan.next()
 			.forEach((partition, next) -> readers.getOrDefault(partition, List.of())
 				.forEach((count) -> count.reached(next)));

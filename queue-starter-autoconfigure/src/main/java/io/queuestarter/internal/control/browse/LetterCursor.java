@@ -32,16 +32,16 @@ final class LetterCursor {
 	private static final Comparator<TopicPartition> ORDER = Comparator.comparing(TopicPartition::topic)
 		.thenComparing(TopicPartition::partition);
 
-	private static final String WINDOW = "~";
+	private static final String WINDOW_PREFIX = "~";
 
 	/**
 	 * Maximum length of a cursor. The rest of a request's size limit is needed for URL
 	 * encoding, filters and cookies.
 	 */
-	private static final int LONGEST = 2_000;
+	private static final int MAX_LENGTH = 2_000;
 
 	/** Characters that are reserved for one partition and its offset. */
-	private static final int LONGEST_POSITION = 30;
+	private static final int MAX_POSITION_LENGTH = 30;
 
 	private LetterCursor() {
 	}
@@ -58,8 +58,8 @@ final class LetterCursor {
 			.stream()
 			.sorted(Map.Entry.comparingByKey(ORDER))
 			.toList()) {
-			length += LONGEST_POSITION + (topics.add(open.getKey().topic()) ? open.getKey().topic().length() : 0);
-			if (length > LONGEST) {
+			length += MAX_POSITION_LENGTH + (topics.add(open.getKey().topic()) ? open.getKey().topic().length() : 0);
+			if (length > MAX_LENGTH) {
 				break;
 			}
 			window.put(open.getKey(), open.getValue());
@@ -80,14 +80,14 @@ final class LetterCursor {
 		TopicPartition last = later.isEmpty() ? Collections.max(plan.positions().keySet(), ORDER)
 				: Collections.min(later, ORDER);
 		listed.put(last, plan.positions().getOrDefault(last, 0L));
-		return (all.length() <= LONGEST) ? all : WINDOW + write(listed);
+		return (all.length() <= MAX_LENGTH) ? all : WINDOW_PREFIX + write(listed);
 	}
 
 	/**
 	 * The lowest offset that a cursor allows in each partition.
 	 */
 	static ToLongFunction<TopicPartition> starts(String text, Set<String> topics) {
-		boolean isWindow = text.startsWith(WINDOW);
+		boolean isWindow = text.startsWith(WINDOW_PREFIX);
 		Map<TopicPartition, Long> listed = read(text.substring(isWindow ? 1 : 0), topics);
 		TopicPartition last = Collections.max(listed.keySet(), ORDER);
 		return (partition) -> listed.getOrDefault(partition,

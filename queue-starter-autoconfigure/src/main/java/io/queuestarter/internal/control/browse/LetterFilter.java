@@ -42,7 +42,7 @@ public final class LetterFilter {
 	public static final List<String> PARAMETERS = List.of("exception", "reason", "header", "key", "contains", "topic",
 			"partition", "offsets", "from", "to", "lane");
 
-	private final Map<String, Object> understood;
+	private final Map<String, Object> parsedValues;
 
 	private final List<Predicate<DeadLetter>> conditions;
 
@@ -58,7 +58,7 @@ public final class LetterFilter {
 
 	private LetterFilter(Parser parser) {
 		this.content = parser.content;
-		this.understood = Collections.unmodifiableMap(new LinkedHashMap<>(parser.understood));
+		this.parsedValues = Collections.unmodifiableMap(new LinkedHashMap<>(parser.parsedValues));
 		this.conditions = Stream.concat(parser.conditions.stream(), parser.contentConditions.stream()).toList();
 		this.topic = parser.topic;
 		this.partition = parser.partition;
@@ -133,8 +133,8 @@ public final class LetterFilter {
 	}
 
 	/** The parsed values, by name of the condition. */
-	public Map<String, Object> understood() {
-		return this.understood;
+	public Map<String, Object> parsedValues() {
+		return this.parsedValues;
 	}
 
 	/**
@@ -181,7 +181,7 @@ public final class LetterFilter {
 
 	@Override
 	public String toString() {
-		return this.understood.toString();
+		return this.parsedValues.toString();
 	}
 
 	/** Parses conditions. <em>Not thread-safe.</em> */
@@ -190,7 +190,7 @@ public final class LetterFilter {
 		/** Kafka stores timestamps as milliseconds in a {@code long}. */
 		private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE);
 
-		private final Map<String, Object> understood = new LinkedHashMap<>();
+		private final Map<String, Object> parsedValues = new LinkedHashMap<>();
 
 		private final List<Predicate<DeadLetter>> conditions = new ArrayList<>();
 
@@ -226,7 +226,7 @@ public final class LetterFilter {
 				case "reason" -> reason(trimmed);
 				case "header" -> header(value);
 				case "key", "contains" -> {
-					this.understood.put(name, value);
+					this.parsedValues.put(name, value);
 					this.contentConditions
 						.add(name.equals("key") ? this.content.hasKey(value) : this.content.contains(value));
 				}
@@ -248,7 +248,7 @@ public final class LetterFilter {
 		}
 
 		private void add(String name, Object value, Predicate<DeadLetter> condition) {
-			this.understood.put(name, value);
+			this.parsedValues.put(name, value);
 			this.conditions.add(condition);
 		}
 
@@ -263,12 +263,12 @@ public final class LetterFilter {
 			List<List<String>> reasons = Arrays.stream(DeadLetterReason.values())
 				.map(DeadLetterReason::storedTags)
 				.toList();
-			List<String> same = reasons.stream()
+			List<String> equivalentTags = reasons.stream()
 				.filter((tags) -> tags.contains(tag))
 				.findAny()
 				.orElseThrow(() -> new InvalidParameterException("reason", value,
 						reasons.stream().flatMap(List::stream).toList()));
-			add("reason", tag, (letter) -> same.contains(Objects.toString(letter.reason(), "")));
+			add("reason", tag, (letter) -> equivalentTags.contains(Objects.toString(letter.reason(), "")));
 		}
 
 		private void header(String value) {

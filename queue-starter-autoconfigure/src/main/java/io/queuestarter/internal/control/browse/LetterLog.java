@@ -8,17 +8,17 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * A snapshot of one dead-letter partition: which offsets it has, and which of them are
  * resolved.
  *
- * @param topic id of its topic
+ * @param topicId id of its topic
  * @param span start and end offset
  * @param resolved resolved offsets
  */
-public record LetterLog(Uuid topic, LogSpan span, Resolved resolved) {
+public record LetterLog(Uuid topicId, LogSpan span, Resolved resolved) {
 
 	/**
 	 * Lowest unresolved offset.
 	 */
-	long first() {
-		return this.resolved.next(this.span.start());
+	long firstUnresolved() {
+		return this.resolved.nextUnresolved(this.span.start());
 	}
 
 	/**
@@ -26,7 +26,7 @@ public record LetterLog(Uuid topic, LogSpan span, Resolved resolved) {
 	 * or deleted, which shows that an earlier count of the span is stale.
 	 */
 	long fingerprint(long from, long end) {
-		long open = Math.min(this.resolved.next(Math.max(from, this.span.start())), end);
+		long open = Math.min(this.resolved.nextUnresolved(Math.max(from, this.span.start())), end);
 		OffsetRanges done = this.resolved.above().between(open, end);
 		return ((end - open - done.count()) << Integer.SIZE) + done.hashCode();
 	}

@@ -35,7 +35,7 @@ final class LetterLogs {
 	 * These requests get at least this long, so that a search with a short timeout
 	 * returns a partial result instead of failing.
 	 */
-	private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(4);
+	private static final Duration MIN_TIMEOUT = Duration.ofSeconds(4);
 
 	private final TopicAdmin admin;
 
@@ -57,9 +57,9 @@ final class LetterLogs {
 	 * Asks the brokers.
 	 * @param isQuiet whether to leave out requests that were denied lately
 	 */
-	LetterLogs(ReadAccess access, Collection<LetterSource> sources, Duration wanted, boolean isQuiet) {
+	LetterLogs(ReadAccess access, Collection<LetterSource> sources, Duration requestedTimeout, boolean isQuiet) {
 		KafkaCluster cluster = access.cluster();
-		Duration timeout = Collections.max(List.of(wanted, LEAST_TIMEOUT));
+		Duration timeout = Collections.max(List.of(requestedTimeout, MIN_TIMEOUT));
 		this.timeout = timeout;
 		this.admin = (isQuiet ? cluster.topics().withDenialBackoff() : cluster.topics()).withTimeout(timeout);
 		// Topic ids are read first. If a topic is created again meanwhile, its new id
@@ -104,7 +104,7 @@ final class LetterLogs {
 		Map<TopicPartition, OffsetAndMetadata> stored = this.commits.getOrDefault(source.group(), HashMap::new).get();
 		stored.keySet()
 			.removeIf((partition) -> !source.topics().contains(partition.topic()) || !this.ends.containsKey(partition));
-		UnreadableCommits.refuse(source, own, stored);
+		UnreadableCommits.requireReadable(source, own, stored);
 		Map<TopicPartition, OffsetRanges> noted = ResolvedNotes.read(source, stored, scanner, this.timeout);
 		Map<TopicPartition, LetterLog> logs = new HashMap<>();
 		for (TopicState topic : own) {

@@ -25,7 +25,7 @@ public final class LetterPass {
 	private final Map<String, Uuid> topics = new HashMap<>();
 
 	/** For each partition, a hash of its resolved offsets when the pass first saw it. */
-	private final Map<TopicPartition, Integer> resolved = new HashMap<>();
+	private final Map<TopicPartition, Integer> resolvedHashes = new HashMap<>();
 
 	private long scanned;
 
@@ -50,8 +50,8 @@ public final class LetterPass {
 		for (Map.Entry<TopicPartition, LetterLog> entry : logs.entrySet()) {
 			LetterLog log = entry.getValue();
 			int hash = log.resolved().hashCode();
-			if (!log.topic().equals(this.topics.computeIfAbsent(entry.getKey().topic(), (topic) -> log.topic()))
-					|| hash != this.resolved.computeIfAbsent(entry.getKey(), (partition) -> hash)) {
+			if (!log.topicId().equals(this.topics.computeIfAbsent(entry.getKey().topic(), (topic) -> log.topicId()))
+					|| hash != this.resolvedHashes.computeIfAbsent(entry.getKey(), (partition) -> hash)) {
 				return false;
 			}
 		}

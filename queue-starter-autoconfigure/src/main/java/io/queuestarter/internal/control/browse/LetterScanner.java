@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LetterScanner implements AutoCloseable {
 
-	private static final Duration POLL = Duration.ofMillis(200);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
 	/**
 	 * Timeout for reading the consumer's position, which blocks only while the position
 	 * is reset or validated.
 	 */
-	private static final Duration POSITION = Duration.ofSeconds(5);
+	private static final Duration POSITION_TIMEOUT = Duration.ofSeconds(5);
 
-	private static final Duration CLOSE = Duration.ofMillis(500);
+	private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
 	private final Consumer<byte[], byte[]> consumer;
 
@@ -140,7 +140,7 @@ public final class LetterScanner implements AutoCloseable {
 	}
 
 	private @Nullable StoppedBy poll(ScanProgress progress, Deadline deadline) {
-		ConsumerRecords<byte[], byte[]> records = this.consumer.poll(deadline.within(POLL).remaining());
+		ConsumerRecords<byte[], byte[]> records = this.consumer.poll(deadline.within(POLL_TIMEOUT).remaining());
 		StoppedBy reason = progress.accept(records);
 		if (reason != null) {
 			return reason;
@@ -148,7 +148,7 @@ public final class LetterScanner implements AutoCloseable {
 		// A partition may end without a record, as with the marker of a transaction.
 		for (TopicPartition partition : records.isEmpty() ? progress.open() : records.partitions()) {
 			if (progress.isOpen(partition)) {
-				progress.moved(partition, this.consumer.position(partition, POSITION));
+				progress.advanceTo(partition, this.consumer.position(partition, POSITION_TIMEOUT));
 			}
 			if (!progress.isOpen(partition)) {
 				this.consumer.pause(Set.of(partition));
@@ -173,7 +173,7 @@ public final class LetterScanner implements AutoCloseable {
 	@Override
 	@SuppressWarnings("deprecation")
 	public void close() {
-		this.consumer.close(CLOSE);
+		this.consumer.close(CLOSE_TIMEOUT);
 	}
 
 }

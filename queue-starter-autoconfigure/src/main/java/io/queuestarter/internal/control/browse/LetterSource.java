@@ -53,8 +53,8 @@ public record LetterSource(ReadAccess access, Set<String> topics, String group, 
 	}
 
 	/** Returns a copy that is limited to the given topics. */
-	public LetterSource only(Collection<String> some) {
-		return new LetterSource(this.access, OrderedCopy.of(some), this.group, this.queue, this.consumes);
+	public LetterSource only(Collection<String> topics) {
+		return new LetterSource(this.access, OrderedCopy.of(topics), this.group, this.queue, this.consumes);
 	}
 
 	private boolean isFromElsewhere(DeadLetter letter) {

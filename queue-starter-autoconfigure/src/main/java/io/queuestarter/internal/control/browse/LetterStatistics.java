@@ -39,7 +39,7 @@ final class LetterStatistics {
 	 * Registers the names in these statistics with a new count that reuses them, so that
 	 * they count toward its limit of distinct names.
 	 */
-	void keepIn(Names names) {
+	void registerNames(Names names) {
 		this.byException.keySet().forEach(names.exceptions()::of);
 		this.byReason.keySet().forEach(names.reasons()::of);
 	}

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionCount {
 
-	private static final int BLOCK = 4096;
+	private static final int BLOCK_SIZE = 4096;
 
 	private final LetterSource source;
 
@@ -36,58 +36,61 @@ final class PartitionCount {
 	 * The offsets to read next. They cover the first consecutive blocks that are not
 	 * fully counted.
 	 */
-	private final LogSpan wanted;
+	private final LogSpan toRead;
 
 	/** Reuses the blocks of an earlier count that are still valid. */
 	PartitionCount(LetterSource source, LetterLog log, @Nullable PartitionCount earlier, LetterStatistics.Names names) {
 		this.names = names;
 		this.source = source;
 		this.log = log;
-		if (earlier != null && earlier.log.topic().equals(log.topic())) {
+		if (earlier != null && earlier.log.topicId().equals(log.topicId())) {
 			earlier.blocks.forEach((start, block) -> {
-				if (start + BLOCK > log.first() && block.next <= log.span().end()
+				if (start + BLOCK_SIZE > log.firstUnresolved() && block.next <= log.span().end()
 						&& block.fingerprint == log.fingerprint(start, block.next)) {
 					this.blocks.put(start, block);
-					block.tally.keepIn(names);
+					block.statistics.registerNames(names);
 				}
 			});
 		}
-		List<LogSpan> run = rests().dropWhile((rest) -> rest.size() == 0).takeWhile((rest) -> rest.size() > 0).toList();
-		this.wanted = run.isEmpty() ? new LogSpan(0, 0)
+		List<LogSpan> run = uncountedSpans().dropWhile((span) -> span.size() == 0)
+			.takeWhile((span) -> span.size() > 0)
+			.toList();
+		this.toRead = run.isEmpty() ? new LogSpan(0, 0)
 				: new LogSpan(run.get(0).start(), run.get(run.size() - 1).end());
 	}
 
 	/**
 	 * For each block, the offsets that are left to read.
 	 */
-	private Stream<LogSpan> rests() {
+	private Stream<LogSpan> uncountedSpans() {
 		long end = this.log.span().end();
-		return LongStream.iterate(startOf(this.log.first()), (start) -> start < end, (start) -> start + BLOCK)
+		return LongStream
+			.iterate(startOf(this.log.firstUnresolved()), (start) -> start < end, (start) -> start + BLOCK_SIZE)
 			.mapToObj((start) -> {
 				Block block = this.blocks.get(start);
 				long next = Math.max((block != null) ? block.next : start, this.log.span().start());
-				return new LogSpan(this.log.resolved().next(next), Math.min(start + BLOCK, end));
+				return new LogSpan(this.log.resolved().nextUnresolved(next), Math.min(start + BLOCK_SIZE, end));
 			});
 	}
 
 	private static long startOf(long offset) {
-		return offset - offset % BLOCK;
+		return offset - offset % BLOCK_SIZE;
 	}
 
-	LogSpan wanted() {
-		return this.wanted;
+	LogSpan toRead() {
+		return this.toRead;
 	}
 
 	/**
 	 * Counts a record, unless it is resolved, already counted or outside
-	 * {@link #wanted()}. The scan must have begun at or before the start of that span.
+	 * {@link #toRead()}. The scan must have begun at or before the start of that span.
 	 */
 	void add(DeadLetter letter) {
 		long offset = letter.offset();
-		if (offset >= this.wanted.start() && offset < this.wanted.end() && !this.log.resolved().contains(offset)) {
+		if (offset >= this.toRead.start() && offset < this.toRead.end() && !this.log.resolved().contains(offset)) {
 			Block block = this.blocks.computeIfAbsent(startOf(offset), Block::new);
 			if (offset >= block.next) {
-				block.tally.add(letter, this.source, this.names);
+				block.statistics.add(letter, this.source, this.names);
 				block.next = offset + 1;
 				block.fingerprint = -1;
 			}
@@ -99,10 +102,10 @@ final class PartitionCount {
 	 * before this call, its blocks are read again.
 	 */
 	void reached(long position) {
-		long end = Math.min(position, this.wanted.end());
-		for (long start = startOf(this.wanted.start()); start < end; start += BLOCK) {
+		long end = Math.min(position, this.toRead.end());
+		for (long start = startOf(this.toRead.start()); start < end; start += BLOCK_SIZE) {
 			Block block = this.blocks.computeIfAbsent(start, Block::new);
-			block.next = Math.max(block.next, Math.min(start + BLOCK, end));
+			block.next = Math.max(block.next, Math.min(start + BLOCK_SIZE, end));
 			block.fingerprint = this.log.fingerprint(start, block.next);
 		}
 	}
@@ -112,16 +115,16 @@ final class PartitionCount {
 		long toScan = 0;
 		long left = 0;
 		for (PartitionCount partition : partitions) {
-			partition.blocks.values().forEach((block) -> all.add(block.tally));
-			toScan += new LogSpan(partition.log.first(), partition.log.span().end()).size();
-			left += partition.rests().mapToLong(LogSpan::size).sum();
+			partition.blocks.values().forEach((block) -> all.add(block.statistics));
+			toScan += new LogSpan(partition.log.firstUnresolved(), partition.log.span().end()).size();
+			left += partition.uncountedSpans().mapToLong(LogSpan::size).sum();
 		}
 		return all.overview(topic, partitions.size(), toScan - left, toScan);
 	}
 
 	private static final class Block {
 
-		private final LetterStatistics tally = new LetterStatistics();
+		private final LetterStatistics statistics = new LetterStatistics();
 
 		/** The offsets of the block below this one are counted. */
 		private long next;

@@ -81,7 +81,7 @@ public record Resolved(long watermark, OffsetRanges above) {
 	/**
 	 * Lowest unresolved offset at or above an offset.
 	 */
-	long next(long offset) {
+	long nextUnresolved(long offset) {
 		return this.above.nextMissing(Math.max(offset, this.watermark));
 	}
 

@@ -58,13 +58,13 @@ public record ResolvedCommit(long watermark, OffsetRanges listed, @Nullable LogS
 	 * Encodes the commit. Returns nothing if the listed offsets do not fit into the
 	 * metadata.
 	 */
-	public Optional<OffsetAndMetadata> write(AckedSetCodec codec, int room) {
+	public Optional<OffsetAndMetadata> write(AckedSetCodec codec, int maxMetadataLength) {
 		long base = (this.notes == null || this.listed.isEmpty()) ? this.watermark : this.listed.first(0) - 1;
 		// The explicit end makes the text non-empty, even without ranges.
 		AckedSetCodec.Encoded encoded = codec.encode(base, new AckedSet(this.listed, base + 1), this.stamp);
 		String metadata = (this.notes != null) ? MARK + this.watermark + ":" + this.notes.start() + ":"
 				+ this.notes.end() + ":" + base + ":" + encoded.text() : encoded.text();
-		return (encoded.truncated() || metadata.length() > room) ? Optional.empty()
+		return (encoded.truncated() || metadata.length() > maxMetadataLength) ? Optional.empty()
 				: Optional.of(new OffsetAndMetadata(this.watermark, metadata));
 	}
 

@@ -52,7 +52,7 @@ public final class ResolvedNotes {
 	 * How many offset ranges are passed to the codec for one note; more than its text can
 	 * hold.
 	 */
-	private static final int RANGES = 13_000;
+	private static final int MAX_RANGES_PER_NOTE = 13_000;
 
 	private ResolvedNotes() {
 	}
@@ -83,7 +83,7 @@ public final class ResolvedNotes {
 			while (from <= offsets.last(range)) {
 				long base = Math.max(from, offsets.first(range)) - 1;
 				OffsetRanges next = offsets.between(base + 1,
-						offsets.last(Math.min(range + RANGES, offsets.size() - 1)) + 1);
+						offsets.last(Math.min(range + MAX_RANGES_PER_NOTE, offsets.size() - 1)) + 1);
 				String text = codec.encode(base, new AckedSet(next, base + 1)).text();
 				OffsetRanges held = AckedSetCodec.decode(base, text).orElseThrow().settled();
 				from = held.last(held.size() - 1) + 1;

@@ -31,8 +31,9 @@ record ScanPlan(Map<TopicPartition, LetterLog> logs, Map<TopicPartition, Long> p
 			if (filter.admits(partition)) {
 				long end = Math.min(filter.highest(partition).orElse(log.span().end()) + 1, log.span().end());
 				long begin = LongStream
-					.of(search.resolvedToo() ? log.span().start() : log.first(), filter.lowest(partition).orElse(0),
-							cursor.applyAsLong(partition), since.getOrDefault(partition, (from != null) ? end : 0))
+					.of(search.resolvedToo() ? log.span().start() : log.firstUnresolved(),
+							filter.lowest(partition).orElse(0), cursor.applyAsLong(partition),
+							since.getOrDefault(partition, (from != null) ? end : 0))
 					.max()
 					.orElseThrow();
 				plan.positions.put(partition, Math.min(begin, end));

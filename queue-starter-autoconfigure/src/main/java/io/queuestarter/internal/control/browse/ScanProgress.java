@@ -84,20 +84,20 @@ final class ScanProgress {
 
 	private @Nullable StoppedBy accept(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		if (record.offset() >= endOf(partition)) {
-			moved(partition, record.offset());
+			advanceTo(partition, record.offset());
 			return null;
 		}
 		if (this.scanned >= this.maxScan) {
 			return StoppedBy.MAX_SCAN;
 		}
 		this.scanned++;
-		ScanDecision verdict = this.visitor.apply(new DeadLetter(record, partition));
-		moved(partition, record.offset() + 1);
-		return (verdict == ScanDecision.STOP) ? StoppedBy.LIMIT : null;
+		ScanDecision decision = this.visitor.apply(new DeadLetter(record, partition));
+		advanceTo(partition, record.offset() + 1);
+		return (decision == ScanDecision.STOP) ? StoppedBy.LIMIT : null;
 	}
 
 	/** Advances a partition, also past offsets without records (transaction markers). */
-	void moved(TopicPartition partition, long position) {
+	void advanceTo(TopicPartition partition, long position) {
 		long end = endOf(partition);
 		this.next.merge(partition, Math.min(position, end), Math::max);
 		if (position >= end) {

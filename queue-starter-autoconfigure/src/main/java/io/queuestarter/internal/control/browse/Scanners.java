@@ -19,13 +19,13 @@ import java.util.function.Supplier;
  */
 final class Scanners implements AutoCloseable {
 
-	private static final int MOST_AT_ONCE = 4;
+	private static final int MAX_IN_USE = 4;
 
 	/**
 	 * More callers are refused, because each waiting caller blocks a thread of the
 	 * application's web server.
 	 */
-	private static final int MOST_WAITING = 32;
+	private static final int MAX_WAITING = 32;
 
 	private final Function<ReadAccess, LetterScanner> opener;
 
@@ -36,7 +36,7 @@ final class Scanners implements AutoCloseable {
 	/**
 	 * Each scanner holds up to one fetch of records in memory.
 	 */
-	private final Semaphore free = new Semaphore(MOST_AT_ONCE, true);
+	private final Semaphore free = new Semaphore(MAX_IN_USE, true);
 
 	private final Map<ReadAccess, Idle> idle = new ConcurrentHashMap<>();
 
@@ -63,7 +63,7 @@ final class Scanners implements AutoCloseable {
 	<T> T lend(ReadAccess access, Function<Supplier<LetterScanner>, T> task) {
 		if (!acquire(this.free)) {
 			throw new BrowseException("Waited " + this.timeout.toSeconds() + " s for other searches; at most "
-					+ MOST_AT_ONCE + " run at once", null);
+					+ MAX_IN_USE + " run at once", null);
 		}
 		int generation = access.cluster().generation();
 		List<LetterScanner> lent = new ArrayList<>();
@@ -99,8 +99,8 @@ final class Scanners implements AutoCloseable {
 
 	/** Waits for a permit until the timeout, unless too many wait already. */
 	boolean acquire(Semaphore permits) {
-		if (permits.getQueueLength() >= MOST_WAITING) {
-			throw new BrowseException(MOST_WAITING + " searches or counts wait already; try again in a few seconds",
+		if (permits.getQueueLength() >= MAX_WAITING) {
+			throw new BrowseException(MAX_WAITING + " searches or counts wait already; try again in a few seconds",
 					null);
 		}
 		return deadline().acquire(permits);

@@ -58,7 +58,7 @@ public record UnreadableCommits(String topic, List<Integer> partitions, boolean 
 	 * Checks the commits of the group that stores the resolved letters.
 	 * @throws UnreadableException if any commit for these topics is unreadable
 	 */
-	public static void refuse(LetterSource source, Collection<TopicState> topics,
+	public static void requireReadable(LetterSource source, Collection<TopicState> topics,
 			Map<TopicPartition, OffsetAndMetadata> commits) {
 		List<UnreadableCommits> found = find(topics, commits);
 		if (!found.isEmpty()) {

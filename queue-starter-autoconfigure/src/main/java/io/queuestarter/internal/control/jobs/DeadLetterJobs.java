@@ -141,7 +141,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	private static void refuseUnreadable(Queue queue) {
 		KafkaCluster cluster = queue.cluster();
 		LetterSource source = LetterSource.of(queue);
-		UnreadableCommits.refuse(source, cluster.topics().states(source.topics()).values(),
+		UnreadableCommits.requireReadable(source, cluster.topics().states(source.topics()).values(),
 				cluster.groups().commits(Resolved.group(queue.group())));
 	}
 

@@ -28,7 +28,7 @@ class LetterFilterTests {
 		blank.put("key", null);
 
 		assertThat(LetterFilter.parse(blank).matches(Letters.letter().make())).isTrue();
-		assertThat(LetterFilter.parse(blank).understood()).isEmpty();
+		assertThat(LetterFilter.parse(blank).parsedValues()).isEmpty();
 	}
 
 	@ParameterizedTest
@@ -139,7 +139,7 @@ class LetterFilterTests {
 		assertThat(filter.matches(Letters.letter().make())).isEqualTo(lane.equals("prod"));
 		assertThat(filter.matches(Letters.letter().header("tenancy", new byte[] { -1 }).make()))
 			.isEqualTo(lane.equals("unknown"));
-		assertThat(filter.understood()).isEqualTo(Map.of("lane", lane));
+		assertThat(filter.parsedValues()).isEqualTo(Map.of("lane", lane));
 	}
 
 	@Test
@@ -173,7 +173,7 @@ class LetterFilterTests {
 		LetterFilter filter = LetterFilter
 			.parse(Map.of("reason", "FOREIGN-LANE", "partition", "01", "from", "2026-11-01T01:00:00+01:00"));
 
-		assertThat(filter.understood())
+		assertThat(filter.parsedValues())
 			.isEqualTo(Map.of("reason", "foreign_lane", "partition", 1, "from", Instant.parse("2026-11-01T00:00:00Z")));
 		assertThat(filter.topic()).isNull();
 	}

@@ -41,10 +41,10 @@ class PartitionCountTests {
 			resolved = OffsetRanges.union(List.of(resolved, more.build()));
 			LetterLog log = new LetterLog(Uuid.ZERO_UUID, span, new Resolved(0, resolved));
 			count = new PartitionCount(this.source, log, count, new LetterStatistics.Names());
-			while (count.wanted().size() > 0) {
+			while (count.toRead().size() > 0) {
 				assertThat(PartitionCount.overview("", List.of(count)).complete()).isFalse();
-				long stop = Math.min(span.end(), count.wanted().start() + random.nextInt(9_000));
-				LongStream.range(Math.max(0, count.wanted().start() - 5), stop)
+				long stop = Math.min(span.end(), count.toRead().start() + random.nextInt(9_000));
+				LongStream.range(Math.max(0, count.toRead().start() - 5), stop)
 					.mapToObj(PartitionCountTests::letter)
 					.forEach(count::add);
 				boolean hasFailed = random.nextInt(10) == 0;

@@ -226,7 +226,7 @@ public final class Job {
 		this.skipped.forEach((reason, count) -> reasons.put(reason.tag(), count));
 		boolean merges = this.request.action() != JobAction.PURGE;
 		return new JobView(this.id, this.queue, this.request.action(), this.status, this.request.by(),
-				this.request.reason(), this.request.filter().understood(),
+				this.request.reason(), this.request.filter().parsedValues(),
 				merges ? this.request.target().toString() : null,
 				(this.request.edit() != null) ? this.request.edit().parts() : null, this.request.rate(),
 				(this.request.max() < Long.MAX_VALUE) ? this.request.max() : null, this.instance, this.created,

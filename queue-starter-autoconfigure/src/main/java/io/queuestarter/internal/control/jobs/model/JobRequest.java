@@ -75,7 +75,7 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	 * @return {@code false} if a filter or a maximum limits it
 	 */
 	public boolean isOfAll() {
-		return Set.of("topic").containsAll(this.filter.understood().keySet()) && this.max == Long.MAX_VALUE;
+		return Set.of("topic").containsAll(this.filter.parsedValues().keySet()) && this.max == Long.MAX_VALUE;
 	}
 
 }

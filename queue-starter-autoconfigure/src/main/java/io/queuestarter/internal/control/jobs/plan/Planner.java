@@ -47,7 +47,7 @@ public final class Planner {
 	 */
 	public Plan plan(Queue queue, JobRequest request) {
 		LetterSource source = LetterSource.of(queue);
-		List<Object> key = List.of(queue.id(), request.action(), request.filter().understood(), request.target(),
+		List<Object> key = List.of(queue.id(), request.action(), request.filter().parsedValues(), request.target(),
 				request.rate(), request.max());
 		this.unfinished.values().removeIf((other) -> other.expires().isBefore(queue.time().now()));
 		Unfinished earlier = this.unfinished.remove(key);

@@ -101,7 +101,7 @@ public final class ResolvedLog implements AutoCloseable {
 			.withTimeout(TIMEOUT)
 			.offsets(starts.keySet(), OffsetSpec.latest());
 		Map<String, TopicState> topics = source.cluster().topics().states(source.topics());
-		UnreadableCommits.refuse(source, topics.values(), committed);
+		UnreadableCommits.requireReadable(source, topics.values(), committed);
 		this.notes = new NoteStore(source);
 		Map<TopicPartition, OffsetRanges> noted = this.notes.read(committed);
 		starts.forEach((partition, start) -> this.partitions.put(partition,

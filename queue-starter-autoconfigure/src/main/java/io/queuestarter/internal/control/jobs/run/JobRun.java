@@ -104,7 +104,7 @@ public final class JobRun implements Runnable {
 
 	/** Filter values and the reason may contain record data, so they are left out. */
 	private static String describe(JobRequest request) {
-		Set<String> filters = request.filter().understood().keySet();
+		Set<String> filters = request.filter().parsedValues().keySet();
 		return (filters.isEmpty() ? "all dead letters" : "dead letters filtered by " + String.join(", ", filters))
 				+ ((request.action() != JobAction.PURGE) ? ", to " + request.target() : "")
 				+ ((request.rate() > 0) ? ", at most " + request.rate() + " per second" : "");
