@@ -96,7 +96,7 @@ final class Operator {
 				instance.learnsUntil = Trip.NEVER;
 			}
 			else if (this.isHeardAtOnce) {
-				instance.commands.look();
+				instance.commands.refresh();
 			}
 			else if (instance != receiver) {
 				instance.learnsUntil = this.world.millis() + LEARN_MILLIS;

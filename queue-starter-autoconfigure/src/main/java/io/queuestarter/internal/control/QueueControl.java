@@ -117,7 +117,7 @@ public final class QueueControl implements QueueEvents {
 	}
 
 	private Duration refreshCommands() {
-		this.commands.look();
+		this.commands.refresh();
 		return this.idle.isLongIdle() ? IDLE_COMMAND_READ_INTERVAL : COMMAND_READ_INTERVAL;
 	}
 

@@ -66,10 +66,10 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	 * or {@code null} if the target has another form.
 	 */
 	public static @Nullable TopicPartition partitionOf(String target) {
-		String place = target.replaceFirst("@\\d+$", "");
-		int dash = place.lastIndexOf('-');
-		return place.matches(".+-\\d{1,9}")
-				? new TopicPartition(place.substring(0, dash), Integer.parseInt(place.substring(dash + 1))) : null;
+		String partitionName = target.replaceFirst("@\\d+$", "");
+		int dash = partitionName.lastIndexOf('-');
+		return partitionName.matches(".+-\\d{1,9}") ? new TopicPartition(partitionName.substring(0, dash),
+				Integer.parseInt(partitionName.substring(dash + 1))) : null;
 	}
 
 	/** The offset of the target, which must be a record. */
@@ -81,7 +81,7 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	public String toString() {
 		String subject = (this.action == Action.GIVE_UP) ? "records that wait for the end of an outage"
 				: this.target.replaceFirst("^/", "");
-		return (subject.isEmpty() ? "" : subject + " ") + this.action.done
+		return (subject.isEmpty() ? "" : subject + " ") + this.action.pastTense
 				+ ((this.action == Action.LIMIT) ? " to " + this.value : "") + " by " + this.by
 				+ ((this.action.lasts() && this.until != null) ? " until " + this.until.truncatedTo(ChronoUnit.SECONDS)
 						: "")
@@ -126,10 +126,10 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		/** Ends the retry delays of all records. */
 		RETRY_ALL("ended");
 
-		private final String done;
+		private final String pastTense;
 
-		Action(String done) {
-			this.done = done;
+		Action(String pastTense) {
+			this.pastTense = pastTense;
 		}
 
 		/** Whether the command stays in force, instead of being carried out once. */
@@ -152,7 +152,7 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		 * QUEUE_PAUSED}.
 		 */
 		public String past() {
-			return this.done.toUpperCase(Locale.ROOT).replace('-', '_');
+			return this.pastTense.toUpperCase(Locale.ROOT).replace('-', '_');
 		}
 
 	}

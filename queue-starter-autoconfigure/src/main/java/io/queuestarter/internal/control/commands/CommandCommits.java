@@ -43,7 +43,7 @@ final class CommandCommits {
 	 * Metadata that is unchanged for this long counts as stable. It is longer than a
 	 * request may take, and than any instance needs to see a change.
 	 */
-	static final Duration SETTLED = Duration.ofSeconds(15);
+	static final Duration STABLE_AFTER = Duration.ofSeconds(15);
 
 	/**
 	 * Authors and reasons are cut to each of these lengths in turn, until the broker
@@ -59,21 +59,21 @@ final class CommandCommits {
 
 	private final String group;
 
-	private final CommandPartitions places;
+	private final CommandPartitions commandPartitions;
 
 	private final TimeSource time;
 
 	/** The commits as they were last read or written. */
 	private final Map<TopicPartition, Stored> stored = new HashMap<>();
 
-	CommandCommits(String group, CommandPartitions places, TimeSource time) {
+	CommandCommits(String group, CommandPartitions commandPartitions, TimeSource time) {
 		this.group = group;
-		this.places = places;
+		this.commandPartitions = commandPartitions;
 		this.time = time;
 	}
 
 	private KafkaCluster cluster() {
-		return this.places.cluster().get();
+		return this.commandPartitions.cluster().get();
 	}
 
 	/**
@@ -83,30 +83,30 @@ final class CommandCommits {
 	 */
 	Map<TopicPartition, CommandMetadata> read(boolean isQuiet) {
 		GroupAdmin groups = cluster().groups();
-		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>();
-		(isQuiet ? groups.withDenialBackoff() : groups).commits(this.group).forEach((place, commit) -> {
-			CommandMetadata sheet = CommandMetadata.of(commit);
-			if (this.places.owns(place, sheet)) {
-				sheets.put(place, sheet);
-				note(place, commit, sheet);
+		Map<TopicPartition, CommandMetadata> metadataByPartition = new HashMap<>();
+		(isQuiet ? groups.withDenialBackoff() : groups).commits(this.group).forEach((partition, commit) -> {
+			CommandMetadata metadata = CommandMetadata.of(commit);
+			if (this.commandPartitions.owns(partition, metadata)) {
+				metadataByPartition.put(partition, metadata);
+				remember(partition, commit, metadata);
 			}
 		});
-		this.stored.keySet().retainAll(sheets.keySet());
-		return sheets;
+		this.stored.keySet().retainAll(metadataByPartition.keySet());
+		return metadataByPartition;
 	}
 
-	private void note(TopicPartition place, OffsetAndMetadata commit, CommandMetadata sheet) {
-		Stored last = this.stored.get(place);
-		long since = (last != null && last.sheet().equals(sheet)) ? last.sinceNanos() : this.time.nanoTime();
-		this.stored.put(place, new Stored(commit, sheet, since));
+	private void remember(TopicPartition partition, OffsetAndMetadata commit, CommandMetadata metadata) {
+		Stored last = this.stored.get(partition);
+		long since = (last != null && last.metadata().equals(metadata)) ? last.sinceNanos() : this.time.nanoTime();
+		this.stored.put(partition, new Stored(commit, metadata, since));
 	}
 
 	/**
 	 * Whether this instance has seen the metadata of a partition unchanged for at least
 	 * the given time.
 	 */
-	boolean isUnchangedFor(TopicPartition place, Duration time) {
-		Stored last = this.stored.get(place);
+	boolean isUnchangedFor(TopicPartition partition, Duration time) {
+		Stored last = this.stored.get(partition);
 		return last != null && this.time.nanoTime() - last.sinceNanos() >= time.toNanos();
 	}
 
@@ -115,10 +115,10 @@ final class CommandCommits {
 	 * no heading, and it commits offset 0 of a source topic. Any other unreadable commit
 	 * without a heading may have lost anything, including a pause.
 	 */
-	boolean mayHidePause(TopicPartition place) {
-		Stored last = this.stored.get(place);
-		return last != null && (last.sheet().mayHidePause()
-				|| (last.isUnknown() && (last.commit().offset() > 0 || !this.places.isOnSource(place, last.sheet()))));
+	boolean mayHidePause(TopicPartition partition) {
+		Stored last = this.stored.get(partition);
+		return last != null && (last.metadata().mayHidePause() || (last.isUnknown()
+				&& (last.commit().offset() > 0 || !this.commandPartitions.isOnSource(partition, last.metadata()))));
 	}
 
 	/**
@@ -142,8 +142,8 @@ final class CommandCommits {
 	}
 
 	/** Reads the ends of the partitions that have a commit and match the filter. */
-	Map<TopicPartition, Long> ends(Predicate<TopicPartition> which) {
-		return ends(this.stored.keySet().stream().filter(which).toList());
+	Map<TopicPartition, Long> ends(Predicate<TopicPartition> filter) {
+		return ends(this.stored.keySet().stream().filter(filter).toList());
 	}
 
 	/**
@@ -154,21 +154,22 @@ final class CommandCommits {
 	 * @return the metadata as it was stored, or nothing if even the shortest form is too
 	 * large
 	 */
-	Optional<CommandMetadata> write(TopicPartition place, CommandMetadata sheet, boolean reservesPause) {
-		Stored last = this.stored.get(place);
-		long offset = (last != null) ? last.commit().offset() : ends(List.of(place)).getOrDefault(place, 0L);
-		for (CommandMetadata form : TEXT_LENGTHS.stream().map(sheet::shortened).distinct().toList()) {
+	Optional<CommandMetadata> write(TopicPartition partition, CommandMetadata metadata, boolean reservesPause) {
+		Stored last = this.stored.get(partition);
+		long offset = (last != null) ? last.commit().offset() : ends(List.of(partition)).getOrDefault(partition, 0L);
+		for (CommandMetadata form : TEXT_LENGTHS.stream().map(metadata::shortened).distinct().toList()) {
 			String text = form.text(reservesPause);
-			if (text.length() <= AckedSetCodec.MAX_LENGTH && fits(place, new OffsetAndMetadata(offset, text))) {
+			if (text.length() <= AckedSetCodec.MAX_LENGTH
+					&& tryCommit(partition, new OffsetAndMetadata(offset, text))) {
 				return Optional.of(form);
 			}
 		}
 		return Optional.empty();
 	}
 
-	private boolean fits(TopicPartition place, OffsetAndMetadata commit) {
+	private boolean tryCommit(TopicPartition partition, OffsetAndMetadata commit) {
 		try {
-			commit(Map.of(place, commit));
+			commit(Map.of(partition, commit));
 			return true;
 		}
 		catch (ClusterException ex) {
@@ -194,23 +195,25 @@ final class CommandCommits {
 	 * metadata again so that it does not expire.
 	 */
 	void renew(Map<TopicPartition, Long> ends) {
-		recommit(ends, (last, end) -> last.commit().offset() != end || !last.sheet().isEmpty(this.time.brokerNow()));
+		recommit(ends, (last, end) -> last.commit().offset() != end || !last.metadata().isEmpty(this.time.brokerNow()));
 	}
 
 	private void recommit(Map<TopicPartition, Long> ends, BiPredicate<Stored, Long> isDue) {
 		Map<TopicPartition, OffsetAndMetadata> due = new HashMap<>();
-		this.stored.forEach((place, last) -> {
-			long offset = last.isUnknown() ? last.commit().offset() : ends.getOrDefault(place, last.commit().offset());
+		this.stored.forEach((partition, last) -> {
+			long offset = last.isUnknown() ? last.commit().offset()
+					: ends.getOrDefault(partition, last.commit().offset());
 			if (!isDue.test(last, offset)) {
 				return;
 			}
-			if (last.sheet().queue() != null || !last.sheet().isEmpty(this.time.brokerNow())) {
-				due.put(place, new OffsetAndMetadata(offset, last.commit().metadata()));
+			if (last.metadata().queue() != null || !last.metadata().isEmpty(this.time.brokerNow())) {
+				due.put(partition, new OffsetAndMetadata(offset, last.commit().metadata()));
 			}
-			else if (isUnchangedFor(place, SETTLED)) {
+			else if (isUnchangedFor(partition, STABLE_AFTER)) {
 				// An empty commit gets a heading here. It might overwrite a concurrent
 				// change, and that is repaired only if the commit has a heading.
-				due.put(place, new OffsetAndMetadata(offset, CommandMetadata.emptyOf(this.places.queue()).text(false)));
+				due.put(partition, new OffsetAndMetadata(offset,
+						CommandMetadata.emptyOf(this.commandPartitions.queue()).text(false)));
 			}
 		});
 		if (!due.isEmpty()) {
@@ -220,7 +223,7 @@ final class CommandCommits {
 
 	private void commit(Map<TopicPartition, OffsetAndMetadata> commits) {
 		cluster().groups().commit(this.group, commits);
-		commits.forEach((place, commit) -> note(place, commit, CommandMetadata.of(commit)));
+		commits.forEach((partition, commit) -> remember(partition, commit, CommandMetadata.of(commit)));
 	}
 
 	/** Needs the permission DELETE on the group. */
@@ -232,7 +235,8 @@ final class CommandCommits {
 	/** The shell commands with which an operator deletes commits. */
 	String deletion(Collection<TopicPartition> partitions) {
 		return partitions.stream()
-			.map((place) -> cluster().scripts().deleteOffsets(this.group, place.topic(), List.of(place.partition())))
+			.map((partition) -> cluster().scripts()
+				.deleteOffsets(this.group, partition.topic(), List.of(partition.partition())))
 			.sorted()
 			.collect(Collectors.joining("\n"));
 	}
@@ -244,14 +248,14 @@ final class CommandCommits {
 	/**
 	 * A commit, its parsed metadata, and since when this instance has seen that metadata.
 	 */
-	private record Stored(OffsetAndMetadata commit, CommandMetadata sheet, long sinceNanos) {
+	private record Stored(OffsetAndMetadata commit, CommandMetadata metadata, long sinceNanos) {
 
 		/**
 		 * Whether the commit has an unknown format. Its offset may then have a meaning,
 		 * and must not be changed.
 		 */
 		boolean isUnknown() {
-			return this.sheet.queue() == null && !this.sheet.unreadable().isEmpty();
+			return this.metadata.queue() == null && !this.metadata.unreadable().isEmpty();
 		}
 
 	}

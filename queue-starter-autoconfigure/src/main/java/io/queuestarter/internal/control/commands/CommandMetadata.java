@@ -66,7 +66,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	private static final int FIELDS = 6;
 
 	/** The heading lists only this many writers, those with the latest changes. */
-	private static final int MOST_WRITERS = 12;
+	private static final int MAX_WRITERS = 12;
 
 	/** Characters that one writer takes in the heading. */
 	private static final int WRITER_LENGTH = 17;
@@ -77,14 +77,14 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	 */
 	private static final int PAUSE_LENGTH = 140;
 
-	private static final String CUT = "...";
+	private static final String ELLIPSIS = "...";
 
 	/**
 	 * Actions that format version 9 does not know, by their target. They are stored as
 	 * {@code CANCEL_JOB}, which that version ignores for an unknown job.
 	 */
-	private static final Map<String, Command.Action> DISGUISED = Map.of(Command.SEARCH, Command.Action.END_SEARCH,
-			Command.RETRY_DELAYS, Command.Action.RETRY_ALL);
+	private static final Map<String, Command.Action> STORED_AS_CANCEL_JOB = Map.of(Command.SEARCH,
+			Command.Action.END_SEARCH, Command.RETRY_DELAYS, Command.Action.RETRY_ALL);
 
 	/**
 	 * Metadata with only a heading. Its revision is 0, so it is older than any change.
@@ -153,7 +153,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 			return null;
 		}
 		Command.Action action = parts[0].equals(Command.Action.CANCEL_JOB.name())
-				? DISGUISED.getOrDefault(parts[2], Command.Action.CANCEL_JOB) : Command.Action.valueOf(parts[0]);
+				? STORED_AS_CANCEL_JOB.getOrDefault(parts[2], Command.Action.CANCEL_JOB)
+				: Command.Action.valueOf(parts[0]);
 		Command command = new Command(action, parts[2], line.since(), line.until(), line.by(), line.reason(),
 				parts[1].isEmpty() ? null : parts[1]);
 		return (isWrapped(command) && (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command)))
@@ -174,19 +175,18 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 			.stream()
 			.map((writer) -> writer.getKey() + "-" + Long.toString(writer.getValue(), Character.MAX_RADIX))
 			.collect(Collectors.joining("."));
-		int padding = reservesPause ? PAUSE_LENGTH + WRITER_LENGTH * Math.max(0, MOST_WRITERS - this.writers.size())
-				: 0;
+		int padding = reservesPause ? PAUSE_LENGTH + WRITER_LENGTH * Math.max(0, MAX_WRITERS - this.writers.size()) : 0;
 		List<Command> lines = new ArrayList<>();
-		lines.add(ended(VERSION, Objects.requireNonNull(this.queue), changes));
+		lines.add(headingLine(VERSION, Objects.requireNonNull(this.queue), changes));
 		if (this.source != null) {
-			lines.add(ended(SOURCE, this.source.topic(), this.source.identity() + " ".repeat(padding)));
+			lines.add(headingLine(SOURCE, this.source.topic(), this.source.identity() + " ".repeat(padding)));
 		}
 		lines.addAll(this.commands);
 		return Stream.concat(lines.stream().map(CommandMetadata::write), this.unreadable.stream())
 			.collect(Collectors.joining("\n"));
 	}
 
-	private static Command ended(String target, String author, String reason) {
+	private static Command headingLine(String target, String author, String reason) {
 		return new Command(Command.Action.PAUSE, target, Instant.EPOCH, Instant.EPOCH, author, reason);
 	}
 
@@ -194,7 +194,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		if (isWrapped(command)) {
 			// Version 9 reports an unknown action, but ignores a command for an unknown
 			// job.
-			Command.Action action = !DISGUISED.containsValue(command.action()) ? command.action()
+			Command.Action action = !STORED_AS_CANCEL_JOB.containsValue(command.action()) ? command.action()
 					: Command.Action.CANCEL_JOB;
 			String target = action + " " + Objects.toString(command.value(), "") + " " + command.target();
 			return write(new Command(Command.Action.RETRY, target, command.since(), command.until(), command.by(),
@@ -224,14 +224,14 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 			return text;
 		}
 		StringBuilder kept = new StringBuilder();
-		int room = length - CUT.length();
+		int remaining = length - ELLIPSIS.length();
 		for (int point : text.codePoints().limit(length).toArray()) {
-			room -= encode(Character.toString(point)).length();
-			if (room >= 0) {
+			remaining -= encode(Character.toString(point)).length();
+			if (remaining >= 0) {
 				kept.appendCodePoint(point);
 			}
 		}
-		return kept + CUT;
+		return kept + ELLIPSIS;
 	}
 
 	List<Command> inForce(Instant now) {
@@ -289,13 +289,13 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	/** Returns a copy whose heading names the queue, and lists a change by a writer. */
-	CommandMetadata signed(String owner, String writer, long revision) {
+	CommandMetadata signed(String queueId, String writer, long revision) {
 		Map<String, Long> all = new HashMap<>(this.writers);
 		all.put(writer, revision);
-		while (all.size() > MOST_WRITERS) {
+		while (all.size() > MAX_WRITERS) {
 			all.values().remove(Collections.min(all.values()));
 		}
-		return new CommandMetadata(owner, this.source, all, this.commands, this.unreadable);
+		return new CommandMetadata(queueId, this.source, all, this.commands, this.unreadable);
 	}
 
 	/**
@@ -303,10 +303,10 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	 * of writers is full, a change that is no newer than all listed changes counts as
 	 * known.
 	 */
-	boolean follows(String writer, long revision) {
+	boolean includesChange(String writer, long revision) {
 		Long last = this.writers.get(writer);
 		return (last != null) ? last >= revision
-				: this.writers.size() >= MOST_WRITERS && revision <= Collections.min(this.writers.values());
+				: this.writers.size() >= MAX_WRITERS && revision <= Collections.min(this.writers.values());
 	}
 
 	/**
@@ -314,8 +314,9 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	 * metadata.
 	 */
 	boolean covers(CommandMetadata other) {
-		return this.unreadable.containsAll(other.unreadable)
-				&& other.writers.entrySet().stream().allMatch((writer) -> follows(writer.getKey(), writer.getValue()));
+		return this.unreadable.containsAll(other.unreadable) && other.writers.entrySet()
+			.stream()
+			.allMatch((writer) -> includesChange(writer.getKey(), writer.getValue()));
 	}
 
 	/**

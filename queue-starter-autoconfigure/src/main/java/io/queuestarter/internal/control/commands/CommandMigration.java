@@ -40,15 +40,15 @@ final class CommandMigration {
 
 	private final CommandStore store;
 
-	private final CommandPartitions places;
+	private final CommandPartitions commandPartitions;
 
 	private final TimeSource time;
 
 	private @Nullable Long deniedNanos;
 
-	CommandMigration(CommandStore store, CommandPartitions places, TimeSource time) {
+	CommandMigration(CommandStore store, CommandPartitions commandPartitions, TimeSource time) {
 		this.store = store;
-		this.places = places;
+		this.commandPartitions = commandPartitions;
 		this.time = time;
 	}
 
@@ -60,24 +60,25 @@ final class CommandMigration {
 		if (this.store.mayHidePause()) {
 			return;
 		}
-		Map<TopicPartition, CommandMetadata> empty = onSources(CommandStore.WATCH);
-		empty.values().removeIf((sheet) -> !sheet.isEmpty(this.time.brokerNow()));
+		Map<TopicPartition, CommandMetadata> empty = onSources(CommandStore.REMEMBER_CHANGES_FOR);
+		empty.values().removeIf((metadata) -> !metadata.isEmpty(this.time.brokerNow()));
 		delete(empty.keySet());
-		if (this.places.sideTopics().exist()) {
-			onSources(CommandCommits.SETTLED).forEach((place, sheet) -> sheet.inForce(this.time.brokerNow())
-				.stream()
-				.filter((command) -> command.action().lasts())
-				.forEach((command) -> move(place, command)));
+		if (this.commandPartitions.sideTopics().exist()) {
+			onSources(CommandCommits.STABLE_AFTER)
+				.forEach((partition, metadata) -> metadata.inForce(this.time.brokerNow())
+					.stream()
+					.filter((command) -> command.action().lasts())
+					.forEach((command) -> move(partition, command)));
 		}
 	}
 
 	/** The metadata on source partitions that has not changed for the given time. */
 	private Map<TopicPartition, CommandMetadata> onSources(Duration unchanged) {
-		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>(this.store.sheets());
-		sheets.entrySet()
-			.removeIf((sheet) -> !this.places.isOnSource(sheet.getKey(), sheet.getValue())
-					|| !this.store.commits().isUnchangedFor(sheet.getKey(), unchanged));
-		return sheets;
+		Map<TopicPartition, CommandMetadata> metadataByPartition = new HashMap<>(this.store.metadataByPartition());
+		metadataByPartition.entrySet()
+			.removeIf((entry) -> !this.commandPartitions.isOnSource(entry.getKey(), entry.getValue())
+					|| !this.store.commits().isUnchangedFor(entry.getKey(), unchanged));
+		return metadataByPartition;
 	}
 
 	/**
@@ -85,20 +86,20 @@ final class CommandMigration {
 	 * become stable.
 	 */
 	private void move(TopicPartition from, Command command) {
-		List<TopicPartition> side = this.places.candidates(command.target())
+		List<TopicPartition> side = this.commandPartitions.candidates(command.target())
 			.stream()
-			.filter((place) -> !this.places.isOnSource(place, CommandMetadata.EMPTY))
+			.filter((partition) -> !this.commandPartitions.isOnSource(partition, CommandMetadata.EMPTY))
 			.toList();
 		if (side.isEmpty()) {
 			return;
 		}
-		CommandMetadata.Source source = this.places.source(side.get(0).topic());
+		CommandMetadata.Source source = this.commandPartitions.source(side.get(0).topic());
 		this.store.read();
 		if (this.store.repair() || this.store.mayHidePause() || !commandsAt(from).contains(command)) {
 			return;
 		}
 		Optional<TopicPartition> copy = side.stream()
-			.filter((place) -> commandsAt(place).stream()
+			.filter((partition) -> commandsAt(partition).stream()
 				.anyMatch(
 						(other) -> other.target().equals(command.target()) && !other.since().isBefore(command.since())))
 			.findAny();
@@ -106,7 +107,7 @@ final class CommandMigration {
 			this.store.put(side, source, command.target(), List.of(command))
 				.ifPresent((to) -> undoIfEnded(from, to, command));
 		}
-		else if (this.store.commits().isUnchangedFor(copy.get(), CommandCommits.SETTLED)) {
+		else if (this.store.commits().isUnchangedFor(copy.get(), CommandCommits.STABLE_AFTER)) {
 			this.store.remove(from, command.target());
 		}
 	}
@@ -117,15 +118,17 @@ final class CommandMigration {
 	 */
 	private void undoIfEnded(TopicPartition from, TopicPartition to, Command command) {
 		this.store.read();
-		if (this.store.sheets().containsKey(from) && commandsAt(from).stream().noneMatch(command::isSame)
+		if (this.store.metadataByPartition().containsKey(from) && commandsAt(from).stream().noneMatch(command::isSame)
 				&& commandsAt(to).stream().anyMatch(command::isSame)
-				&& !this.store.commits().isUnchangedFor(to, CommandCommits.SETTLED)) {
+				&& !this.store.commits().isUnchangedFor(to, CommandCommits.STABLE_AFTER)) {
 			this.store.remove(to, command.target());
 		}
 	}
 
-	private List<Command> commandsAt(TopicPartition place) {
-		return this.store.sheets().getOrDefault(place, CommandMetadata.EMPTY).inForce(this.time.brokerNow());
+	private List<Command> commandsAt(TopicPartition partition) {
+		return this.store.metadataByPartition()
+			.getOrDefault(partition, CommandMetadata.EMPTY)
+			.inForce(this.time.brokerNow());
 	}
 
 	private void delete(Set<TopicPartition> empty) {
@@ -144,7 +147,8 @@ final class CommandMigration {
 			if (denied == null) {
 				LOGGER.info(
 						"Queue '{}' may not delete the empty commits of group '{}'. They show lag while no instance runs. To delete them, run:\n{}",
-						this.places.queue(), this.store.commits().group(), this.store.commits().deletion(empty));
+						this.commandPartitions.queue(), this.store.commits().group(),
+						this.store.commits().deletion(empty));
 			}
 		}
 	}

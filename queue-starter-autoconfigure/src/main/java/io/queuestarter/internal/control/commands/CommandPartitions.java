@@ -27,31 +27,31 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * @param queue id of the queue
  * @param consumes whether a topic is a source of the queue
  * @param sideTopics side topics of the queue
- * @param subjects returns the partition that the target of a command names; for a target
- * such as a lane, any source partition, or {@code null} if none is known
+ * @param partitionOfTarget returns the partition that the target of a command names; for
+ * a target such as a lane, any source partition, or {@code null} if none is known
  * @param cluster cluster of the queue
  */
 record CommandPartitions(String queue, Predicate<String> consumes, SideTopics sideTopics,
-		Function<String, @Nullable TopicPartition> subjects, Supplier<KafkaCluster> cluster) {
+		Function<String, @Nullable TopicPartition> partitionOfTarget, Supplier<KafkaCluster> cluster) {
 
 	/** How many partitions of each topic are tried if their commit metadata is full. */
-	private static final int MOST_PARTITIONS = 8;
+	private static final int MAX_PARTITIONS = 8;
 
 	/**
 	 * Whether stored metadata belongs to this queue, and not to another queue of the
 	 * group. Either the id or the source topic must match, so a queue keeps its commands
 	 * if one of the two changes. Queues of one group never share a source.
 	 */
-	boolean owns(TopicPartition place, CommandMetadata sheet) {
-		Source source = sheet.source();
-		return this.queue.equals(sheet.queue())
-				|| this.consumes.test((source != null) ? source.topic() : sourceOf(place.topic()));
+	boolean owns(TopicPartition partition, CommandMetadata metadata) {
+		Source source = metadata.source();
+		return this.queue.equals(metadata.queue())
+				|| this.consumes.test((source != null) ? source.topic() : sourceOf(partition.topic()));
 	}
 
 	/** Whether a commit is on a source topic, and not on a side topic. */
-	boolean isOnSource(TopicPartition place, CommandMetadata sheet) {
-		Source source = sheet.source();
-		return place.topic().equals((source != null) ? source.topic() : sourceOf(place.topic()));
+	boolean isOnSource(TopicPartition partition, CommandMetadata metadata) {
+		Source source = metadata.source();
+		return partition.topic().equals((source != null) ? source.topic() : sourceOf(partition.topic()));
 	}
 
 	private String sourceOf(String topic) {
@@ -73,30 +73,35 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 	 * side topic, and then those of {@code trips}. Waits for the broker.
 	 */
 	List<TopicPartition> candidates(String target) {
-		TopicPartition subject = this.subjects.apply(target);
-		if (subject == null) {
+		TopicPartition targetPartition = this.partitionOfTarget.apply(target);
+		if (targetPartition == null) {
 			throw new QueueException("The queue has no topic yet", null);
 		}
-		String topic = subject.topic();
+		String topic = targetPartition.topic();
 		List<String> topics = (this.sideTopics.exist() && this.consumes.test(topic))
 				? List.of(this.sideTopics.nameFor(topic), topic) : List.of(topic);
 		Map<String, TopicState> states = this.cluster.get().topics().withDenialBackoff().states(topics);
 		Stream<TopicPartition> usable = topics.stream()
 			.map((name) -> Objects.requireNonNull(states.get(name)))
 			.filter((state) -> state.allows(AclOperation.READ))
-			.flatMap((state) -> partitions(state, subject.partition()));
-		return Stream.concat(usable, Stream.of(subject)).distinct().toList();
+			.flatMap((state) -> partitions(state, targetPartition.partition()));
+		return Stream.concat(usable, Stream.of(targetPartition)).distinct().toList();
 	}
 
 	private static Stream<TopicPartition> partitions(TopicState topic, int first) {
 		int count = topic.partitions().size();
-		return IntStream.range(0, Math.min(count, MOST_PARTITIONS))
+		return IntStream.range(0, Math.min(count, MAX_PARTITIONS))
 			.mapToObj((step) -> new TopicPartition(topic.name(), (first + step) % count));
 	}
 
 	/** Whether a partition exists. Waits for the broker. */
-	boolean exists(TopicPartition place) {
-		return this.cluster.get().topics().withDenialBackoff().state(place.topic()).partitions().contains(place);
+	boolean exists(TopicPartition partition) {
+		return this.cluster.get()
+			.topics()
+			.withDenialBackoff()
+			.state(partition.topic())
+			.partitions()
+			.contains(partition);
 	}
 
 }

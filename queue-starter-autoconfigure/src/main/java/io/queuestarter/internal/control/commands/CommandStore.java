@@ -64,9 +64,9 @@ public final class CommandStore {
 	 * How long a change is remembered: longer than another instance can take from its
 	 * read to its write.
 	 */
-	static final Duration WATCH = Duration.ofMinutes(1);
+	static final Duration REMEMBER_CHANGES_FOR = Duration.ofMinutes(1);
 
-	private final CommandPartitions places;
+	private final CommandPartitions commandPartitions;
 
 	private final CommandCommits commits;
 
@@ -89,16 +89,16 @@ public final class CommandStore {
 	private final Map<TopicPartition, CommandMetadata> replaced = new HashMap<>();
 
 	/** Recent changes by this instance, oldest first. */
-	private final List<Change> watched = new ArrayList<>();
+	private final List<Change> recentChanges = new ArrayList<>();
 
 	private long revision;
 
 	private long readNanos;
 
-	CommandStore(String group, CommandPartitions places, TimeSource time, Randomness randomness) {
+	CommandStore(String group, CommandPartitions commandPartitions, TimeSource time, Randomness randomness) {
 		this.writer = Integer.toUnsignedString(randomness.generator().nextInt(), Character.MAX_RADIX);
-		this.places = places;
-		this.commits = new CommandCommits(groupOf(group), places, time);
+		this.commandPartitions = commandPartitions;
+		this.commits = new CommandCommits(groupOf(group), commandPartitions, time);
 		this.time = time;
 	}
 
@@ -112,7 +112,7 @@ public final class CommandStore {
 	}
 
 	/** The metadata of all commits, as of the last read or write. */
-	Map<TopicPartition, CommandMetadata> sheets() {
+	Map<TopicPartition, CommandMetadata> metadataByPartition() {
 		return OrderedCopy.of(this.known);
 	}
 
@@ -121,7 +121,7 @@ public final class CommandStore {
 		Map<String, Command> latest = new LinkedHashMap<>();
 		this.known.values()
 			.stream()
-			.flatMap((sheet) -> sheet.inForce(this.time.brokerNow()).stream())
+			.flatMap((metadata) -> metadata.inForce(this.time.brokerNow()).stream())
 			.sorted(Comparator.comparing(Command::since))
 			.forEach((command) -> latest.put(command.target(), command));
 		return List.copyOf(latest.values());
@@ -134,7 +134,7 @@ public final class CommandStore {
 
 	/** Describes the commands that cannot be read, with the fix. */
 	Optional<String> unreadable() {
-		List<TopicPartition> damaged = placesOf((sheet) -> !sheet.unreadable().isEmpty());
+		List<TopicPartition> damaged = partitionsWhere((metadata) -> !metadata.unreadable().isEmpty());
 		return damaged.isEmpty() ? Optional.empty()
 				: Optional.of("group '" + this.commits.group() + "' stores a command that this version cannot read. "
 						+ (mayHidePause() ? "It may be a pause, so no record starts and no command is accepted. "
@@ -143,12 +143,13 @@ public final class CommandStore {
 						+ this.commits.deletion(damaged));
 	}
 
-	private List<TopicPartition> placesOf(Predicate<CommandMetadata> which) {
-		return this.known.keySet().stream().filter((place) -> which.test(at(this.known, place))).toList();
+	private List<TopicPartition> partitionsWhere(Predicate<CommandMetadata> which) {
+		return this.known.keySet().stream().filter((partition) -> which.test(at(this.known, partition))).toList();
 	}
 
-	private static CommandMetadata at(Map<TopicPartition, CommandMetadata> sheets, TopicPartition place) {
-		return sheets.getOrDefault(place, CommandMetadata.EMPTY);
+	private static CommandMetadata at(Map<TopicPartition, CommandMetadata> metadataByPartition,
+			TopicPartition partition) {
+		return metadataByPartition.getOrDefault(partition, CommandMetadata.EMPTY);
 	}
 
 	/** Reads the commands, in a background check. */
@@ -159,54 +160,59 @@ public final class CommandStore {
 	private void read(boolean isQuiet) {
 		long start = this.time.nanoTime();
 		Map<TopicPartition, CommandMetadata> stored = this.commits.read(isQuiet);
-		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>(stored);
-		restoreOverwritten(sheets);
-		restoreVanished(sheets);
-		sheets.replaceAll((place, sheet) -> withoutDeletedRecords(sheet));
-		this.known = sheets;
+		Map<TopicPartition, CommandMetadata> metadataByPartition = new HashMap<>(stored);
+		restoreOverwritten(metadataByPartition);
+		restoreVanished(metadataByPartition);
+		metadataByPartition.replaceAll((partition, metadata) -> withoutDeletedRecords(metadata));
+		this.known = metadataByPartition;
 		this.readNanos = start;
 		this.unsaved.clear();
-		sheets.keySet()
+		metadataByPartition.keySet()
 			.stream()
-			.filter((place) -> at(sheets, place).revision() != at(stored, place).revision())
+			.filter((partition) -> at(metadataByPartition, partition).revision() != at(stored, partition).revision())
 			.forEach(this.unsaved::add);
 	}
 
-	private void restoreOverwritten(Map<TopicPartition, CommandMetadata> sheets) {
-		this.watched.removeIf((change) -> isPast(change.nanos()) || at(sheets, change.place()).queue() == null);
-		sheets.replaceAll((place, theirs) -> {
-			CommandMetadata mine = at(this.known, place);
+	private void restoreOverwritten(Map<TopicPartition, CommandMetadata> metadataByPartition) {
+		this.recentChanges.removeIf((change) -> isTooOldToRemember(change.nanos())
+				|| at(metadataByPartition, change.partition()).queue() == null);
+		metadataByPartition.replaceAll((partition, theirs) -> {
+			CommandMetadata mine = at(this.known, partition);
 			return (theirs.queue() != null && theirs.revision() < mine.revision() && mine.covers(theirs)) ? mine
 					: theirs;
 		});
-		this.watched.stream()
-			.filter((change) -> !at(sheets, change.place()).follows(this.writer, change.revision()))
-			.filter((change) -> !change.isOutdatedBy(at(sheets, change.place()).inForce(this.time.brokerNow())))
+		this.recentChanges.stream()
+			.filter((change) -> !at(metadataByPartition, change.partition()).includesChange(this.writer,
+					change.revision()))
+			.filter((change) -> !change
+				.isOutdatedBy(at(metadataByPartition, change.partition()).inForce(this.time.brokerNow())))
 			.toList()
-			.forEach((lost) -> redo(sheets, lost.place(), lost.target(), lost.added()));
+			.forEach((lost) -> redo(metadataByPartition, lost.partition(), lost.target(), lost.added()));
 	}
 
-	private boolean isPast(long nanos) {
-		return this.time.nanoTime() - nanos >= WATCH.toNanos();
+	private boolean isTooOldToRemember(long nanos) {
+		return this.time.nanoTime() - nanos >= REMEMBER_CHANGES_FOR.toNanos();
 	}
 
 	/** A pause or limit outlives the topic that held it. */
-	private void restoreVanished(Map<TopicPartition, CommandMetadata> sheets) {
-		sheets.replaceAll(
-				(place, sheet) -> sheet.equals(this.replaced.get(place)) ? signed(sheet.with(List.of())) : sheet);
+	private void restoreVanished(Map<TopicPartition, CommandMetadata> metadataByPartition) {
+		metadataByPartition.replaceAll((partition, metadata) -> metadata.equals(this.replaced.get(partition))
+				? signed(metadata.with(List.of())) : metadata);
 		Map<TopicPartition, CommandMetadata> vanished = new HashMap<>(this.known);
 		vanished.entrySet()
-			.removeIf((mine) -> sheets.containsKey(mine.getKey()) || wasCleanedUp(mine.getKey(), mine.getValue()));
+			.removeIf((mine) -> metadataByPartition.containsKey(mine.getKey())
+					|| wasCleanedUp(mine.getKey(), mine.getValue()));
 		vanished.values()
 			.stream()
-			.flatMap((sheet) -> sheet.inForce(this.time.brokerNow()).stream())
-			.filter((command) -> command.action().lasts() && sheets.values()
+			.flatMap((metadata) -> metadata.inForce(this.time.brokerNow()).stream())
+			.filter((command) -> command.action().lasts() && metadataByPartition.values()
 				.stream()
-				.noneMatch((sheet) -> sheet.has(command.target(), this.time.brokerNow())))
+				.noneMatch((metadata) -> metadata.has(command.target(), this.time.brokerNow())))
 			.toList()
-			.forEach((command) -> redo(sheets, this.places.candidates(command.target()).get(0), command.target(),
-					List.of(command)));
-		vanished.entrySet().removeIf((mine) -> sheets.containsKey(mine.getKey()) || mine.getValue().revision() == 0);
+			.forEach((command) -> redo(metadataByPartition, this.commandPartitions.candidates(command.target()).get(0),
+					command.target(), List.of(command)));
+		vanished.entrySet()
+			.removeIf((mine) -> metadataByPartition.containsKey(mine.getKey()) || mine.getValue().revision() == 0);
 		this.replaced.putAll(vanished);
 	}
 
@@ -214,43 +220,47 @@ public final class CommandStore {
 	 * Whether this instance has missed that {@link CommandMigration} deleted a commit
 	 * after its commands had ended.
 	 */
-	private boolean wasCleanedUp(TopicPartition place, CommandMetadata sheet) {
-		return isPast(this.readNanos) && !this.unsaved.contains(place) && this.places.isOnSource(place, sheet)
-				&& ((sheet.source() != null) ? this.places.source(place.topic()).equals(sheet.source())
-						: this.places.exists(place));
+	private boolean wasCleanedUp(TopicPartition partition, CommandMetadata metadata) {
+		return isTooOldToRemember(this.readNanos) && !this.unsaved.contains(partition)
+				&& this.commandPartitions.isOnSource(partition, metadata)
+				&& ((metadata.source() != null)
+						? this.commandPartitions.source(partition.topic()).equals(metadata.source())
+						: this.commandPartitions.exists(partition));
 	}
 
 	/**
 	 * Drops commands for single records if their topic was recreated, because the offsets
 	 * now name other records.
 	 */
-	private CommandMetadata withoutDeletedRecords(CommandMetadata sheet) {
-		CommandMetadata.Source source = sheet.source();
-		return (source != null && sheet.inForce(this.time.brokerNow()).stream().anyMatch(sheet::isForSourceRecord))
-				? sheet.forSource(this.places.source(source.topic())) : sheet;
+	private CommandMetadata withoutDeletedRecords(CommandMetadata metadata) {
+		CommandMetadata.Source source = metadata.source();
+		return (source != null
+				&& metadata.inForce(this.time.brokerNow()).stream().anyMatch(metadata::isForSourceRecord))
+						? metadata.forSource(this.commandPartitions.source(source.topic())) : metadata;
 	}
 
-	private void redo(Map<TopicPartition, CommandMetadata> sheets, TopicPartition place, String target,
+	private void redo(Map<TopicPartition, CommandMetadata> metadataByPartition, TopicPartition partition, String target,
 			List<Command> added) {
-		if (!this.commits.mayHidePause(place)) {
-			CommandMetadata sheet = added.isEmpty() ? at(sheets, place)
-					: at(sheets, place).forSource(this.places.source(place.topic()));
-			sheets.put(place, signed(sheet.with(target, added, this.time.brokerNow())));
+		if (!this.commits.mayHidePause(partition)) {
+			CommandMetadata metadata = added.isEmpty() ? at(metadataByPartition, partition)
+					: at(metadataByPartition, partition).forSource(this.commandPartitions.source(partition.topic()));
+			metadataByPartition.put(partition, signed(metadata.with(target, added, this.time.brokerNow())));
 		}
 	}
 
 	/** Revisions follow the clock, so that they also rise after a commit has expired. */
-	private CommandMetadata signed(CommandMetadata sheet) {
-		this.revision = Math.max(this.time.brokerNow().toEpochMilli(), Math.max(this.revision, sheet.revision()) + 1);
-		return sheet.signed(this.places.queue(), this.writer, this.revision);
+	private CommandMetadata signed(CommandMetadata metadata) {
+		this.revision = Math.max(this.time.brokerNow().toEpochMilli(),
+				Math.max(this.revision, metadata.revision()) + 1);
+		return metadata.signed(this.commandPartitions.queue(), this.writer, this.revision);
 	}
 
 	/** Writes again what the last read found lost. Returns whether there was any. */
 	boolean repair() {
-		List<TopicPartition> lost = this.unsaved.stream().filter(this.places::exists).toList();
-		for (TopicPartition place : lost) {
-			if (!write(place, at(this.known, place), false)) {
-				spread(place);
+		List<TopicPartition> lost = this.unsaved.stream().filter(this.commandPartitions::exists).toList();
+		for (TopicPartition partition : lost) {
+			if (!write(partition, at(this.known, partition), false)) {
+				spread(partition);
 			}
 		}
 		return !lost.isEmpty();
@@ -260,15 +270,16 @@ public final class CommandStore {
 	 * Distributes commands that are too many for one commit over several partitions,
 	 * pauses first.
 	 */
-	private void spread(TopicPartition place) {
-		CommandMetadata sheet = at(this.known, place);
-		this.known.put(place, sheet.with(List.of()));
-		for (Command command : sheet.inForce(this.time.brokerNow())
+	private void spread(TopicPartition partition) {
+		CommandMetadata metadata = at(this.known, partition);
+		this.known.put(partition, metadata.with(List.of()));
+		for (Command command : metadata.inForce(this.time.brokerNow())
 			.stream()
 			.sorted(Comparator.comparing(Command::action))
 			.toList()) {
-			List<TopicPartition> candidates = this.places.candidates(command.target());
-			require(put(candidates, this.places.source(candidates.get(0).topic()), command.target(), List.of(command))
+			List<TopicPartition> candidates = this.commandPartitions.candidates(command.target());
+			require(put(candidates, this.commandPartitions.source(candidates.get(0).topic()), command.target(),
+					List.of(command))
 				.isPresent());
 		}
 	}
@@ -279,19 +290,21 @@ public final class CommandStore {
 	 */
 	void requireKept(String target, List<Command> added) {
 		boolean isLost = added.isEmpty()
-				? !placesOf((sheet) -> sheet.queue() == null && sheet.has(target, this.time.brokerNow())).isEmpty()
-				: this.watched.stream().noneMatch((change) -> change.added().equals(added))
-						&& placesOf((sheet) -> sheet.has(target, this.time.brokerNow())).isEmpty();
+				? !partitionsWhere(
+						(metadata) -> metadata.queue() == null && metadata.has(target, this.time.brokerNow()))
+					.isEmpty()
+				: this.recentChanges.stream().noneMatch((change) -> change.added().equals(added))
+						&& partitionsWhere((metadata) -> metadata.has(target, this.time.brokerNow())).isEmpty();
 		if (isLost) {
-			throw new QueueException("An older instance changed the commands of queue '" + this.places.queue()
-					+ "' at the same time; this one does not hold", null);
+			throw new QueueException("An older instance changed the commands of queue '"
+					+ this.commandPartitions.queue() + "' at the same time; this one does not hold", null);
 		}
 	}
 
 	/** Commits the commands again, also unreadable ones, so that they do not expire. */
 	void renew() {
 		// First, so that little time passes between the read and the write.
-		Map<TopicPartition, Long> ends = this.commits.ends((place) -> true);
+		Map<TopicPartition, Long> ends = this.commits.ends((partition) -> true);
 		read();
 		this.commits.renew(ends);
 		repair();
@@ -299,31 +312,34 @@ public final class CommandStore {
 
 	/** Replaces the commands for a target. */
 	void change(String target, List<Command> added) {
-		List<TopicPartition> candidates = this.places.candidates(target);
-		CommandMetadata.Source source = this.places.source(candidates.get(0).topic());
+		List<TopicPartition> candidates = this.commandPartitions.candidates(target);
+		CommandMetadata.Source source = this.commandPartitions.source(candidates.get(0).topic());
 		read(false);
 		if (mayHidePause()) {
 			throw new UnreadableException(StringUtils.capitalize(unreadable().orElseThrow()));
 		}
-		Set<TopicPartition> former = new HashSet<>(placesOf((sheet) -> sheet.has(target, this.time.brokerNow())));
+		Set<TopicPartition> former = new HashSet<>(
+				partitionsWhere((metadata) -> metadata.has(target, this.time.brokerNow())));
 		if (!added.isEmpty()) {
-			Optional<TopicPartition> place = put(candidates, source, target, added);
-			require(place.isPresent());
-			former.remove(place.orElseThrow());
-			watch(place.orElseThrow(), target, added);
+			Optional<TopicPartition> partition = put(candidates, source, target, added);
+			require(partition.isPresent());
+			former.remove(partition.orElseThrow());
+			rememberChange(partition.orElseThrow(), target, added);
 		}
-		else if (!former.isEmpty() && !former.contains(candidates.get(0)) && this.places.exists(candidates.get(0))) {
+		else if (!former.isEmpty() && !former.contains(candidates.get(0))
+				&& this.commandPartitions.exists(candidates.get(0))) {
 			// Another instance may be copying the command to this partition.
-			put(candidates.subList(0, 1), source, target, added).ifPresent((place) -> watch(place, target, added));
+			put(candidates.subList(0, 1), source, target, added)
+				.ifPresent((partition) -> rememberChange(partition, target, added));
 		}
-		for (TopicPartition place : former) {
-			remove(place, target);
-			watch(place, target, List.of());
+		for (TopicPartition partition : former) {
+			remove(partition, target);
+			rememberChange(partition, target, List.of());
 		}
 	}
 
-	private void watch(TopicPartition place, String target, List<Command> added) {
-		this.watched.add(new Change(place, target, added, this.revision, this.time.nanoTime()));
+	private void rememberChange(TopicPartition partition, String target, List<Command> added) {
+		this.recentChanges.add(new Change(partition, target, added, this.revision, this.time.nanoTime()));
 	}
 
 	/**
@@ -333,19 +349,19 @@ public final class CommandStore {
 	Optional<TopicPartition> put(List<TopicPartition> candidates, CommandMetadata.Source source, String target,
 			List<Command> added) {
 		TopicPartition last = candidates.get(candidates.size() - 1);
-		for (TopicPartition place : candidates) {
-			CommandMetadata sheet = signed(
-					at(this.known, place).forSource(source).with(target, added, this.time.brokerNow()));
+		for (TopicPartition partition : candidates) {
+			CommandMetadata metadata = signed(
+					at(this.known, partition).forSource(source).with(target, added, this.time.brokerNow()));
 			// A pause of the whole queue can always use this partition.
-			boolean reservesPause = !target.isEmpty() && place.equals(new TopicPartition(source.topic(), 0));
+			boolean reservesPause = !target.isEmpty() && partition.equals(new TopicPartition(source.topic(), 0));
 			try {
-				if (write(place, sheet, reservesPause)) {
-					return Optional.of(place);
+				if (write(partition, metadata, reservesPause)) {
+					return Optional.of(partition);
 				}
 			}
 			catch (ClusterException ex) {
 				// Some clusters do not tell beforehand what they allow.
-				if (!(ex.getCause() instanceof TopicAuthorizationException) || place.equals(last)) {
+				if (!(ex.getCause() instanceof TopicAuthorizationException) || partition.equals(last)) {
 					throw ex;
 				}
 			}
@@ -354,9 +370,9 @@ public final class CommandStore {
 	}
 
 	/** Commits metadata without commands, unless the partition has a commit already. */
-	void touch(TopicPartition place, CommandMetadata.Source source) {
-		if (!this.known.containsKey(place)) {
-			require(write(place, signed(CommandMetadata.EMPTY.forSource(source)), false));
+	void touch(TopicPartition partition, CommandMetadata.Source source) {
+		if (!this.known.containsKey(partition)) {
+			require(write(partition, signed(CommandMetadata.EMPTY.forSource(source)), false));
 		}
 	}
 
@@ -364,34 +380,34 @@ public final class CommandStore {
 	 * Removes the commands for a target from one partition. The commands of a deleted
 	 * partition are only in memory.
 	 */
-	void remove(TopicPartition place, String target) {
-		CommandMetadata sheet = signed(at(this.known, place).with(target, List.of(), this.time.brokerNow()));
-		if (this.unsaved.contains(place) && !this.places.exists(place)) {
-			this.known.put(place, sheet);
+	void remove(TopicPartition partition, String target) {
+		CommandMetadata metadata = signed(at(this.known, partition).with(target, List.of(), this.time.brokerNow()));
+		if (this.unsaved.contains(partition) && !this.commandPartitions.exists(partition)) {
+			this.known.put(partition, metadata);
 		}
 		else {
-			require(write(place, sheet, false));
+			require(write(partition, metadata, false));
 		}
 	}
 
-	private boolean write(TopicPartition place, CommandMetadata sheet, boolean reservesPause) {
-		Optional<CommandMetadata> written = this.commits.write(place, sheet, reservesPause);
+	private boolean write(TopicPartition partition, CommandMetadata metadata, boolean reservesPause) {
+		Optional<CommandMetadata> written = this.commits.write(partition, metadata, reservesPause);
 		written.ifPresent((form) -> {
-			this.known.put(place, form);
-			this.unsaved.remove(place);
+			this.known.put(partition, form);
+			this.unsaved.remove(partition);
 		});
 		return written.isPresent();
 	}
 
 	private void require(boolean fits) {
 		if (!fits) {
-			throw new QueueException("Too many commands for queue '" + this.places.queue()
+			throw new QueueException("Too many commands for queue '" + this.commandPartitions.queue()
 					+ "': they exceed the broker's offset.metadata.max.bytes. "
 					+ "End a limit or a pause, or try again in a minute", null);
 		}
 	}
 
-	private record Change(TopicPartition place, String target, List<Command> added, long revision, long nanos) {
+	private record Change(TopicPartition partition, String target, List<Command> added, long revision, long nanos) {
 
 		/**
 		 * Whether somebody gave a later command for the target.

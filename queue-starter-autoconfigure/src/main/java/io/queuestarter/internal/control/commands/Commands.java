@@ -41,7 +41,7 @@ public final class Commands {
 	/** Usual time in which another instance completes a write that it has begun. */
 	private static final long CONFIRM_MILLIS = 150;
 
-	private static final int MOST_CONFIRMATIONS = 10;
+	private static final int MAX_CONFIRMATIONS = 10;
 
 	private final Queue queue;
 
@@ -74,9 +74,9 @@ public final class Commands {
 	 * the last successful read began.
 	 */
 	@GuardedBy("this")
-	private int answered;
+	private int answeredRequest;
 
-	/** Volatile; whether the last {@link #look()} could read the commands. */
+	/** Volatile; whether the last {@link #refresh()} could read the commands. */
 	private volatile boolean isReadable;
 
 	/** The pauses and limits that were last passed to the queue. */
@@ -95,11 +95,11 @@ public final class Commands {
 		this.time = queue.time();
 		this.isIdle = isIdle;
 		this.oneTimeCommands = new OneTimeCommands(queue);
-		CommandPartitions places = new CommandPartitions(queue.id(), topics::consumes, topics.sideTopics(),
-				this::subject, queue::cluster);
-		this.store = new CommandStore(queue.group(), places, this.time, queue.randomness());
-		this.announcer = new SideTopicAnnouncer(topics, places);
-		this.migration = new CommandMigration(this.store, places, this.time);
+		CommandPartitions commandPartitions = new CommandPartitions(queue.id(), topics::consumes, topics.sideTopics(),
+				this::partitionOfTarget, queue::cluster);
+		this.store = new CommandStore(queue.group(), commandPartitions, this.time, queue.randomness());
+		this.announcer = new SideTopicAnnouncer(topics, commandPartitions);
+		this.migration = new CommandMigration(this.store, commandPartitions, this.time);
 	}
 
 	public boolean isReadable() {
@@ -158,7 +158,7 @@ public final class Commands {
 	/**
 	 * Stores a change, and reads it back after a moment, because another instance may
 	 * have overwritten it. If a slower instance overwrites it even later, the next
-	 * {@link #look()} repairs that.
+	 * {@link #refresh()} repairs that.
 	 */
 	private void change(String target, List<Command> added) {
 		synchronized (this.store) {
@@ -167,9 +167,9 @@ public final class Commands {
 				.filter((command) -> !this.store.commands().contains(command))
 				.forEach((command) -> LOGGER.info("Queue '{}' stores this command with a shorter text: {}",
 						this.queue.id(), command));
-			followStore();
+			applyStored();
 		}
-		for (int round = 0; round < MOST_CONFIRMATIONS; round++) {
+		for (int round = 0; round < MAX_CONFIRMATIONS; round++) {
 			if (isConfirmed(target, added)) {
 				return;
 			}
@@ -189,7 +189,7 @@ public final class Commands {
 		try {
 			synchronized (this.store) {
 				this.store.read();
-				followStore();
+				applyStored();
 				this.store.requireKept(target, added);
 				return !this.store.repair();
 			}
@@ -199,8 +199,8 @@ public final class Commands {
 		}
 	}
 
-	private void followStore() {
-		follow(this.store.commands(), this.store.mayHidePause());
+	private void applyStored() {
+		applyCommands(this.store.commands(), this.store.mayHidePause());
 		this.queue.findings()
 			.report("unreadable commands",
 					this.store.unreadable()
@@ -213,16 +213,16 @@ public final class Commands {
 	 * Reads the stored commands, applies them, and writes overwritten changes again.
 	 * Waits for the broker.
 	 */
-	public void look() {
+	public void refresh() {
 		synchronized (this.store) {
-			int asked = this.queue.pausesAndLimits().request();
+			int request = this.queue.pausesAndLimits().request();
 			try {
 				Map<TopicPartition, Long> ends = ownEnds();
 				this.store.read();
 				advance(ends);
 				this.isReadable = true;
-				followStore();
-				answer(asked);
+				applyStored();
+				answer(request);
 				this.store.repair();
 				this.announcer.exchange(this.store);
 			}
@@ -239,15 +239,15 @@ public final class Commands {
 				}
 				// The queue runs without commands, because the permissions of a plain
 				// listener must be enough. TopicSurvey reports the missing permission.
-				answer(asked);
+				answer(request);
 			}
 			this.queue.findings().report("commands", List.of());
 		}
 	}
 
 	private synchronized void answer(int request) {
-		if (this.answered != request) {
-			this.answered = request;
+		if (this.answeredRequest != request) {
+			this.answeredRequest = request;
 			apply();
 		}
 	}
@@ -258,8 +258,11 @@ public final class Commands {
 	 * partition does that.
 	 */
 	private Map<TopicPartition, Long> ownEnds() {
-		return (this.isIdle.getAsBoolean() || !this.isReadable) ? Map.of() : this.store.commits()
-			.ends((place) -> this.queue.records().stream().anyMatch((records) -> records.partition().equals(place)));
+		return (this.isIdle.getAsBoolean() || !this.isReadable) ? Map.of()
+				: this.store.commits()
+					.ends((partition) -> this.queue.records()
+						.stream()
+						.anyMatch((records) -> records.partition().equals(partition)));
 	}
 
 	private void advance(Map<TopicPartition, Long> ends) {
@@ -274,7 +277,7 @@ public final class Commands {
 	/** Keeps the stored commands from expiring. Waits for the broker. */
 	public void renew() {
 		synchronized (this.store) {
-			if (!this.isReadable || !this.store.sheets().isEmpty()) {
+			if (!this.isReadable || !this.store.metadataByPartition().isEmpty()) {
 				this.store.renew();
 				this.migration.proceed();
 			}
@@ -285,7 +288,7 @@ public final class Commands {
 	 * The partition that a target names. For other targets, such as a lane, it is any
 	 * source partition, or null if none is known.
 	 */
-	private @Nullable TopicPartition subject(String target) {
+	private @Nullable TopicPartition partitionOfTarget(String target) {
 		TopicPartition partition = Command.partitionOf(target);
 		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
 			return partition;
@@ -295,12 +298,12 @@ public final class Commands {
 	}
 
 	/** Applies the stored commands. */
-	private synchronized void follow(List<Command> found, boolean mayBePaused) {
+	private synchronized void applyCommands(List<Command> found, boolean mayBePaused) {
 		this.mayHidePause = mayBePaused;
 		boolean isNew = !OrderedCopy.of(found).equals(OrderedCopy.of(this.known));
 		this.known = found;
 		apply();
-		this.oneTimeCommands.follow(found);
+		this.oneTimeCommands.carryOutNew(found);
 		if (isNew) {
 			this.listener.run();
 		}
@@ -313,23 +316,23 @@ public final class Commands {
 	public synchronized void apply() {
 		List<Command> pauses = pauses();
 		List<Command> limits = limits();
-		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
+		List<Command> inForce = Stream.concat(pauses.stream(), limits.stream()).toList();
 		Set<String> paused = pauses.stream().map(Command::target).collect(Collectors.toCollection(HashSet::new));
 		// The empty target pauses the whole queue.
 		if (this.mayHidePause) {
 			paused.add("");
 		}
-		this.queue.follow(new Directives(this.answered, paused,
+		this.queue.follow(new Directives(this.answeredRequest, paused,
 				this.queue.engines()
 					.stream()
 					.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits)))));
 		List<Command> before = this.followed;
-		this.followed = now;
-		now.stream()
+		this.followed = inForce;
+		inForce.stream()
 			.filter((added) -> before.stream().noneMatch(added::isSame))
 			.forEach((added) -> LOGGER.warn("Queue '{}': {}", this.queue.id(), added));
 		before.stream()
-			.filter((ended) -> now.stream().noneMatch(ended::isSame))
+			.filter((ended) -> inForce.stream().noneMatch(ended::isSame))
 			.forEach((ended) -> LOGGER.info("Queue '{}': {} ended ({})", this.queue.id(), ended.action().id(), ended));
 	}
 

@@ -35,18 +35,18 @@ public enum LiveSetting {
 	/** The value that switches {@link #FRESH_FIRST} off. */
 	public static final String OFF = "off";
 
-	private static final int MOST_IN_FLIGHT = 100_000;
+	private static final int HIGHEST_MAX_IN_FLIGHT = 100_000;
 
 	private final String id;
 
 	/** Prefix of the configuration properties that set it. */
-	private final String key;
+	private final String propertyPrefix;
 
 	private final String allowed;
 
-	LiveSetting(String id, String key, String allowed) {
+	LiveSetting(String id, String propertyPrefix, String allowed) {
 		this.id = id;
-		this.key = key;
+		this.propertyPrefix = propertyPrefix;
 		this.allowed = allowed;
 	}
 
@@ -87,16 +87,16 @@ public enum LiveSetting {
 	public boolean accepts(String value) {
 		return switch (this) {
 			case MAX_IN_FLIGHT, RATE ->
-				value.matches("[1-9][0-9]{0,8}") && (this == RATE || Integer.parseInt(value) <= MOST_IN_FLIGHT);
+				value.matches("[1-9][0-9]{0,8}") && (this == RATE || Integer.parseInt(value) <= HIGHEST_MAX_IN_FLIGHT);
 			case TIMEOUT -> isBetween(value, Duration.ofMillis(1), Duration.ofDays(1));
 			case FRESH_FIRST -> value.equals(OFF) || isBetween(value, Duration.ofSeconds(1), Duration.ofDays(365));
 		};
 	}
 
-	private static boolean isBetween(String value, Duration least, Duration most) {
+	private static boolean isBetween(String value, Duration min, Duration max) {
 		try {
 			Duration duration = Duration.parse(value);
-			return duration.compareTo(least) >= 0 && duration.compareTo(most) <= 0;
+			return duration.compareTo(min) >= 0 && duration.compareTo(max) <= 0;
 		}
 		catch (DateTimeException ex) {
 			return false;
@@ -148,7 +148,7 @@ public enum LiveSetting {
 		return limits;
 	}
 
-	private Limits change(Limits limits, String value, String owner) {
+	private Limits change(Limits limits, String value, String rateOwner) {
 		return switch (this) {
 			case MAX_IN_FLIGHT -> new Limits(Integer.parseInt(value), limits.timeout(), limits.rate(),
 					limits.rateOwner(), limits.freshFirst());
@@ -156,7 +156,7 @@ public enum LiveSetting {
 					limits.freshFirst());
 			case RATE -> new Limits(limits.maxInFlight(), limits.timeout(),
 					new QueueProperties.Rate(Integer.valueOf(value), limits.rate().size(), limits.rate().scope()),
-					owner, limits.freshFirst());
+					rateOwner, limits.freshFirst());
 			case FRESH_FIRST -> new Limits(limits.maxInFlight(), limits.timeout(), limits.rate(), limits.rateOwner(),
 					value.equals(OFF) ? null : Duration.parse(value));
 		};
@@ -175,7 +175,7 @@ public enum LiveSetting {
 		return settings.origins()
 			.keySet()
 			.stream()
-			.anyMatch((name) -> name.startsWith("lanes.named." + lane + "." + this.key));
+			.anyMatch((name) -> name.startsWith("lanes.named." + lane + "." + this.propertyPrefix));
 	}
 
 }

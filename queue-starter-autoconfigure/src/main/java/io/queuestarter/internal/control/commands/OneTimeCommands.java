@@ -37,7 +37,7 @@ public final class OneTimeCommands {
 	private final Map<String, Integer> results = new ConcurrentHashMap<>();
 
 	/** Volatile; set before the queue starts. */
-	private volatile Function<Command, @Nullable Integer> jobs = (command) -> null;
+	private volatile Function<Command, @Nullable Integer> jobHandler = (command) -> null;
 
 	OneTimeCommands(Queue queue) {
 		this.queue = queue;
@@ -49,8 +49,8 @@ public final class OneTimeCommands {
 	 * @param handler returns 1 if it did, 0 if the job refused, or {@code null} if this
 	 * instance does not have the job
 	 */
-	public void jobs(Function<Command, @Nullable Integer> handler) {
-		this.jobs = handler;
+	public void setJobHandler(Function<Command, @Nullable Integer> handler) {
+		this.jobHandler = handler;
 	}
 
 	/**
@@ -62,7 +62,7 @@ public final class OneTimeCommands {
 	}
 
 	/** Carries out those stored commands that have no result yet. */
-	void follow(List<Command> commands) {
+	void carryOutNew(List<Command> commands) {
 		this.results.keySet().retainAll(commands.stream().map(Command::id).toList());
 		for (Command command : commands) {
 			Integer result = this.results.containsKey(command.id()) ? null : carryOut(command);
@@ -78,7 +78,7 @@ public final class OneTimeCommands {
 				this.retryAll.proceed();
 			}
 		}
-		this.retryAll.followed();
+		this.retryAll.markCommandsApplied();
 	}
 
 	/**
@@ -89,7 +89,7 @@ public final class OneTimeCommands {
 		return switch (command.action()) {
 			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
 			case GIVE_UP -> this.queue.giveUpPaused(false);
-			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobs.apply(command);
+			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobHandler.apply(command);
 			case END_SEARCH -> this.queue.endCrashSearches();
 			case RETRY_ALL -> this.retryAll.start(command);
 			case PAUSE, LIMIT -> null;
@@ -130,10 +130,10 @@ public final class OneTimeCommands {
 	private boolean actOn(Command command, Delivery delivery) {
 		RecordInterventions interventions = this.queue.interventionsFor(delivery);
 		String why = command.toString();
-		Destination letters = this.queue.admission().deadLetterOf(delivery);
+		Destination deadLetterTopic = this.queue.admission().deadLetterOf(delivery);
 		return switch (command.action()) {
 			case RETRY -> interventions.retry(delivery, why);
-			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);
+			case DEAD_LETTER -> deadLetterTopic != null && interventions.deadLetter(delivery, deadLetterTopic, why);
 			case SKIP -> skip(command, delivery, interventions);
 			default -> throw new IllegalArgumentException("Not for a record: " + command);
 		};

@@ -35,15 +35,15 @@ public final class RetryAll {
 	 * latest copy if that is later. It must expire because all commands share the limited
 	 * commit metadata.
 	 */
-	private static final Duration LIFE = Duration.ofHours(1);
+	private static final Duration LIFETIME = Duration.ofHours(1);
 
 	/**
 	 * A command that may be older than this does not affect records that this instance
 	 * has already attempted, because their delay may have begun after the command.
 	 */
-	private static final Duration FRESH = Duration.ofSeconds(15);
+	private static final Duration MAX_FRESH_AGE = Duration.ofSeconds(15);
 
-	private static final Duration MOST_CLOCK_SKEW = Duration.ofMinutes(1);
+	private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
 	/**
 	 * Time in which every instance with waiting records reads the command. Schedule
@@ -51,14 +51,14 @@ public final class RetryAll {
 	 * could move its waiting records beyond the cut-off, to free memory for the records
 	 * that arrive from the schedule topic.
 	 */
-	private static final Duration SPREAD = Duration.ofSeconds(3);
+	private static final Duration PROPAGATION_TIME = Duration.ofSeconds(3);
 
 	private final Queue queue;
 
 	private long startedNanos;
 
 	/** When this instance last applied the stored commands, or null if it never has. */
-	private @Nullable Long followedNanos;
+	private @Nullable Long commandsAppliedNanos;
 
 	RetryAll(Queue queue) {
 		this.queue = queue;
@@ -80,7 +80,7 @@ public final class RetryAll {
 		Instant now = queue.time().brokerNow();
 		// The copies have the timestamps of their writers, whose clocks may be ahead.
 		Instant latest = topics.latestTimestamp(ends.keySet()).filter(now::isBefore).orElse(now);
-		return new Command(Command.Action.RETRY_ALL, Command.RETRY_DELAYS, now, latest.plus(LIFE), by, reason,
+		return new Command(Command.Action.RETRY_ALL, Command.RETRY_DELAYS, now, latest.plus(LIFETIME), by, reason,
 				ends.isEmpty() ? null : EndOffsetsText.write(ends));
 	}
 
@@ -88,8 +88,8 @@ public final class RetryAll {
 	 * Notes that this instance has just applied all stored commands. A command that
 	 * appears at the next read cannot be much older than this moment.
 	 */
-	void followed() {
-		this.followedNanos = this.queue.time().nanoTime();
+	void markCommandsApplied() {
+		this.commandsAppliedNanos = this.queue.time().nanoTime();
 	}
 
 	/**
@@ -99,25 +99,26 @@ public final class RetryAll {
 	int start(Command command) {
 		this.startedNanos = this.queue.time().nanoTime();
 		long latest = Objects.requireNonNullElse(command.until(), command.since())
-			.minus(LIFE)
-			.plus(MOST_CLOCK_SKEW)
+			.minus(LIFETIME)
+			.plus(MAX_CLOCK_SKEW)
 			.toEpochMilli();
 		Map<TopicPartition, RetryCutOff> cutOffs = new HashMap<>();
 		EndOffsetsText.read(Objects.toString(command.value(), ""))
 			.forEach((partition, end) -> cutOffs.put(partition, new RetryCutOff(end, latest)));
 		this.queue.admission().endRetryDelays(cutOffs);
-		boolean isFresh = (this.followedNanos != null && this.startedNanos - this.followedNanos < FRESH.toNanos())
-				|| this.queue.time().brokerNow().isBefore(command.since().plus(FRESH));
+		boolean isFresh = (this.commandsAppliedNanos != null
+				&& this.startedNanos - this.commandsAppliedNanos < MAX_FRESH_AGE.toNanos())
+				|| this.queue.time().brokerNow().isBefore(command.since().plus(MAX_FRESH_AGE));
 		return this.queue.records().stream().mapToInt((records) -> endDelays(records, isFresh)).sum();
 	}
 
 	/** Applies the last command to the partitions that this instance has now. */
 	void proceed() {
-		boolean hasSpread = this.queue.time().nanoTime() - this.startedNanos >= SPREAD.toNanos();
+		boolean hasPropagated = this.queue.time().nanoTime() - this.startedNanos >= PROPAGATION_TIME.toNanos();
 		for (OpenRecords records : this.queue.records()) {
 			RetryCutOff cutOff = this.queue.admission().retryCutOff(records.partition());
 			if (cutOff.end() > 0
-					&& (hasSpread || !this.queue.topics().sideTopics().keepsTime(records.partition().topic()))) {
+					&& (hasPropagated || !this.queue.topics().sideTopics().keepsTime(records.partition().topic()))) {
 				records.endStoredRetryDelays(cutOff);
 				// When the command started, a copy may have passed admission without
 				// waiting yet.

@@ -28,7 +28,7 @@ final class SideTopicAnnouncer {
 
 	private final QueueTopics topics;
 
-	private final CommandPartitions places;
+	private final CommandPartitions commandPartitions;
 
 	/**
 	 * Each topic is announced only once. If that fails, the others still find the records
@@ -36,8 +36,8 @@ final class SideTopicAnnouncer {
 	 */
 	private final Set<String> announced = new HashSet<>();
 
-	SideTopicAnnouncer(QueueTopics topics, CommandPartitions places) {
-		this.places = places;
+	SideTopicAnnouncer(QueueTopics topics, CommandPartitions commandPartitions) {
+		this.commandPartitions = commandPartitions;
 		this.topics = topics;
 	}
 
@@ -53,21 +53,21 @@ final class SideTopicAnnouncer {
 				side.read(topic);
 			}
 			else if (side.isRead(topic) && side.toRead().contains(topic) && this.announced.add(topic)) {
-				mark(store, topic);
+				announce(store, topic);
 			}
 		}
 	}
 
-	private void mark(CommandStore store, String topic) {
+	private void announce(CommandStore store, String topic) {
 		try {
 			Map<TopicPartition, Long> ends = store.commits()
-				.ends(this.places.cluster().get().topics().withDenialBackoff().state(topic).partitions());
+				.ends(this.commandPartitions.cluster().get().topics().withDenialBackoff().state(topic).partitions());
 			Optional<TopicPartition> used = ends.keySet()
 				.stream()
 				.filter((partition) -> ends.getOrDefault(partition, 0L) > 0)
 				.min(Comparator.comparingInt(TopicPartition::partition));
 			if (used.isPresent()) {
-				CommandMetadata.Source source = this.places.source(topic);
+				CommandMetadata.Source source = this.commandPartitions.source(topic);
 				store.read();
 				store.commits().advance(ends);
 				store.touch(used.get(), source);

@@ -92,7 +92,7 @@ public final class Reports implements AutoCloseable {
 	 */
 	public void start() {
 		this.queues.forEach((queue) -> {
-			QueueControl.of(queue).commands().oneTimeCommands().jobs(new JobCommands(this.jobs)::carryOut);
+			QueueControl.of(queue).commands().oneTimeCommands().setJobHandler(new JobCommands(this.jobs)::carryOut);
 			QueueControl.of(queue).commands().onChange(() -> hurry(queue));
 		});
 		this.queues.onRemoval(this::removed);

@@ -28,28 +28,28 @@ class CommandMetadataTests {
 	@Test
 	void anySheetIsReadAsItWasWritten() {
 		Fuzz.check("sheets", (fuzz) -> {
-			CommandMetadata sheet = sheet(fuzz).shortened(fuzz.random().nextInt(5, 100));
+			CommandMetadata metadata = metadata(fuzz).shortened(fuzz.random().nextInt(5, 100));
 
-			assertThat(read(sheet.text(fuzz.random().nextBoolean()))).isEqualTo(sheet);
+			assertThat(read(metadata.text(fuzz.random().nextBoolean()))).isEqualTo(metadata);
 		});
 	}
 
 	@Test
 	void damagedLineIsKeptOrIsACommandThatCanBeCarriedOut() {
 		Fuzz.check("damaged sheets", (fuzz) -> {
-			String text = fuzz.damage(sheet(fuzz).text(false));
+			String text = fuzz.damage(metadata(fuzz).text(false));
 
-			CommandMetadata sheet = read(text);
+			CommandMetadata metadata = read(text);
 
-			long headings = Stream.of(sheet.queue(), sheet.source()).filter(Objects::nonNull).count();
-			assertThat(headings + sheet.commands().size() + sheet.unreadable().size()).as(text)
+			long headings = Stream.of(metadata.queue(), metadata.source()).filter(Objects::nonNull).count();
+			assertThat(headings + metadata.commands().size() + metadata.unreadable().size()).as(text)
 				.isEqualTo(text.lines().filter((line) -> !line.isBlank()).count());
-			assertThat(sheet.commands())
+			assertThat(metadata.commands())
 				.allMatch((command) -> !command.action().isForRecord() || command.offset() >= 0);
 		});
 	}
 
-	private static CommandMetadata sheet(Fuzz fuzz) {
+	private static CommandMetadata metadata(Fuzz fuzz) {
 		List<Command> commands = Stream.generate(() -> command(fuzz)).limit(fuzz.random().nextInt(4)).toList();
 		return CommandMetadata.EMPTY.forSource(new CommandMetadata.Source("trips", "id"))
 			.with(commands)

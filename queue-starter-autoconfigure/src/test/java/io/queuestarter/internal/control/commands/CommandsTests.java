@@ -36,7 +36,7 @@ class CommandsTests {
 				QueueApp.eventually().until(() -> first.queue("charges").partitions().size() == 1);
 				QueueControl.of(first.queue("charges")).commands().give(command(Action.PAUSE, topic + "-0"));
 				QueueControl.of(first.queue("charges")).commands().give(command(Action.PAUSE, topic + "-1"));
-				QueueControl.of(second.queue("charges")).commands().look();
+				QueueControl.of(second.queue("charges")).commands().refresh();
 				Broker.sendNumbers(topic, 2, 10);
 			}
 
@@ -105,7 +105,7 @@ class CommandsTests {
 					.join();
 
 				QueueApp.eventually().untilAsserted(() -> assertThat(List.of(first, second)).allSatisfy((app) -> {
-					QueueControl.of(app.queue("charges")).commands().look();
+					QueueControl.of(app.queue("charges")).commands().refresh();
 					assertThat(QueueControl.of(app.queue("charges")).commands().pauses()).containsExactlyInAnyOrder(one,
 							other);
 				}));
@@ -128,14 +128,14 @@ class CommandsTests {
 					.until(() -> Broker.committedOffset(topic, topic, 0) == 1
 							&& Broker.committedOffset(topic, topic, 1) == 1);
 			}
-			QueueControl.of(first.queue("charges")).commands().look();
+			QueueControl.of(first.queue("charges")).commands().refresh();
 
 			Broker.deleteTopic(topic);
 			Broker.createTopic(topic, 2, Map.of());
 			Broker.send(new ProducerRecord<>(topic, 0, null, Broker.bytes("stuck")));
 			Broker.send(new ProducerRecord<>(topic, 1, null, Broker.bytes("stuck")));
 			QueueApp.eventually().until(() -> calls(first) == 3);
-			QueueControl.of(first.queue("charges")).commands().look();
+			QueueControl.of(first.queue("charges")).commands().refresh();
 			first.bean(Handler.class).hold.release();
 
 			QueueApp.eventually().until(() -> first.queue("charges").outcomes().acknowledgedCount() == 2);
