@@ -43,9 +43,9 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterJobs.class);
 
 	/** Number of ended jobs to keep. */
-	private static final int HISTORY = 100;
+	private static final int MAX_ENDED_JOBS = 100;
 
-	private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
+	private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
 	private final JobClients clients;
 
@@ -146,7 +146,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	}
 
 	private void begin(Job job, Queue queue) {
-		tell((listener) -> listener.started(job.view()));
+		notifyListeners((listener) -> listener.started(job.view()));
 		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules);
 		Thread thread = queue.cluster().threads().create("queue-job-" + job.id(), () -> {
 			run.run();
@@ -166,13 +166,13 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			this.threads.remove(job.id());
 			List<String> over = new ArrayList<>();
 			this.jobs.values().stream().filter((other) -> other.status().isEnded()).map(Job::id).forEach(over::add);
-			over.stream().limit(Math.max(0, over.size() - HISTORY)).forEach(this.jobs::remove);
+			over.stream().limit(Math.max(0, over.size() - MAX_ENDED_JOBS)).forEach(this.jobs::remove);
 		}
-		tell((listener) -> listener.ended(job.view()));
+		notifyListeners((listener) -> listener.ended(job.view()));
 	}
 
 	/** Exceptions of listeners, which are user code, do not affect the job. */
-	private void tell(Consumer<JobListener> event) {
+	private void notifyListeners(Consumer<JobListener> event) {
 		for (JobListener listener : this.listeners) {
 			try {
 				event.accept(listener);
@@ -197,7 +197,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		if (job == null || !job.cancel()) {
 			return false;
 		}
-		tell((listener) -> listener.cancelled(job.view(), by));
+		notifyListeners((listener) -> listener.cancelled(job.view(), by));
 		return true;
 	}
 
@@ -247,17 +247,18 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			this.threads.keySet().forEach((id) -> Optional.ofNullable(this.jobs.get(id)).ifPresent(Job::cancel));
 			left = new ArrayList<>(this.threads.values());
 		}
-		long limit = this.time.nanoTime() + STOP_LIMIT.toNanos();
+		long deadlineNanos = this.time.nanoTime() + STOP_TIMEOUT.toNanos();
 		for (Thread thread : left) {
 			try {
-				thread.join(Math.max(1, (limit - this.time.nanoTime()) / 1_000_000));
+				thread.join(Math.max(1, (deadlineNanos - this.time.nanoTime()) / 1_000_000));
 			}
 			catch (InterruptedException ex) {
 				Thread.currentThread().interrupt();
 				return;
 			}
 			if (thread.isAlive()) {
-				LOGGER.warn("Job thread '{}' did not end within {}; shutdown continues", thread.getName(), STOP_LIMIT);
+				LOGGER.warn("Job thread '{}' did not end within {}; shutdown continues", thread.getName(),
+						STOP_TIMEOUT);
 			}
 		}
 	}
