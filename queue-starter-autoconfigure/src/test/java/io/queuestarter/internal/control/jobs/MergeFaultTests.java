@@ -384,7 +384,7 @@ class MergeFaultTests {
 			other.subscribe(List.of(topic + "-dlq"), lock);
 			QueueApp.eventually().until(() -> {
 				other.poll(Duration.ofMillis(20));
-				return lock.isDecided();
+				return lock.hasAssignment();
 			});
 			assertThat(other.assignment()).isEmpty();
 		}

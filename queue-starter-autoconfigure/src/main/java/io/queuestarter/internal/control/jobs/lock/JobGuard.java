@@ -22,9 +22,9 @@ import io.queuestarter.internal.control.jobs.model.PlanEnds;
  */
 public final class JobGuard {
 
-	private static final Duration POLL = Duration.ofMillis(50);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
-	private static final Duration LIMIT = Duration.ofSeconds(60);
+	private static final Duration ASSIGNMENT_TIMEOUT = Duration.ofSeconds(60);
 
 	private final Job job;
 
@@ -71,22 +71,23 @@ public final class JobGuard {
 	 * @return {@code false} if the job was cancelled
 	 */
 	public boolean await(Consumer<byte[], byte[]> consumer) {
-		long limit = this.job.time().nanoTime() + LIMIT.toNanos();
+		long deadlineNanos = this.job.time().nanoTime() + ASSIGNMENT_TIMEOUT.toNanos();
 		while (!this.lock.owns(this.partitions)) {
 			if (this.job.isCancelled()) {
 				return false;
 			}
-			if (this.lock.isDecided()) {
+			if (this.lock.hasAssignment()) {
 				JobLock.Owner owner = owner();
 				if (owner != null) {
 					throw lost(owner);
 				}
 			}
-			if (this.job.time().nanoTime() - limit > 0) {
+			if (this.job.time().nanoTime() - deadlineNanos > 0) {
 				throw new JobFailedException(
-						"Group '" + this.group + "' did not assign the dead-letter topics within " + LIMIT, null);
+						"Group '" + this.group + "' did not assign the dead-letter topics within " + ASSIGNMENT_TIMEOUT,
+						null);
 			}
-			consumer.poll(POLL);
+			consumer.poll(POLL_TIMEOUT);
 			consumer.pause(consumer.assignment());
 		}
 		return true;

@@ -28,7 +28,7 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 public final class JobLock implements ConsumerRebalanceListener {
 
 	/** Time until the group removes a crashed instance. */
-	static final Duration SESSION = Duration.ofSeconds(10);
+	static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
 	/**
 	 * Takes the place of the job id for a {@code ResolvedGroupMember}. That member only
@@ -42,7 +42,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 
 	private final Collection<String> topics;
 
-	private boolean decided;
+	private boolean hasAssignment;
 
 	private boolean lost;
 
@@ -82,7 +82,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 		settings.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "classic");
 		settings.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, OldestJobAssignor.class.getName());
 		settings.put(OldestJobAssignor.JOB, String.format(Locale.ROOT, "%016d %s", startMillis, job));
-		settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, (int) SESSION.toMillis());
+		settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, (int) SESSION_TIMEOUT.toMillis());
 		settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 1_000);
 		settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 60_000);
 		return settings;
@@ -90,20 +90,20 @@ public final class JobLock implements ConsumerRebalanceListener {
 
 	@Override
 	public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-		this.decided = true;
+		this.hasAssignment = true;
 		this.owned.addAll(partitions);
 	}
 
 	@Override
 	public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-		this.lost |= this.decided
+		this.lost |= this.hasAssignment
 				&& partitions.stream().anyMatch((partition) -> this.topics.contains(partition.topic()));
 		this.owned.removeAll(partitions);
 	}
 
 	/** Whether this member has received an assignment, even an empty one. */
-	public boolean isDecided() {
-		return this.decided;
+	public boolean hasAssignment() {
+		return this.hasAssignment;
 	}
 
 	/**

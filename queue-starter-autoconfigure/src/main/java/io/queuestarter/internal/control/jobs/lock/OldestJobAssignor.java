@@ -86,15 +86,15 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 	 */
 	private static String ownerOf(String topic, Map<String, Subscription> members) {
 		String owner = null;
-		String first = "";
+		String lowestRank = "";
 		for (Map.Entry<String, Subscription> entry : members.entrySet()) {
 			Subscription member = entry.getValue();
 			if (member.topics().contains(topic)) {
 				boolean owns = member.ownedPartitions().stream().anyMatch((owned) -> owned.topic().equals(topic));
 				String rank = (owns ? "0 " : "1 ") + text(member.userData()) + " " + entry.getKey();
-				if (owner == null || rank.compareTo(first) < 0) {
+				if (owner == null || rank.compareTo(lowestRank) < 0) {
 					owner = entry.getKey();
-					first = rank;
+					lowestRank = rank;
 				}
 			}
 		}
