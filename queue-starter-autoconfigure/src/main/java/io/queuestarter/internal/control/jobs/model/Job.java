@@ -29,7 +29,7 @@ public final class Job {
 	/**
 	 * Maximum number of skipped and failed dead letters to list; others are only counted.
 	 */
-	private static final int MOST_LISTED = 100;
+	private static final int MAX_LISTED = 100;
 
 	private final String id;
 
@@ -140,24 +140,23 @@ public final class Job {
 	}
 
 	/** Notes that the job has begun to read, and between which offsets. */
-	public synchronized void running(Instant now, Map<TopicPartition, Long> starts,
-			Map<TopicPartition, Long> snapshot) {
+	public synchronized void running(Instant now, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
 		if (this.status == JobStatus.PENDING) {
 			this.status = JobStatus.RUNNING;
 		}
 		this.started = now;
-		this.ends = OrderedCopy.of(snapshot);
+		this.ends = OrderedCopy.of(ends);
 		this.positions = OrderedCopy.of(starts);
-		snapshot.forEach((partition, end) -> this.toScan += Math.max(0, end - starts.getOrDefault(partition, 0L)));
+		ends.forEach((partition, end) -> this.toScan += Math.max(0, end - starts.getOrDefault(partition, 0L)));
 	}
 
 	/**
 	 * Notes the current progress.
 	 * @param obstacle what the job waits for, or {@code null}
 	 */
-	public synchronized void progress(Map<TopicPartition, Long> positions, int underWay, @Nullable String obstacle) {
+	public synchronized void progress(Map<TopicPartition, Long> positions, int inFlight, @Nullable String obstacle) {
 		this.positions = OrderedCopy.of(positions);
-		this.inFlight = underWay;
+		this.inFlight = inFlight;
 		this.waitsFor = obstacle;
 	}
 
@@ -173,13 +172,13 @@ public final class Job {
 
 	/**
 	 * Counts a resolved dead letter.
-	 * @param again whether the handler failed again, so that a new dead letter replaces
-	 * it
+	 * @param hasFailedAgain whether the handler failed again, so that a new dead letter
+	 * replaces it
 	 */
-	public synchronized void moved(boolean again) {
+	public synchronized void moved(boolean hasFailedAgain) {
 		this.moved++;
-		this.failedAgain += again ? 1 : 0;
-		count(again ? JobTotals.Result.FAILED_AGAIN : JobTotals.Result.MOVED, 1);
+		this.failedAgain += hasFailedAgain ? 1 : 0;
+		count(hasFailedAgain ? JobTotals.Result.FAILED_AGAIN : JobTotals.Result.MOVED, 1);
 	}
 
 	public synchronized void failed(DeadLetter letter, String reason, String error) {
@@ -196,7 +195,7 @@ public final class Job {
 	}
 
 	private void list(DeadLetter letter, String reason) {
-		if (this.listed.size() < MOST_LISTED) {
+		if (this.listed.size() < MAX_LISTED) {
 			this.listed.add(new JobView.Skipped(letter.partition() + "@" + letter.offset(), reason));
 		}
 	}

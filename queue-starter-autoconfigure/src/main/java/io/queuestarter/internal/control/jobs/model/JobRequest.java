@@ -39,13 +39,13 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	 * Determines where the job stops in each partition: at the current end, the end of
 	 * the plan, or after the last offset of the filter, whichever comes first.
 	 * @param begins start offsets
-	 * @param now end offsets when the job starts
+	 * @param currentEnds end offsets when the job starts
 	 * @return end offsets of the job, exclusive
 	 */
-	public Map<TopicPartition, Long> bounds(Map<TopicPartition, Long> begins, Map<TopicPartition, Long> now) {
+	public Map<TopicPartition, Long> bounds(Map<TopicPartition, Long> begins, Map<TopicPartition, Long> currentEnds) {
 		Map<TopicPartition, Long> bounds = new HashMap<>();
 		begins.forEach((partition, begin) -> {
-			long end = now.getOrDefault(partition, begin);
+			long end = currentEnds.getOrDefault(partition, begin);
 			long planned = (this.ends != null) ? this.ends.offsets().getOrDefault(partition, begin) : end;
 			long last = this.filter.highest(partition).orElse(end - 1);
 			bounds.put(partition, Math.max(begin, Math.min(Math.min(end, planned), last + 1)));
