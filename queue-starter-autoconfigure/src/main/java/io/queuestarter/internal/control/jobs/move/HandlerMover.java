@@ -26,7 +26,7 @@ public final class HandlerMover implements Mover {
 	/**
 	 * After this time without a result, the job shows what its oldest letter waits for.
 	 */
-	private static final long HELD_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
+	private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
 	private final Redelivery redelivery;
 
@@ -35,13 +35,13 @@ public final class HandlerMover implements Mover {
 	private final List<Pending> pending = new ArrayList<>();
 
 	/** When the last result came, or when no letter was in flight. */
-	private long movedNanos;
+	private long lastProgressNanos;
 
 	private final TimeSource time;
 
 	public HandlerMover(Redelivery redelivery, @Nullable Edit edit, TimeSource time) {
 		this.time = time;
-		this.movedNanos = this.time.nanoTime();
+		this.lastProgressNanos = this.time.nanoTime();
 		this.redelivery = redelivery;
 		this.edit = edit;
 	}
@@ -52,8 +52,8 @@ public final class HandlerMover implements Mover {
 	}
 
 	@Override
-	public @Nullable String holdUp() {
-		if (this.pending.isEmpty() || this.time.nanoTime() - this.movedNanos < HELD_UP_NANOS) {
+	public @Nullable String stallReason() {
+		if (this.pending.isEmpty() || this.time.nanoTime() - this.lastProgressNanos < STALL_NANOS) {
 			return null;
 		}
 		WaitReason reason = this.pending.get(0).delivery().waitsFor();
@@ -61,8 +61,8 @@ public final class HandlerMover implements Mover {
 	}
 
 	@Override
-	public boolean hasRoom() {
-		return this.redelivery.hasRoom();
+	public boolean hasCapacity() {
+		return this.redelivery.hasCapacity();
 	}
 
 	@Override
@@ -87,7 +87,7 @@ public final class HandlerMover implements Mover {
 			}
 		}
 		if (before == 0 || this.pending.size() < before) {
-			this.movedNanos = this.time.nanoTime();
+			this.lastProgressNanos = this.time.nanoTime();
 		}
 	}
 
@@ -98,7 +98,7 @@ public final class HandlerMover implements Mover {
 
 	@Override
 	public void stop() {
-		this.redelivery.letGoIdle();
+		this.redelivery.releaseIdle();
 	}
 
 	@Override
@@ -119,7 +119,7 @@ public final class HandlerMover implements Mover {
 			return switch (this.delivery.state()) {
 				case SETTLED -> MoveResult.DONE;
 				case REDIRECTED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
-				case LET_GO -> MoveResult.LET_GO;
+				case LET_GO -> MoveResult.RELEASED;
 				default -> null;
 			};
 		}

@@ -19,7 +19,7 @@ public record MoveResult(End end, @Nullable Throwable error) {
 
 	static final MoveResult FAILED_AGAIN = new MoveResult(End.FAILED_AGAIN, null);
 
-	static final MoveResult LET_GO = new MoveResult(End.LET_GO, null);
+	static final MoveResult RELEASED = new MoveResult(End.RELEASED, null);
 
 	static MoveResult failed(Throwable error) {
 		return new MoveResult(isOfLetter(error) ? End.UNFIT : End.FAILED, error);
@@ -40,7 +40,7 @@ public record MoveResult(End end, @Nullable Throwable error) {
 		FAILED_AGAIN,
 
 		/** The move was cancelled; the dead letter stays unresolved. */
-		LET_GO,
+		RELEASED,
 
 		/**
 		 * The target topic does not accept this record; the dead letter stays unresolved.

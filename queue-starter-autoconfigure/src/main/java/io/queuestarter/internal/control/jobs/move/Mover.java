@@ -20,12 +20,12 @@ public interface Mover extends AutoCloseable {
 	 * What the oldest dead letter in flight waits for, if no result has come for a while;
 	 * or null.
 	 */
-	default @Nullable String holdUp() {
+	default @Nullable String stallReason() {
 		return null;
 	}
 
 	/** Whether another dead letter can be moved now. */
-	boolean hasRoom();
+	boolean hasCapacity();
 
 	/** Starts to move a dead letter. Never blocks for long. */
 	void move(DeadLetter letter);

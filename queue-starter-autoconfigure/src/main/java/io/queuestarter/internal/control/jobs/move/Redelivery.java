@@ -44,7 +44,7 @@ public final class Redelivery implements AutoCloseable {
 	 */
 	private static final int WINDOW = 10_000;
 
-	private static final Runnable NOBODY = () -> {
+	private static final Runnable NO_OP = () -> {
 	};
 
 	private final Queue queue;
@@ -92,7 +92,7 @@ public final class Redelivery implements AutoCloseable {
 	 * Whether another dead letter can be delivered now. Limits the number that wait for a
 	 * slot and the offsets tracked per partition.
 	 */
-	boolean hasRoom() {
+	boolean hasCapacity() {
 		for (List<TaskQueue<Delivery>> lanes : this.tasks.values()) {
 			for (int lane = 0; lane < lanes.size(); lane++) {
 				if (lanes.get(lane).waiting() >= this.queue.engines().get(lane).dispatcher().limit()) {
@@ -100,14 +100,14 @@ public final class Redelivery implements AutoCloseable {
 				}
 			}
 		}
-		return !this.queue.bytes().isSpent() && ranges().allMatch(Redelivery::hasRoom);
+		return !this.queue.bytes().isSpent() && ranges().allMatch(Redelivery::hasCapacity);
 	}
 
 	/**
 	 * Whether the ledger of a range is less than half full. If it is not, cancelled dead
 	 * letters are first removed from it; they stay in their topic.
 	 */
-	private static boolean hasRoom(PartitionRange range) {
+	private static boolean hasCapacity(PartitionRange range) {
 		PartitionLedger<Delivery> ledger = range.ledger();
 		if (ledger.tracked() >= WINDOW / 2) {
 			ledger.forEachOutstanding(range::forget);
@@ -134,7 +134,7 @@ public final class Redelivery implements AutoCloseable {
 	Delivery deliver(ConsumerRecord<byte[], byte[]> letter, String source) {
 		PartitionRange range = this.ranges.computeIfAbsent(TopicRole.merge(source), (role) -> new HashMap<>())
 			.computeIfAbsent(new TopicPartition(letter.topic(), letter.partition()),
-					(partition) -> range(partition, source, letter.offset()));
+					(partition) -> newRange(partition, source, letter.offset()));
 		range.ledger().advance();
 		RecordContext context = contextOf(letter);
 		if (!context.isServed()) {
@@ -167,7 +167,7 @@ public final class Redelivery implements AutoCloseable {
 		this.gathered.clear();
 	}
 
-	private PartitionRange range(TopicPartition partition, String source, long offset) {
+	private PartitionRange newRange(TopicPartition partition, String source, long offset) {
 		List<TaskQueue<Delivery>> lanes = this.tasks.computeIfAbsent(
 				this.queue.settings().properties().priority().rankOf(source),
 				(rank) -> this.queue.engines()
@@ -176,13 +176,13 @@ public final class Redelivery implements AutoCloseable {
 					.toList());
 		return new PartitionRange(partition, TopicRole.merge(source), new Progress(offset, AckedSet.EMPTY, -1), WINDOW,
 				this.codec, new PartitionTasks(lanes, List.of(), List.of()), this.queue.bytes(),
-				new ByteBudget(Long.MAX_VALUE, NOBODY), NOBODY);
+				new ByteBudget(Long.MAX_VALUE, NO_OP), NO_OP);
 	}
 
 	/**
 	 * Cancels all dead letters that are not being processed, and starts no others.
 	 */
-	void letGoIdle() {
+	void releaseIdle() {
 		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
 		forEachOutstanding(Delivery::letGoIfIdle);
 	}

@@ -21,7 +21,7 @@ public final class ResolveOnlyMover implements Mover {
 	}
 
 	@Override
-	public boolean hasRoom() {
+	public boolean hasCapacity() {
 		return true;
 	}
 

@@ -43,7 +43,7 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 public final class TopicMover implements Mover {
 
 	/** Minimum number of writes in flight, and the step by which the limit grows. */
-	private static final int LEAST_LIMIT = 100;
+	private static final int MIN_LIMIT = 100;
 
 	/** Factor by which latency may exceed its average before the limit shrinks. */
 	private static final double TOLERANCE = 4;
@@ -52,7 +52,7 @@ public final class TopicMover implements Mover {
 	 * Maximum number of writes of one record after transient errors or refused
 	 * timestamps. For example, its batch may be refused because of another record.
 	 */
-	private static final int MOST_TIMES = 5;
+	private static final int MAX_ATTEMPTS = 5;
 
 	private final WriteWindow window;
 
@@ -65,9 +65,9 @@ public final class TopicMover implements Mover {
 	private final Gradient2Limit limit;
 
 	/** Filled by the producer's thread, emptied by the job's thread. */
-	private final ConcurrentLinkedQueue<Ended> ended = new ConcurrentLinkedQueue<>();
+	private final ConcurrentLinkedQueue<CompletedWrite> completedWrites = new ConcurrentLinkedQueue<>();
 
-	private final Map<String, Integer> partitions = new HashMap<>();
+	private final Map<String, Integer> partitionCounts = new HashMap<>();
 
 	private final Map<String, CopyTimestamps> timestamps = new HashMap<>();
 
@@ -84,18 +84,19 @@ public final class TopicMover implements Mover {
 
 	private final TimeSource time;
 
-	public TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, int most, TimeSource time) {
+	public TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, int maxInFlight,
+			TimeSource time) {
 		this.time = time;
 		this.window = new WriteWindow(this.time::nanoTime);
 		this.producers = producers;
 		this.target = target;
 		this.edit = edit;
 		this.limit = Gradient2Limit.newBuilder()
-			.initialLimit(most)
-			.minLimit(Math.min(LEAST_LIMIT, most))
-			.queueSize(Math.min(LEAST_LIMIT, most))
+			.initialLimit(maxInFlight)
+			.minLimit(Math.min(MIN_LIMIT, maxInFlight))
+			.queueSize(Math.min(MIN_LIMIT, maxInFlight))
 			.rttTolerance(TOLERANCE)
-			.maxConcurrency(most)
+			.maxConcurrency(maxInFlight)
 			.build();
 	}
 
@@ -105,7 +106,7 @@ public final class TopicMover implements Mover {
 	}
 
 	@Override
-	public boolean hasRoom() {
+	public boolean hasCapacity() {
 		// Repeated records need their own batch, or they might be refused again.
 		return this.repeats == 0 && this.failures.get() == 0 && this.window.maySend()
 				&& this.inFlight < this.limit.getLimit();
@@ -127,18 +128,18 @@ public final class TopicMover implements Mover {
 		return this.timestamps.computeIfAbsent(topicOf(letter), (topic) -> new CopyTimestamps(this.time));
 	}
 
-	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time) {
-		int before = this.inFlight++;
+	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int attempt) {
+		int inFlightBefore = this.inFlight++;
 		this.window.sent(RangeMemory.sizeOf(letter.record()));
-		this.repeats += (time > 1) ? 1 : 0;
+		this.repeats += (attempt > 1) ? 1 : 0;
 		long start = this.time.nanoTime();
 		// The producer may accept the record, throw, and still run the callback later.
 		AtomicBoolean isEnded = new AtomicBoolean();
 		Consumer<@Nullable Exception> end = (error) -> {
 			if (!isEnded.getAndSet(true)) {
 				this.failures.addAndGet((error != null) ? 1 : 0);
-				this.ended.add(
-						new Ended(letter, copy, compression, time, start, this.time.nanoTime() - start, before, error));
+				this.completedWrites.add(new CompletedWrite(letter, copy, compression, attempt, start,
+						this.time.nanoTime() - start, inFlightBefore, error));
 			}
 		};
 		try {
@@ -161,40 +162,41 @@ public final class TopicMover implements Mover {
 		if (origin == null || this.target.kind() != JobTarget.Kind.SOURCE) {
 			return null;
 		}
-		int count = this.partitions.computeIfAbsent(topicOf(letter),
+		int count = this.partitionCounts.computeIfAbsent(topicOf(letter),
 				(topic) -> this.producers.of(topic, Compression.CONFIGURED).partitionsFor(topic).size());
 		return (origin < count) ? origin : null;
 	}
 
 	@Override
 	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
-		Ended next = this.ended.poll();
+		CompletedWrite next = this.completedWrites.poll();
 		while (next != null) {
 			this.inFlight--;
 			this.failures.addAndGet((next.error() != null) ? -1 : 0);
 			this.window.answered(RangeMemory.sizeOf(next.letter().record()), next.error() == null);
-			this.repeats -= (next.time() > 1) ? 1 : 0;
-			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.before() + 1,
+			this.repeats -= (next.attempt() > 1) ? 1 : 0;
+			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.inFlightBefore() + 1,
 					next.error() != null);
 			Compression smaller = (next.error() != null) ? next.compression().after(next.error()) : null;
 			if (smaller != null) {
-				send(next.letter(), next.copy(), smaller, next.time() + 1);
+				send(next.letter(), next.copy(), smaller, next.attempt() + 1);
 			}
-			else if (next.error() instanceof InvalidTimestampException && next.time() < MOST_TIMES) {
+			else if (next.error() instanceof InvalidTimestampException && next.attempt() < MAX_ATTEMPTS) {
 				timestampsOf(next.letter()).refused();
-				send(next.letter(), copyOf(next.letter()), next.compression(), next.time() + 1);
+				send(next.letter(), copyOf(next.letter()), next.compression(), next.attempt() + 1);
 			}
-			else if (next.error() != null && isPassing(next.copy().topic(), next.error()) && next.time() < MOST_TIMES) {
-				send(next.letter(), next.copy(), next.compression(), next.time() + 1);
+			else if (next.error() != null && isTransient(next.copy().topic(), next.error())
+					&& next.attempt() < MAX_ATTEMPTS) {
+				send(next.letter(), next.copy(), next.compression(), next.attempt() + 1);
 			}
 			else {
 				sink.accept(next.letter(), (next.error() == null) ? MoveResult.DONE : MoveResult.failed(next.error()));
 			}
-			next = this.ended.poll();
+			next = this.completedWrites.poll();
 		}
 	}
 
-	private boolean isPassing(String topic, Exception error) {
+	private boolean isTransient(String topic, Exception error) {
 		return this.producers.failed(topic, error) || WriteErrors.isOfAnother(error)
 				|| error instanceof BufferExhaustedException;
 	}
@@ -214,8 +216,8 @@ public final class TopicMover implements Mover {
 		this.producers.reset();
 	}
 
-	private record Ended(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time,
-			long startNanos, long latencyNanos, int before, @Nullable Exception error) {
+	private record CompletedWrite(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression,
+			int attempt, long startNanos, long latencyNanos, int inFlightBefore, @Nullable Exception error) {
 
 	}
 

@@ -125,7 +125,7 @@ final class LetterLoop {
 			String obstacle = this.job.isPaused() ? "action resume" : this.mover.obstacle();
 			boolean more = obstacle == null && takeAll();
 			this.job.progress(this.feed.positions(), this.mover.inFlight(),
-					(obstacle != null) ? obstacle : this.mover.holdUp());
+					(obstacle != null) ? obstacle : this.mover.stallReason());
 			commitIfDue();
 			logIfDue();
 			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0;
@@ -212,7 +212,7 @@ final class LetterLoop {
 	}
 
 	private boolean mayMove() {
-		return this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasRoom()
+		return this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasCapacity()
 				&& (this.limiter == null || this.limiter.acquirePermission());
 	}
 
@@ -225,7 +225,7 @@ final class LetterLoop {
 					this.resolved.resolved(letter.partition(), letter.offset());
 					this.job.moved(result.end() == MoveResult.End.FAILED_AGAIN);
 				}
-				case LET_GO -> {
+				case RELEASED -> {
 					if (!this.finishing) {
 						this.job.failed(letter, "cancelled", "cancelled because the queue stopped");
 					}

@@ -30,7 +30,7 @@ public final class Merge {
 
 	/** Delivers the letters that have room. */
 	public void proceed() {
-		while (!this.letters.isEmpty() && this.redelivery.obstacle() == null && this.redelivery.hasRoom()) {
+		while (!this.letters.isEmpty() && this.redelivery.obstacle() == null && this.redelivery.hasCapacity()) {
 			ConsumerRecord<byte[], byte[]> letter = this.letters.remove();
 			this.open.put(this.redelivery.deliver(letter, Origin.of(letter, true).topic()), letter);
 		}
