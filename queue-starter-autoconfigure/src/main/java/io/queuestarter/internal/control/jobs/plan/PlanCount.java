@@ -50,7 +50,7 @@ final class PlanCount {
 
 	private long matched;
 
-	private long moves;
+	private long toMove;
 
 	/**
 	 * Letters that a purge of all could only mark as resolved, because letters of other
@@ -64,7 +64,7 @@ final class PlanCount {
 	 * Letters that a purge of all would delete before the dead-letter listener has
 	 * finished them.
 	 */
-	private long unseen;
+	private long unseenByListener;
 
 	PlanCount(JobRequest request, LetterSelector selector, Predicate<DeadLetter> awaitsListener) {
 		this.awaitsListener = awaitsListener;
@@ -79,7 +79,7 @@ final class PlanCount {
 
 	private void add(DeadLetter letter, boolean isResolved) {
 		boolean isKept = this.selector.keeps(letter);
-		this.unseen += (!isKept && this.awaitsListener.test(letter)) ? 1 : 0;
+		this.unseenByListener += (!isKept && this.awaitsListener.test(letter)) ? 1 : 0;
 		if (isResolved || !this.selector.selects(letter)) {
 			return;
 		}
@@ -88,8 +88,8 @@ final class PlanCount {
 		if (reason != null || this.selector.refusal(letter) != null) {
 			this.skipped.merge((reason != null) ? reason.tag() : "refused", 1L, Long::sum);
 		}
-		else if (this.moves < this.request.max()) {
-			this.moves++;
+		else if (this.toMove < this.request.max()) {
+			this.toMove++;
 			this.notDeleted += isKept ? 1 : 0;
 			this.old += this.selector.isOld(letter) ? 1 : 0;
 			this.reached.put(letter.partition(), letter.offset() + 1);
@@ -113,13 +113,14 @@ final class PlanCount {
 	 */
 	Plan plan(Map<String, String> obstacles) {
 		PlanEnds ends = new PlanEnds(
-				(this.moves == this.request.max()) ? OrderedCopy.of(this.reached) : this.pass.positions(),
+				(this.toMove == this.request.max()) ? OrderedCopy.of(this.reached) : this.pass.positions(),
 				this.pass.topics());
-		return new Plan(this.request.until(ends), this.matched, this.moves, this.notDeleted, this.pass.scanned(),
+		return new Plan(this.request.until(ends), this.matched, this.toMove, this.notDeleted, this.pass.scanned(),
 				this.pass.scanned() + this.pass.left(), this.pass.left() == 0, new TreeMap<>(this.perException),
 				new TreeMap<>(this.perTarget), this.old, this.request.filter().withUncompared(this.skipped),
-				(this.request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-this.moves, this.request.rate())) : null,
-				obstacles, this.unseen);
+				(this.request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-this.toMove, this.request.rate()))
+						: null,
+				obstacles, this.unseenByListener);
 	}
 
 }

@@ -27,7 +27,7 @@ public final class Planner {
 	 * How long a partial count is kept for the next request. This also limits the number
 	 * of partial counts, because it takes a whole search timeout to make one.
 	 */
-	private static final Duration PATIENCE = Duration.ofMinutes(5);
+	private static final Duration PARTIAL_COUNT_LIFETIME = Duration.ofMinutes(5);
 
 	private final Map<List<Object>, Unfinished> unfinished = new ConcurrentHashMap<>();
 
@@ -64,7 +64,7 @@ public final class Planner {
 		}
 		Plan plan = count.plan(obstacles);
 		if (!plan.complete() && request.edit() == null) {
-			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PATIENCE)));
+			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PARTIAL_COUNT_LIFETIME)));
 		}
 		return plan;
 	}
