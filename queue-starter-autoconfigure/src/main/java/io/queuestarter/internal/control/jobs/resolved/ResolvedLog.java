@@ -42,16 +42,16 @@ public final class ResolvedLog implements AutoCloseable {
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
 	/** How long commits may keep failing; longer than a coordinator failover takes. */
-	private static final Duration PATIENCE = Duration.ofMinutes(2);
+	private static final Duration MAX_FAILURE_TIME = Duration.ofMinutes(2);
 
 	private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
-	private static final Duration SAVE_LIMIT = Duration.ofSeconds(30);
+	private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(30);
 
-	private static final Duration POLL = Duration.ofMillis(50);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
 	/** This metadata length is enough for a commit that only refers to notes. */
-	private static final int LEAST_ROOM = 256;
+	private static final int MIN_METADATA_LENGTH = 256;
 
 	private final Consumer<byte[], byte[]> consumer;
 
@@ -66,7 +66,7 @@ public final class ResolvedLog implements AutoCloseable {
 	/**
 	 * Length of metadata that the broker is believed to accept.
 	 */
-	private int room = AckedSetCodec.MAX_LENGTH;
+	private int maxMetadataLength = AckedSetCodec.MAX_LENGTH;
 
 	private int unsaved;
 
@@ -136,21 +136,21 @@ public final class ResolvedLog implements AutoCloseable {
 		}
 		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
 		if (!succeeds(() -> collect(changes)) || changes.isEmpty() || !mayCommit()) {
-			changes.keySet().forEach((partition) -> of(partition).touch());
+			changes.keySet().forEach((partition) -> of(partition).markChanged());
 			return;
 		}
-		int saves = this.unsaved;
-		int tried = this.room;
+		int lettersInCommit = this.unsaved;
+		int triedLength = this.maxMetadataLength;
 		this.inFlight = true;
 		this.consumer.commitAsync(changes, (offsets, error) -> {
 			this.inFlight = false;
 			if (error == null) {
-				this.unsaved -= saves;
+				this.unsaved -= lettersInCommit;
 				this.failing = false;
 			}
 			else {
-				changes.keySet().forEach((partition) -> of(partition).touch());
-				if (!(isRetriable(error) || shortens(error, tried)) || hasFailedForLong()) {
+				changes.keySet().forEach((partition) -> of(partition).markChanged());
+				if (!(isRetriable(error) || shortenIfTooLarge(error, triedLength)) || hasFailedForLong()) {
 					this.fatal = new JobFailedException("Resolved offsets could not be committed: " + error, error);
 				}
 			}
@@ -164,7 +164,7 @@ public final class ResolvedLog implements AutoCloseable {
 			this.failing = true;
 			this.firstFailureNanos = now;
 		}
-		return now - this.firstFailureNanos > PATIENCE.toNanos();
+		return now - this.firstFailureNanos > MAX_FAILURE_TIME.toNanos();
 	}
 
 	/**
@@ -172,9 +172,9 @@ public final class ResolvedLog implements AutoCloseable {
 	 * quarter and returns true. The broker's limit cannot be read without a permission
 	 * for the cluster.
 	 */
-	private boolean shortens(Exception error, int tried) {
-		if (error instanceof OffsetMetadataTooLarge && tried > LEAST_ROOM) {
-			this.room = Math.min(this.room, tried / 4);
+	private boolean shortenIfTooLarge(Exception error, int triedLength) {
+		if (error instanceof OffsetMetadataTooLarge && triedLength > MIN_METADATA_LENGTH) {
+			this.maxMetadataLength = Math.min(this.maxMetadataLength, triedLength / 4);
 			return true;
 		}
 		return false;
@@ -191,14 +191,14 @@ public final class ResolvedLog implements AutoCloseable {
 	 * takes about as long as a commit.
 	 */
 	private boolean mayCommit() {
-		return this.time.nanoTime() - this.nextCheck < 0 || isChecked();
+		return this.time.nanoTime() - this.nextCheck < 0 || tryCheck();
 	}
 
 	/**
 	 * Runs the check now. Returns false if the broker does not respond; nothing is
 	 * committed then.
 	 */
-	private boolean isChecked() {
+	private boolean tryCheck() {
 		return succeeds(() -> {
 			this.check.run();
 			this.nextCheck = this.time.nanoTime() + CHECK_INTERVAL.toNanos();
@@ -235,13 +235,13 @@ public final class ResolvedLog implements AutoCloseable {
 	 * the records it polls.
 	 */
 	public void save() {
-		long limit = this.time.nanoTime() + SAVE_LIMIT.toNanos();
-		while (!isChecked() || !saveAll()) {
-			if (this.time.nanoTime() - limit > 0) {
-				throw new JobFailedException("Resolved offsets could not be committed within " + SAVE_LIMIT, null);
+		long deadlineNanos = this.time.nanoTime() + SAVE_TIMEOUT.toNanos();
+		while (!tryCheck() || !saveAll()) {
+			if (this.time.nanoTime() - deadlineNanos > 0) {
+				throw new JobFailedException("Resolved offsets could not be committed within " + SAVE_TIMEOUT, null);
 			}
 			this.consumer.pause(this.consumer.assignment());
-			this.consumer.poll(POLL);
+			this.consumer.poll(POLL_TIMEOUT);
 		}
 	}
 
@@ -250,9 +250,9 @@ public final class ResolvedLog implements AutoCloseable {
 	 * poll.
 	 */
 	private boolean saveAll() {
-		this.partitions.values().forEach(ResolvedOffsets::touch);
+		this.partitions.values().forEach(ResolvedOffsets::markChanged);
 		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
-		int tried = this.room;
+		int triedLength = this.maxMetadataLength;
 		if (!succeeds(() -> collect(changes))) {
 			return false;
 		}
@@ -262,7 +262,7 @@ public final class ResolvedLog implements AutoCloseable {
 			return true;
 		}
 		catch (KafkaException ex) {
-			if (isRetriable(ex) || shortens(ex, tried)) {
+			if (isRetriable(ex) || shortenIfTooLarge(ex, triedLength)) {
 				return false;
 			}
 			throw ex;
@@ -271,7 +271,7 @@ public final class ResolvedLog implements AutoCloseable {
 
 	private void collect(Map<TopicPartition, OffsetAndMetadata> changes) {
 		this.partitions.forEach((partition, resolved) -> {
-			OffsetAndMetadata change = resolved.changes(this.codec, this.room, (offsets) -> {
+			OffsetAndMetadata change = resolved.changes(this.codec, this.maxMetadataLength, (offsets) -> {
 				// In a topic that was created again, the note would hide other letters.
 				check();
 				return this.notes.write(partition, offsets);

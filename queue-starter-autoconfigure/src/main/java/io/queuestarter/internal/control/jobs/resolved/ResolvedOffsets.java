@@ -29,7 +29,7 @@ public final class ResolvedOffsets {
 	 * Readers must scan from the first note to the last. If more than this many other
 	 * records lie in between, all notes are written again at the end of the partition.
 	 */
-	private static final int MOST_BETWEEN = 2_000;
+	private static final int MAX_RECORDS_BETWEEN_NOTES = 2_000;
 
 	private final PartitionStamp stamp;
 
@@ -51,7 +51,7 @@ public final class ResolvedOffsets {
 	/**
 	 * Records between the first and the last note that this job did not write.
 	 */
-	private long between;
+	private long recordsBetweenNotes;
 
 	private boolean changed;
 
@@ -71,7 +71,7 @@ public final class ResolvedOffsets {
 		if (commit != null && commit.notes() != null && !listed.isEmpty()) {
 			this.noted = listed;
 			this.notes = commit.notes();
-			this.between = this.notes.size();
+			this.recordsBetweenNotes = this.notes.size();
 			listed = commit.listed().below(listed.last(listed.size() - 1) + 1);
 		}
 		for (int range = 0; range < listed.size(); range++) {
@@ -119,7 +119,7 @@ public final class ResolvedOffsets {
 	 * @param writer writes notes and returns where they are; called only if the metadata
 	 * would be too long
 	 */
-	@Nullable OffsetAndMetadata changes(AckedSetCodec codec, int room, Function<OffsetRanges, LogSpan> writer) {
+	@Nullable OffsetAndMetadata changes(AckedSetCodec codec, int maxMetadataLength, Function<OffsetRanges, LogSpan> writer) {
 		if (!this.changed) {
 			return null;
 		}
@@ -129,10 +129,12 @@ public final class ResolvedOffsets {
 		OffsetRanges.Builder builder = new OffsetRanges.Builder();
 		this.recent.forEach(builder::add);
 		OffsetRanges listed = builder.build();
-		OffsetAndMetadata commit = new ResolvedCommit(this.watermark, listed, this.notes, this.stamp).write(codec, room)
+		OffsetAndMetadata commit = new ResolvedCommit(this.watermark, listed, this.notes, this.stamp)
+			.write(codec, maxMetadataLength)
 			.orElseGet(() -> {
-				note(listed, writer);
-				return new ResolvedCommit(this.watermark, OffsetRanges.EMPTY, this.notes, this.stamp).write(codec, room)
+				moveToNotes(listed, writer);
+				return new ResolvedCommit(this.watermark, OffsetRanges.EMPTY, this.notes, this.stamp)
+					.write(codec, maxMetadataLength)
 					.orElseThrow();
 			});
 		this.changed = false;
@@ -140,18 +142,18 @@ public final class ResolvedOffsets {
 	}
 
 	/** Moves the listed offsets into notes. Changes nothing if a write fails. */
-	private void note(OffsetRanges listed, Function<OffsetRanges, LogSpan> writer) {
+	private void moveToNotes(OffsetRanges listed, Function<OffsetRanges, LogSpan> writer) {
 		OffsetRanges all = OffsetRanges.union(List.of(this.noted, listed));
 		LogSpan written = writer.apply(listed);
 		LogSpan earlier = this.notes;
-		long others = (earlier != null) ? this.between + written.start() - earlier.end() : 0;
-		if (others > MOST_BETWEEN) {
+		long others = (earlier != null) ? this.recordsBetweenNotes + written.start() - earlier.end() : 0;
+		if (others > MAX_RECORDS_BETWEEN_NOTES) {
 			written = writer.apply(all.between(this.watermark, Long.MAX_VALUE));
 			earlier = null;
 			others = 0;
 		}
 		this.notes = new LogSpan((earlier != null) ? earlier.start() : written.start(), written.end());
-		this.between = others;
+		this.recordsBetweenNotes = others;
 		this.noted = all;
 		this.recent.clear();
 	}
@@ -159,7 +161,7 @@ public final class ResolvedOffsets {
 	/**
 	 * Forces another commit, after one that failed or whose result is unknown.
 	 */
-	void touch() {
+	void markChanged() {
 		this.changed = true;
 	}
 
