@@ -84,7 +84,7 @@ final class PlanCount {
 			return;
 		}
 		this.matched++;
-		SkipReason reason = this.selector.reasonToStay(letter);
+		SkipReason reason = this.selector.skipReason(letter);
 		if (reason != null || this.selector.refusal(letter) != null) {
 			this.skipped.merge((reason != null) ? reason.tag() : "refused", 1L, Long::sum);
 		}

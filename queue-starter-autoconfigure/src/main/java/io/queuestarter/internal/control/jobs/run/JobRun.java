@@ -113,25 +113,24 @@ public final class JobRun implements Runnable {
 	private void work() {
 		checkTarget();
 		Collection<String> topics = topics();
-		JobGuard ownership = new JobGuard(this.job, group(), topics, this.cluster);
+		JobGuard guard = new JobGuard(this.job, group(), topics, this.cluster);
 		Map<String, Object> settings = JobLock.settings(group(), this.job.id(), this.instance,
 				this.job.created().toEpochMilli());
 		settings.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.queue.isolation().toString());
 		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster, settings)) {
 			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()),
-					ownership.lock());
-			if (!ownership.await(consumer)) {
+					guard.lock());
+			if (!guard.await(consumer)) {
 				return;
 			}
-			ownership.checkAll();
-			Map<TopicPartition, Long> begins = consumer.beginningOffsets(ownership.partitions());
-			try (ResolvedLog resolved = new ResolvedLog(this.source.only(topics), consumer, begins,
-					ownership::checkAll)) {
+			guard.checkAll();
+			Map<TopicPartition, Long> begins = consumer.beginningOffsets(guard.partitions());
+			try (ResolvedLog resolved = new ResolvedLog(this.source.only(topics), consumer, begins, guard::checkAll)) {
 				PrefixPurge purge = this.job.request().isPurgeOfAll() ? new PrefixPurge(this.cluster.topics()) : null;
 				if (purge != null) {
 					purge.check(begins.keySet());
 				}
-				Map<TopicPartition, Long> deletable = move(ownership, consumer, begins, resolved);
+				Map<TopicPartition, Long> deletable = move(guard, consumer, begins, resolved);
 				if (purge != null && !this.job.isCancelled()) {
 					resolved.check();
 					warnOfUnseen(begins, deletable);
@@ -194,7 +193,7 @@ public final class JobRun implements Runnable {
 	 * Moves or purges the selected dead letters. Returns the offsets below which a purge
 	 * of all may delete.
 	 */
-	private Map<TopicPartition, Long> move(JobGuard ownership, Consumer<byte[], byte[]> consumer,
+	private Map<TopicPartition, Long> move(JobGuard guard, Consumer<byte[], byte[]> consumer,
 			Map<TopicPartition, Long> begins, ResolvedLog resolved) {
 		Map<TopicPartition, Long> ends = this.job.request().bounds(begins, consumer.endOffsets(begins.keySet()));
 		// A purge of all reads from the start, because letters of other queues, which it
@@ -206,7 +205,7 @@ public final class JobRun implements Runnable {
 		LetterSelector selector = new LetterSelector(this.queue, this.job.request(), this.rules, this.source);
 		this.job.running(this.job.time().now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
-			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, selector,
+			LetterLoop loop = new LetterLoop(this.job, batch(), guard::check, feed, resolved, mover, selector,
 					JobJournal.of(this.job, this.queue.journal()));
 			try {
 				loop.run();
@@ -269,10 +268,10 @@ public final class JobRun implements Runnable {
 	 */
 	private int batch() {
 		JobRequest request = this.job.request();
-		int most = (request.action() == JobAction.PURGE) ? PURGE_BATCH
+		int max = (request.action() == JobAction.PURGE) ? PURGE_BATCH
 				: (request.action() == JobAction.MERGE && request.target().kind() == JobTarget.Kind.HANDLER) ? BATCH
 						: TOPIC_BATCH;
-		return (request.rate() > 0) ? Math.min(most, Math.max(1, request.rate())) : most;
+		return (request.rate() > 0) ? Math.min(max, Math.max(1, request.rate())) : max;
 	}
 
 }

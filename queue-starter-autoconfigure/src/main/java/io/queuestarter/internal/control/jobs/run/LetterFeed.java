@@ -30,18 +30,18 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 final class LetterFeed {
 
 	/** Polled records to buffer, over all partitions. */
-	private static final int AHEAD = 5_000;
+	private static final int MAX_BUFFERED_RECORDS = 5_000;
 
 	/**
 	 * Maximum size of the buffered records. The job's share of the heap may lower it.
 	 */
-	private static final long AHEAD_BYTES = 32L * 1024 * 1024;
+	private static final long MAX_BUFFERED_BYTES = 32L * 1024 * 1024;
 
 	private final Consumer<byte[], byte[]> consumer;
 
-	private final int ahead;
+	private final int maxRecordsPerPartition;
 
-	private final long aheadBytes;
+	private final long maxBytes;
 
 	/**
 	 * Whether to wait for the first record of each partition. A purge without a maximum
@@ -77,16 +77,17 @@ final class LetterFeed {
 	 * Partitions that were polled up to their end offset. Unlike {@link #exhausted}, this
 	 * excludes those that had nothing to read.
 	 */
-	private final Set<TopicPartition> read = new HashSet<>();
+	private final Set<TopicPartition> readToEnd = new HashSet<>();
 
 	LetterFeed(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends,
 			boolean isOrdered, long heapBytes) {
-		this.aheadBytes = Math.min(AHEAD_BYTES, heapBytes);
+		this.maxBytes = Math.min(MAX_BUFFERED_BYTES, heapBytes);
 		this.isOrdered = isOrdered;
 		this.consumer = consumer;
 		this.positions = new HashMap<>(starts);
 		this.ends = ends;
-		this.ahead = isOrdered ? Math.max(1, AHEAD / Math.max(1, starts.size())) : AHEAD;
+		this.maxRecordsPerPartition = isOrdered ? Math.max(1, MAX_BUFFERED_RECORDS / Math.max(1, starts.size()))
+				: MAX_BUFFERED_RECORDS;
 		starts.forEach((partition, start) -> {
 			this.polled.put(partition, new ArrayDeque<>());
 			if (start < ends.getOrDefault(partition, 0L)) {
@@ -107,14 +108,14 @@ final class LetterFeed {
 	/**
 	 * Polls partitions with few buffered records. Call it regularly, also without
 	 * fetching, to stay in the group.
-	 * @param consumes whether to fetch records
+	 * @param fetches whether to fetch records
 	 */
-	void poll(Duration timeout, boolean consumes) {
+	void poll(Duration timeout, boolean fetches) {
 		Set<TopicPartition> assigned = this.consumer.assignment();
 		List<TopicPartition> wanted = new ArrayList<>();
-		if (consumes && this.bytes < this.aheadBytes) {
+		if (fetches && this.bytes < this.maxBytes) {
 			this.polled.forEach((partition, waiting) -> {
-				if (waiting.size() < this.ahead && !this.exhausted.contains(partition)
+				if (waiting.size() < this.maxRecordsPerPartition && !this.exhausted.contains(partition)
 						&& assigned.contains(partition)) {
 					wanted.add(partition);
 				}
@@ -127,16 +128,16 @@ final class LetterFeed {
 		ConsumerRecords<byte[], byte[]> records = this.consumer.poll(timeout);
 		// Polls repeatedly, because one poll returns few records, and the steps around
 		// it take time for each partition.
-		for (int count = add(records); !records.isEmpty() && count < AHEAD / 2
-				&& this.bytes < this.aheadBytes; count += add(records)) {
+		for (int count = add(records); !records.isEmpty() && count < MAX_BUFFERED_RECORDS / 2
+				&& this.bytes < this.maxBytes; count += add(records)) {
 			records = this.consumer.poll(Duration.ZERO);
 		}
-		Set<TopicPartition> left = this.consumer.assignment();
+		Set<TopicPartition> stillAssigned = this.consumer.assignment();
 		for (TopicPartition partition : wanted) {
-			if (left.contains(partition)
+			if (stillAssigned.contains(partition)
 					&& this.consumer.position(partition) >= this.ends.getOrDefault(partition, 0L)) {
 				this.exhausted.add(partition);
-				this.read.add(partition);
+				this.readToEnd.add(partition);
 				this.awaited.remove(partition);
 			}
 		}
@@ -163,7 +164,7 @@ final class LetterFeed {
 	 * Returns the oldest record, or null if a partition must be polled first.
 	 */
 	@Nullable ConsumerRecord<byte[], byte[]> peek() {
-		return (this.isOrdered && !this.awaited.isEmpty() && this.bytes < this.aheadBytes) ? null : this.firsts.peek();
+		return (this.isOrdered && !this.awaited.isEmpty() && this.bytes < this.maxBytes) ? null : this.firsts.peek();
 	}
 
 	/**
@@ -192,7 +193,7 @@ final class LetterFeed {
 	 * @param sink receives the partition and the first and last of these offsets
 	 */
 	void forEachTail(TailSink sink) {
-		for (TopicPartition partition : this.read) {
+		for (TopicPartition partition : this.readToEnd) {
 			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
 			Long position = this.positions.get(partition);
 			long end = this.ends.getOrDefault(partition, 0L);

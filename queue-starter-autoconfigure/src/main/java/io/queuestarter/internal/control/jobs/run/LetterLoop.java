@@ -35,19 +35,19 @@ final class LetterLoop {
 	private static final Logger LOGGER = LoggerFactory.getLogger(LetterLoop.class);
 
 	/** The job fails after this many consecutive failures. */
-	private static final int MOST_FAILURES = 20;
+	private static final int MAX_FAILURES_IN_A_ROW = 20;
 
-	private static final Duration POLL = Duration.ofMillis(50);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
-	private static final Duration TAKE = Duration.ofSeconds(1);
+	private static final Duration MAX_TIME_BETWEEN_POLLS = Duration.ofSeconds(1);
 
-	private static final Duration BUSY_POLL = Duration.ofMillis(2);
+	private static final Duration BUSY_POLL_TIMEOUT = Duration.ofMillis(2);
 
 	private static final Duration COMMIT_INTERVAL = Duration.ofMillis(200);
 
 	private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
-	private static final Duration DRAIN = Duration.ofSeconds(10);
+	private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
 	private final Job job;
 
@@ -67,7 +67,7 @@ final class LetterLoop {
 
 	private final @Nullable RateLimiter limiter;
 
-	private long begun;
+	private long startedMoves;
 
 	private int failuresInARow;
 
@@ -129,12 +129,12 @@ final class LetterLoop {
 			commitIfDue();
 			logIfDue();
 			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0;
-			this.feed.poll(busy ? BUSY_POLL : POLL, !isDone());
+			this.feed.poll(busy ? BUSY_POLL_TIMEOUT : POLL_TIMEOUT, !isDone());
 		}
 	}
 
 	private boolean isDone() {
-		return this.feed.isExhausted() || this.begun >= this.job.request().max();
+		return this.feed.isExhausted() || this.startedMoves >= this.job.request().max();
 	}
 
 	/**
@@ -143,9 +143,9 @@ final class LetterLoop {
 	 * poll.
 	 */
 	private boolean takeAll() {
-		long limit = this.time.nanoTime() + TAKE.toNanos();
-		while (this.begun < this.job.request().max()) {
-			if (this.time.nanoTime() - limit > 0) {
+		long deadlineNanos = this.time.nanoTime() + MAX_TIME_BETWEEN_POLLS.toNanos();
+		while (this.startedMoves < this.job.request().max()) {
+			if (this.time.nanoTime() - deadlineNanos > 0) {
 				return true;
 			}
 			ConsumerRecord<byte[], byte[]> record = this.feed.peek();
@@ -167,7 +167,7 @@ final class LetterLoop {
 		DeadLetter letter = DeadLetter.of(record);
 		TopicPartition partition = letter.partition();
 		boolean matches = !this.resolved.of(partition).contains(record.offset()) && this.selector.selects(letter);
-		SkipReason reason = matches ? this.selector.reasonToStay(letter) : null;
+		SkipReason reason = matches ? this.selector.skipReason(letter) : null;
 		String refusal = (matches && reason == null) ? this.selector.refusal(letter) : null;
 		boolean moves = matches && reason == null && refusal == null;
 		if (moves && !mayMove()) {
@@ -193,7 +193,7 @@ final class LetterLoop {
 			this.job.failed(letter, refusal, refusal);
 		}
 		if (moves) {
-			this.begun++;
+			this.startedMoves++;
 			warnIfOld(letter);
 			this.journal.begins(letter);
 			this.mover.move(letter);
@@ -238,8 +238,8 @@ final class LetterLoop {
 
 	private void failed(DeadLetter letter, MoveResult result) {
 		this.job.failed(letter, name(result), String.valueOf(result.error()));
-		if (++this.failuresInARow >= MOST_FAILURES && !this.finishing) {
-			throw new JobFailedException(MOST_FAILURES
+		if (++this.failuresInARow >= MAX_FAILURES_IN_A_ROW && !this.finishing) {
+			throw new JobFailedException(MAX_FAILURES_IN_A_ROW
 					+ " dead letters in a row could not be moved; they stay. Last error: " + result.error(), null);
 		}
 	}
@@ -271,10 +271,10 @@ final class LetterLoop {
 	void finish() {
 		this.finishing = true;
 		this.mover.stop();
-		long limit = this.time.nanoTime() + DRAIN.toNanos();
+		long deadlineNanos = this.time.nanoTime() + DRAIN_TIMEOUT.toNanos();
 		collect();
-		while (this.mover.inFlight() > 0 && this.time.nanoTime() - limit < 0) {
-			this.feed.poll(BUSY_POLL, false);
+		while (this.mover.inFlight() > 0 && this.time.nanoTime() - deadlineNanos < 0) {
+			this.feed.poll(BUSY_POLL_TIMEOUT, false);
 			collect();
 		}
 		this.mover.close();

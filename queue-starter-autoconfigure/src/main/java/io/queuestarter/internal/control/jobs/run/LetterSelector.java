@@ -45,14 +45,14 @@ public final class LetterSelector {
 	private final LetterSource source;
 
 	/** Dead-letter topics that another queue of this instance also uses. */
-	private final Set<String> shared;
+	private final Set<String> sharedTopics;
 
 	/**
 	 * For a purge of all, the first record of each partition that another queue may need.
 	 */
 	private final Map<TopicPartition, Long> firstKept = new HashMap<>();
 
-	private final Map<String, Boolean> existing = new HashMap<>();
+	private final Map<String, Boolean> existsByTopic = new HashMap<>();
 
 	public LetterSelector(Queue queue, JobRequest request, MergeRules rules, LetterSource source) {
 		this.queue = queue;
@@ -60,7 +60,7 @@ public final class LetterSelector {
 		this.rules = rules;
 		this.deletes = request.isPurgeOfAll();
 		this.source = source;
-		this.shared = QueueControl.of(queue).sharedDeadLetterTopics();
+		this.sharedTopics = QueueControl.of(queue).sharedDeadLetterTopics();
 	}
 
 	/**
@@ -77,7 +77,7 @@ public final class LetterSelector {
 	 */
 	public boolean keeps(DeadLetter letter) {
 		if (this.deletes && (!this.source.mayDelete(letter)
-				|| (letter.group() == null && this.shared.contains(letter.record().topic())))) {
+				|| (letter.group() == null && this.sharedTopics.contains(letter.record().topic())))) {
 			this.firstKept.putIfAbsent(letter.partition(), letter.offset());
 		}
 		return this.firstKept.containsKey(letter.partition());
@@ -113,7 +113,7 @@ public final class LetterSelector {
 	}
 
 	/** Why a dead letter must be skipped, or {@code null} if it need not be. */
-	public @Nullable SkipReason reasonToStay(DeadLetter letter) {
+	public @Nullable SkipReason skipReason(DeadLetter letter) {
 		if (!CopyFormat.isReadable(letter.record()) && !this.deletes) {
 			return SkipReason.UNREADABLE;
 		}
@@ -127,7 +127,8 @@ public final class LetterSelector {
 		if (!edited && DeadLetterHeaders.isStub(letter.record())) {
 			return SkipReason.NO_VALUE;
 		}
-		return (this.request.target().kind() == JobTarget.Kind.TOPIC) ? null : skipsOrigin(letter.originTopic());
+		return (this.request.target().kind() == JobTarget.Kind.TOPIC) ? null
+				: skipReasonForOrigin(letter.originTopic());
 	}
 
 	/**
@@ -148,14 +149,14 @@ public final class LetterSelector {
 		return this.rules.warnAge();
 	}
 
-	private @Nullable SkipReason skipsOrigin(@Nullable String origin) {
+	private @Nullable SkipReason skipReasonForOrigin(@Nullable String origin) {
 		if (origin == null) {
 			return SkipReason.NO_ORIGIN;
 		}
 		if (!this.queue.topics().isSource(origin) && !this.queue.topics().consumes(origin)) {
 			return SkipReason.FOREIGN_ORIGIN;
 		}
-		if (this.request.target().kind() == JobTarget.Kind.SOURCE && !this.existing.computeIfAbsent(origin,
+		if (this.request.target().kind() == JobTarget.Kind.SOURCE && !this.existsByTopic.computeIfAbsent(origin,
 				(topic) -> this.source.cluster().topics().state(topic).exists())) {
 			return SkipReason.VANISHED_ORIGIN;
 		}
