@@ -32,7 +32,7 @@ public final class CommitRenewal implements AutoCloseable {
 
 	private static final String CHECK = "renewal";
 
-	private final Map<Queue, ResolvedGroupMember> keepers = new ConcurrentHashMap<>();
+	private final Map<Queue, ResolvedGroupMember> members = new ConcurrentHashMap<>();
 
 	private final String instance;
 
@@ -49,23 +49,24 @@ public final class CommitRenewal implements AutoCloseable {
 	 * for the broker.
 	 */
 	public Runnable add(Queue queue) {
-		ResolvedGroupMember keeper = this.keepers.computeIfAbsent(queue,
+		ResolvedGroupMember member = this.members.computeIfAbsent(queue,
 				(added) -> new ResolvedGroupMember(queue, this.instance));
-		return () -> renew(queue, keeper);
+		return () -> renew(queue, member);
 	}
 
 	/** Ends the renewals of a removed queue. */
 	public void remove(Queue queue) {
-		ResolvedGroupMember keeper = this.keepers.remove(queue);
-		if (keeper != null) {
-			keeper.close();
+		ResolvedGroupMember member = this.members.remove(queue);
+		if (member != null) {
+			member.close();
 		}
 	}
 
-	private static void renew(Queue queue, ResolvedGroupMember keeper) {
-		RuntimeException commands = failureOf(queue, QueueControl.of(queue)::renewCommits);
-		RuntimeException letters = queue.topics().writesDeadLetters() ? failureOf(queue, keeper::keep) : null;
-		RuntimeException failure = (commands != null) ? commands : letters;
+	private static void renew(Queue queue, ResolvedGroupMember member) {
+		RuntimeException commitFailure = failureOf(queue, QueueControl.of(queue)::renewCommits);
+		RuntimeException memberFailure = queue.topics().writesDeadLetters() ? failureOf(queue, member::joinIfNeeded)
+				: null;
+		RuntimeException failure = (commitFailure != null) ? commitFailure : memberFailure;
 		if (failure != null) {
 			queue.findings()
 				.reportFailedCheck(CHECK,
@@ -96,8 +97,8 @@ public final class CommitRenewal implements AutoCloseable {
 
 	@Override
 	public void close() {
-		this.keepers.values().forEach(ResolvedGroupMember::close);
-		this.keepers.values().forEach(ResolvedGroupMember::awaitClosed);
+		this.members.values().forEach(ResolvedGroupMember::close);
+		this.members.values().forEach(ResolvedGroupMember::awaitClosed);
 	}
 
 }

@@ -37,9 +37,9 @@ import io.queuestarter.internal.engine.queue.Queue;
  */
 public final class ResolvedGroupMember {
 
-	private static final Duration POLL = Duration.ofMillis(200);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
-	private static final Duration LEAVE = Duration.ofSeconds(5);
+	private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
 
 	private final Queue queue;
 
@@ -51,7 +51,7 @@ public final class ResolvedGroupMember {
 	@GuardedBy("this")
 	private boolean isClosed;
 
-	/** Only the thread that calls {@link #keep()} uses it. */
+	/** Only the thread that calls {@link #joinIfNeeded()} uses it. */
 	private boolean hadNoCommits;
 
 	ResolvedGroupMember(Queue queue, String instance) {
@@ -64,7 +64,7 @@ public final class ResolvedGroupMember {
 	 * @throws KafkaException if the previous member has failed; the next call starts a
 	 * new member
 	 */
-	void keep() {
+	void joinIfNeeded() {
 		if (this.hadNoCommits && QueueControl.of(this.queue).idle().skips("keeper")) {
 			return;
 		}
@@ -139,7 +139,7 @@ public final class ResolvedGroupMember {
 		}
 	}
 
-	private record Idle(Consumer<?, ?> consumer) implements ConsumerRebalanceListener {
+	private record PauseOnAssignment(Consumer<?, ?> consumer) implements ConsumerRebalanceListener {
 
 		@Override
 		public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
@@ -170,18 +170,18 @@ public final class ResolvedGroupMember {
 		Member(KafkaCluster cluster, String group, Set<String> topics) {
 			this.cluster = cluster;
 			this.topics = topics;
-			this.thread = cluster.threads().create("queue-keeper-" + group, () -> stay(group));
+			this.thread = cluster.threads().create("queue-keeper-" + group, () -> pollUntilStopped(group));
 		}
 
-		private void stay(String group) {
+		private void pollUntilStopped(String group) {
 			// The queue makes the client id unique.
 			Map<String, Object> settings = JobLock.settings(group, JobLock.KEEPER,
 					ResolvedGroupMember.this.instance + "/" + ResolvedGroupMember.this.queue.id(), 0);
 			settings.put(OldestJobAssignor.JOB, OldestJobAssignor.NO_JOB);
 			try (Consumer<byte[], byte[]> consumer = this.cluster.newConsumer(settings)) {
-				consumer.subscribe(this.topics, new Idle(consumer));
+				consumer.subscribe(this.topics, new PauseOnAssignment(consumer));
 				while (this.isWanted) {
-					consumer.poll(POLL);
+					consumer.poll(POLL_TIMEOUT);
 				}
 			}
 			catch (KafkaException ex) {
@@ -192,7 +192,7 @@ public final class ResolvedGroupMember {
 
 		private void awaitEnd() {
 			try {
-				this.thread.join(LEAVE.toMillis());
+				this.thread.join(LEAVE_TIMEOUT.toMillis());
 			}
 			catch (InterruptedException ex) {
 				Thread.currentThread().interrupt();

@@ -34,14 +34,14 @@ class ResolvedGroupMemberTests {
 			app.bean(CommitRenewal.class).close();
 			ResolvedGroupMember first = new ResolvedGroupMember(app.queue(Charges.ID), "first");
 			ResolvedGroupMember second = new ResolvedGroupMember(app.queue(Charges.ID), "second");
-			second.keep();
+			second.joinIfNeeded();
 			DeadLetter.awaitOne(topic);
 			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isOne();
 			QueueApp.eventually().until(() -> members.get().isEmpty());
 
-			first.keep();
+			first.joinIfNeeded();
 			QueueApp.eventually().until(() -> members.get().size() == 1);
-			second.keep();
+			second.joinIfNeeded();
 			Charges.repair(app);
 
 			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isOne();
