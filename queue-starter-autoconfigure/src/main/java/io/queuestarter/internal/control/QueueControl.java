@@ -60,9 +60,9 @@ public final class QueueControl implements QueueEvents {
 
 		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
 		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics());
-		this.placeSidePartitions = new RecurringTask(placement::look, queue::isClosed);
+		this.placeSidePartitions = new RecurringTask(placement::refresh, queue::isClosed);
 		this.topicMonitor = new TopicMonitor(queue, catalog, () -> {
-			if (placement.surveyed()) {
+			if (placement.markSurveyed()) {
 				this.placeSidePartitions.wake();
 			}
 		});

@@ -71,10 +71,10 @@ final class FormerTopicSearch {
 		Set<String> candidates = new HashSet<>(this.committed);
 		NavigableSet<String> names = this.catalog.names(this.cluster);
 		for (String source : sources) {
-			for (String start : List.of(source + "-", source + ".", source + "_")) {
-				for (String name : names.subSet(start, start + Character.MAX_VALUE)) {
+			for (String prefix : List.of(source + "-", source + ".", source + "_")) {
+				for (String name : names.subSet(prefix, prefix + Character.MAX_VALUE)) {
 					candidates.add(name);
-					note(source, name);
+					classifyName(source, name);
 				}
 			}
 			this.queue.settings()
@@ -88,7 +88,7 @@ final class FormerTopicSearch {
 		candidates.removeIf((name) -> isCurrent(name, names));
 		// Empty topics are dropped if only their records could show that they belong to
 		// the queue.
-		this.catalog.emptyAmong(this.cluster, candidates.stream().filter((name) -> !isLikely(name)).toList())
+		this.catalog.emptyAmong(this.cluster, candidates.stream().filter((name) -> !isLikelyOwn(name)).toList())
 			.forEach(candidates::remove);
 		if (!this.named.containsAll(candidates)) {
 			// Another listener of the group must keep its topic, whatever that holds.
@@ -113,19 +113,19 @@ final class FormerTopicSearch {
 		return existing.contains(source) && this.queue.topics().sideTopics().allFor(source).anyMatch(topic::equals);
 	}
 
-	private void note(String source, String name) {
-		Matcher usual = WriterLabel.SIDE_SUFFIX.matcher(name.substring(source.length()));
-		if (usual.matches()) {
+	private void classifyName(String source, String name) {
+		Matcher defaultName = WriterLabel.SIDE_SUFFIX.matcher(name.substring(source.length()));
+		if (defaultName.matches()) {
 			this.named.add(name);
-			if (usual.group(1).equals(QueueSettings.topicName("{id}", this.queue.id()))
-					&& usual.group(2).matches("retry-[0-9]+|park")) {
+			if (defaultName.group(1).equals(QueueSettings.topicName("{id}", this.queue.id()))
+					&& defaultName.group(2).matches("retry-[0-9]+|park")) {
 				this.retired.put(name, source);
 			}
 		}
 	}
 
 	/** Whether name and commits alone suggest that a candidate belongs to the queue. */
-	boolean isLikely(String topic) {
+	boolean isLikelyOwn(String topic) {
 		return this.retired.containsKey(topic) || (this.named.contains(topic) && this.committed.contains(topic));
 	}
 
@@ -148,7 +148,7 @@ final class FormerTopicSearch {
 		Optional<TopicSample.Copy> own = sample.copies().stream().filter(isOwn).findAny();
 		// Groups may share a topic, and the sample may have missed the records of this
 		// group.
-		if (own.isEmpty() && isLikely(topic.name())
+		if (own.isEmpty() && isLikelyOwn(topic.name())
 				&& sample.copies().stream().anyMatch((copy) -> this.queue.topics().consumes(copy.source()))) {
 			own = TopicSample.findUncommitted(this.cluster, topic, this.commits, isOwn);
 		}

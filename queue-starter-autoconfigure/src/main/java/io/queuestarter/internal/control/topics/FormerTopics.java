@@ -40,13 +40,13 @@ final class FormerTopics {
 	 * instance that left the group may have left a topic behind, which the brokers list
 	 * only a little later.
 	 */
-	private static final long EAGER_NANOS = TimeUnit.MINUTES.toNanos(1);
+	private static final long EAGER_SEARCH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	/**
 	 * Time between searches otherwise. It is long, because a search lists all topics of
 	 * the cluster.
 	 */
-	private static final long SEARCH_NANOS = TimeUnit.MINUTES.toNanos(5);
+	private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 
 	private static final String NOT_READ = "records that wait in topics of an earlier version or id are not processed";
 
@@ -68,10 +68,10 @@ final class FormerTopics {
 	private final Set<String> empty = new HashSet<>();
 
 	/** The last result of {@link RemovedSources}. */
-	private List<Finding> removed = List.of();
+	private List<Finding> removedSourceFindings = List.of();
 
 	/** Volatile; when a search was last requested. */
-	private volatile long doubtedNanos;
+	private volatile long searchRequestedNanos;
 
 	private long searchedNanos;
 
@@ -79,8 +79,8 @@ final class FormerTopics {
 
 	FormerTopics(Queue queue, QueueTopics topics, TopicCatalog catalog) {
 		this.time = queue.time();
-		this.doubtedNanos = this.time.nanoTime();
-		this.searchedNanos = this.time.nanoTime() - SEARCH_NANOS;
+		this.searchRequestedNanos = this.time.nanoTime();
+		this.searchedNanos = this.time.nanoTime() - SEARCH_INTERVAL_NANOS;
 		this.queue = queue;
 		this.topics = topics;
 		this.catalog = catalog;
@@ -88,7 +88,7 @@ final class FormerTopics {
 
 	/** Makes the checks of the next minute search for more former topics. */
 	void searchSoon() {
-		this.doubtedNanos = this.time.nanoTime();
+		this.searchRequestedNanos = this.time.nanoTime();
 	}
 
 	boolean isDraining() {
@@ -103,11 +103,12 @@ final class FormerTopics {
 	 * @return findings on topics that can be deleted, could not be checked, or belong to
 	 * a removed source
 	 */
-	List<Finding> look(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
+	List<Finding> check(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
 		long now = this.time.nanoTime();
 		FormerTopicSearch search = new FormerTopicSearch(this.queue, this.catalog, commits);
 		Set<String> names = new HashSet<>(this.found.keySet());
-		boolean searches = now - this.doubtedNanos < EAGER_NANOS || now - this.searchedNanos >= SEARCH_NANOS;
+		boolean searches = now - this.searchRequestedNanos < EAGER_SEARCH_NANOS
+				|| now - this.searchedNanos >= SEARCH_INTERVAL_NANOS;
 		if (searches) {
 			names.addAll(search.candidates(this.topics.sources()));
 		}
@@ -128,17 +129,17 @@ final class FormerTopics {
 						"records may wait in this topic; the queue keeps trying. " + ex.getMessage()));
 			}
 		}
-		if (searches || !this.removed.isEmpty()) {
-			this.removed = findRemoved(commits);
+		if (searches || !this.removedSourceFindings.isEmpty()) {
+			this.removedSourceFindings = findRemoved(commits);
 		}
-		findings.addAll(this.removed);
+		findings.addAll(this.removedSourceFindings);
 		this.searchedNanos = searches ? now : this.searchedNanos;
 		return findings;
 	}
 
 	private List<Finding> findRemoved(Map<TopicPartition, OffsetAndMetadata> commits) {
 		try {
-			return new RemovedSources(this.queue, this.catalog, commits, this.removed).find();
+			return new RemovedSources(this.queue, this.catalog, commits, this.removedSourceFindings).find();
 		}
 		catch (QueueException ex) {
 			return List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(),
@@ -160,7 +161,7 @@ final class FormerTopics {
 		if (role != null) {
 			this.topics.sideTopics().former(name, role, false);
 		}
-		if ((topic.isDenied() || topic.exists()) && (this.draining.contains(name) || search.isLikely(name))) {
+		if ((topic.isDenied() || topic.exists()) && (this.draining.contains(name) || search.isLikelyOwn(name))) {
 			grants.needed(topic, AclOperation.READ, NOT_READ);
 			searchSoon();
 		}

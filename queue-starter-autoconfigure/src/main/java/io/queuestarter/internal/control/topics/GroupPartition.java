@@ -35,17 +35,18 @@ public record GroupPartition(String topic, int partition, @Nullable String reade
 
 	/**
 	 * Asks the broker how far a group has read its partitions, and who reads them.
-	 * @param places for each side and schedule partition, the source partition whose
-	 * owner reads it
+	 * @param sourceBySidePartition for each side and schedule partition, the source
+	 * partition whose owner reads it
 	 * @return all existing partitions that are assigned or have a committed offset
 	 */
 	public static List<GroupPartition> all(KafkaCluster cluster, String group,
-			Map<TopicPartition, TopicPartition> places) {
+			Map<TopicPartition, TopicPartition> sourceBySidePartition) {
 		Map<TopicPartition, MemberDescription> readers = new HashMap<>();
 		cluster.groups()
 			.members(group)
 			.forEach((member) -> member.assignment().topicPartitions().forEach((read) -> readers.put(read, member)));
-		places.forEach((partition, source) -> readers.computeIfAbsent(partition, (key) -> readers.get(source)));
+		sourceBySidePartition
+			.forEach((partition, source) -> readers.computeIfAbsent(partition, (key) -> readers.get(source)));
 		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().commits(group);
 		Set<String> topics = Stream.of(readers, commits)
 			.flatMap((known) -> known.keySet().stream())

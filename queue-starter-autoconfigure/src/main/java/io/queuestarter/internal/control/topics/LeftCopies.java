@@ -24,9 +24,9 @@ final class LeftCopies {
 
 	private static final String CHECK = "left copies";
 
-	private static final long LEAST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(25);
+	private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(25);
 
-	private static final int PAUSE_FACTOR = 5;
+	private static final int INTERVAL_FACTOR = 5;
 
 	private final Queue queue;
 
@@ -58,7 +58,7 @@ final class LeftCopies {
 	/**
 	 * Runs both checks if they are due, and reports their findings. Waits for the broker.
 	 */
-	void lookIfDue() {
+	void checkIfDue() {
 		long start = this.queue.time().nanoTime();
 		if (!this.isUrgent.getAndSet(false) && start - this.nextNanos < 0) {
 			return;
@@ -67,7 +67,7 @@ final class LeftCopies {
 		try {
 			this.queue.findings()
 				.report(CHECK, Stream.concat(this.resets.find().stream(), this.groups.find().stream()).toList());
-			this.nextNanos += Math.max(LEAST_PAUSE_NANOS, PAUSE_FACTOR * (this.queue.time().nanoTime() - start));
+			this.nextNanos += Math.max(MIN_INTERVAL_NANOS, INTERVAL_FACTOR * (this.queue.time().nanoTime() - start));
 			this.hasFailed = false;
 		}
 		catch (QueueException ex) {

@@ -44,22 +44,22 @@ public final class LogBoundsReader {
 	 * Updates the log bounds of all partitions assigned to this instance. Values that the
 	 * broker does not return stay unknown until the next call.
 	 */
-	public static void look(Collection<Queue> queues) {
-		queues.stream().collect(Collectors.groupingBy(Queue::cluster)).forEach(LogBoundsReader::look);
+	public static void refresh(Collection<Queue> queues) {
+		queues.stream().collect(Collectors.groupingBy(Queue::cluster)).forEach(LogBoundsReader::refresh);
 	}
 
 	/**
 	 * Reads the ends of the partitions that are not fetched, so that their lag still
 	 * grows. Waits for the broker.
 	 */
-	public static void lookAtPaused(KafkaCluster cluster, Collection<Queue> queues) {
+	public static void refreshPausedEnds(KafkaCluster cluster, Collection<Queue> queues) {
 		for (IsolationLevel isolation : IsolationLevel.values()) {
-			lookAtPaused(cluster, isolation,
+			refreshPausedEnds(cluster, isolation,
 					queues.stream().filter((queue) -> queue.isolation() == isolation).toList());
 		}
 	}
 
-	private static void lookAtPaused(KafkaCluster cluster, IsolationLevel isolation, List<Queue> queues) {
+	private static void refreshPausedEnds(KafkaCluster cluster, IsolationLevel isolation, List<Queue> queues) {
 		List<TopicPartition> paused = queues.stream()
 			.flatMap((queue) -> queue.partitions().stream())
 			.filter((view) -> view.paused() || view.held() || view.delayedUntil() != null)
@@ -73,14 +73,14 @@ public final class LogBoundsReader {
 		queues.forEach((queue) -> queue.ends(ends));
 	}
 
-	private static void look(KafkaCluster cluster, List<Queue> queues) {
+	private static void refresh(KafkaCluster cluster, List<Queue> queues) {
 		Set<TopicPartition> partitions = new HashSet<>();
 		queues.forEach((queue) -> queue.partitions().forEach((view) -> partitions.add(view.partition())));
 		if (partitions.isEmpty()) {
 			return;
 		}
 		try {
-			Map<TopicPartition, LogBounds> bounds = ask(cluster.topics().withDenialBackoff(), partitions);
+			Map<TopicPartition, LogBounds> bounds = readBounds(cluster.topics().withDenialBackoff(), partitions);
 			queues.forEach((queue) -> queue.logs(bounds));
 		}
 		catch (ClusterException ex) {
@@ -89,7 +89,7 @@ public final class LogBoundsReader {
 		}
 	}
 
-	private static Map<TopicPartition, LogBounds> ask(TopicAdmin topics, Set<TopicPartition> assigned) {
+	private static Map<TopicPartition, LogBounds> readBounds(TopicAdmin topics, Set<TopicPartition> assigned) {
 		Collection<TopicState> states = topics.states(assigned.stream().map(TopicPartition::topic).toList()).values();
 		Map<String, Config> configs = topics.configs(states);
 		List<TopicPartition> partitions = states.stream()

@@ -21,7 +21,7 @@ import io.queuestarter.internal.base.cluster.TopicState;
 final class MissingGrants {
 
 	/** Keeps the message readable if a pattern matches many topics. */
-	private static final int MOST_COMMANDS = 30;
+	private static final int MAX_COMMANDS = 30;
 
 	private final Set<String> consequences = new LinkedHashSet<>();
 
@@ -69,10 +69,10 @@ final class MissingGrants {
 		}
 		String commands = this.grants.entrySet()
 			.stream()
-			.limit(MOST_COMMANDS)
+			.limit(MAX_COMMANDS)
 			.map((grant) -> scripts.grant(grant.getKey().type(), grant.getKey().name(), grant.getValue()))
 			.collect(Collectors.joining("\n"));
-		int more = this.grants.size() - MOST_COMMANDS;
+		int more = this.grants.size() - MAX_COMMANDS;
 		return "permissions are missing, so\n- " + String.join("\n- ", this.consequences)
 				+ "\nA grant needs no restart. For a topic or group that does not exist yet, it can take ten minutes."
 				+ "\nTo grant them, set PRINCIPAL to this application's user, such as User:billing, and run:\n"

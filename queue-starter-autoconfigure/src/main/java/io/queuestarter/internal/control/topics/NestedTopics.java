@@ -42,7 +42,7 @@ final class NestedTopics {
 	private static final Logger LOGGER = LoggerFactory.getLogger(NestedTopics.class);
 
 	/** The finding lists the rest once these are deleted. */
-	private static final int MOST_LISTED = 100;
+	private static final int MAX_LISTED = 100;
 
 	private final Queue queue;
 
@@ -57,7 +57,7 @@ final class NestedTopics {
 	 * Returns a finding with the nested topics that can be deleted, if there are any.
 	 * Waits for the broker.
 	 */
-	Optional<Finding> look() {
+	Optional<Finding> findDeletable() {
 		if (!this.queue.topics().hasPattern() || !this.queue.topics().creates()) {
 			return Optional.empty();
 		}
@@ -92,7 +92,7 @@ final class NestedTopics {
 			.filter(topics::consumes)
 			.filter(topics::mayBeOfNeighbour)
 			.flatMap((source) -> drainedOf(source, names, (name) -> isDrained(name, commits)))
-			.limit(MOST_LISTED)
+			.limit(MAX_LISTED)
 			.sorted()
 			.toList();
 	}

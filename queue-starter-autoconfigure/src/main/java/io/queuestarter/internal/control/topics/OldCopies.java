@@ -57,7 +57,7 @@ public final class OldCopies {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(OldCopies.class);
 
-	private static final Duration LEAST_TIME = Duration.ofSeconds(1);
+	private static final Duration MIN_SCAN_TIME = Duration.ofSeconds(1);
 
 	/**
 	 * A scheduled copy that was due this long before the last write to its topic counts
@@ -65,7 +65,7 @@ public final class OldCopies {
 	 */
 	private static final long LATE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-	private static final int MOST_RECORDS = 100_000;
+	private static final int MAX_RECORDS = 100_000;
 
 	/**
 	 * Orders the copies of one record. With equal timestamps, the copy in the partition
@@ -110,21 +110,22 @@ public final class OldCopies {
 	 * Waits for the broker.
 	 */
 	public static List<SkippedCopies> find(Queue queue, Set<String> sources) {
-		SideTopics names = queue.topics().sideTopics();
+		SideTopics sideTopics = queue.topics().sideTopics();
 		List<TopicState> topics = new ArrayList<>(CopyScanner.filledTopics(queue, withoutCommits(queue, sources)));
 		if (topics.isEmpty()) {
 			return List.of();
 		}
 		// Schedule topics are read first, because a finished copy in the side topic is
 		// noted only if an earlier copy of its record is known.
-		topics.sort(Comparator.comparing((topic) -> !names.keepsTime(topic.name())));
+		topics.sort(Comparator.comparing((topic) -> !sideTopics.keepsTime(topic.name())));
 		Map<String, OldCopies> bySource = new TreeMap<>();
 		// The consumer does not poll meanwhile, and startup has checked that it may pause
 		// for this long.
-		Duration limit = Collections.max(List.of(queue.settings().properties().shutdown().drainTimeout(), LEAST_TIME));
+		Duration limit = Collections
+			.max(List.of(queue.settings().properties().shutdown().drainTimeout(), MIN_SCAN_TIME));
 		try (CopyScanner scanner = new CopyScanner(queue.cluster(), limit)) {
 			topics.forEach((topic) -> bySource
-				.computeIfAbsent(names.role(topic.name()).source(), (source) -> new OldCopies(queue))
+				.computeIfAbsent(sideTopics.role(topic.name()).source(), (source) -> new OldCopies(queue))
 				.read(scanner, topic));
 		}
 		// Another member may have begun meanwhile, and written new copies.
@@ -147,10 +148,10 @@ public final class OldCopies {
 	}
 
 	private void read(CopyScanner scanner, TopicState topic) {
-		boolean keepsTime = this.queue.topics().sideTopics().keepsTime(topic.name());
-		long finishedUntil = keepsTime ? Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS
-				: Math.min(this.nowMillis, provenMillis(topic));
-		scanner.read(topic, this.queue.group(), Map.of(), (record) -> note(record, keepsTime, finishedUntil))
+		boolean isScheduleTopic = this.queue.topics().sideTopics().keepsTime(topic.name());
+		long finishedUntil = isScheduleTopic ? Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS
+				: Math.min(this.nowMillis, certainlyPastMillis(topic));
+		scanner.read(topic, this.queue.group(), Map.of(), (record) -> note(record, isScheduleTopic, finishedUntil))
 			.forEach(this.ends::putIfAbsent);
 		this.isComplete &= scanner.isComplete();
 	}
@@ -161,7 +162,7 @@ public final class OldCopies {
 	 * without reports, about the time of the last copy. A margin is added to the latter,
 	 * because scheduled records reach the side topic shortly before they are due.
 	 */
-	private long provenMillis(TopicState side) {
+	private long certainlyPastMillis(TopicState side) {
 		return this.lastReport.map(Instant::toEpochMilli).orElseGet(() -> lastWriteMillis(side) + Schedule.NEAR_MILLIS);
 	}
 
@@ -173,12 +174,12 @@ public final class OldCopies {
 			.orElse(this.nowMillis);
 	}
 
-	private void note(ConsumerRecord<byte[], byte[]> record, boolean keepsTime, long finishedUntil) {
+	private void note(ConsumerRecord<byte[], byte[]> record, boolean isScheduleTopic, long finishedUntil) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
 		Wait wait = new Wait(Origin.written(record), HeaderHistory.number(record, HeaderHistory.MERGES),
 				HeaderHistory.number(record, HeaderHistory.ATTEMPTS));
 		boolean mayRun = Schedule.dueMillis(record, this.queue.time()) > finishedUntil || !isKnown(record);
-		if (mayRun && this.latest.size() >= MOST_RECORDS && !this.latest.containsKey(wait)) {
+		if (mayRun && this.latest.size() >= MAX_RECORDS && !this.latest.containsKey(wait)) {
 			this.ends.putIfAbsent(partition, record.offset());
 			this.isComplete = false;
 		}
@@ -189,7 +190,7 @@ public final class OldCopies {
 		if (mayRun || this.latest.containsKey(wait)) {
 			this.latest.merge(wait,
 					new Copy(partition, record.offset(), record.timestamp(),
-							keepsTime ? Schedule.wait(record.partition()).toMillis() : -1, mayRun),
+							isScheduleTopic ? Schedule.wait(record.partition()).toMillis() : -1, mayRun),
 					BinaryOperator.maxBy(EARLIEST_FIRST));
 		}
 	}

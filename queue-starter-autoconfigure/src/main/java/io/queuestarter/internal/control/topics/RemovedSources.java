@@ -71,10 +71,11 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 	 */
 	private Stream<String> topicsOf(String source) {
 		NavigableSet<String> names = this.catalog.names(this.queue.cluster());
-		Stream<String> usual = names.subSet(source, source + Character.MAX_VALUE)
+		Stream<String> withDefaultName = names.subSet(source, source + Character.MAX_VALUE)
 			.stream()
 			.filter((name) -> WriterLabel.SIDE_SUFFIX.matcher(name.substring(source.length())).matches());
-		return Stream.concat(this.queue.topics().sideTopics().allFor(source).filter(names::contains), usual).distinct();
+		return Stream.concat(this.queue.topics().sideTopics().allFor(source).filter(names::contains), withDefaultName)
+			.distinct();
 	}
 
 	private Optional<Finding> examine(String source, String name) {

@@ -34,7 +34,7 @@ import io.queuestarter.internal.engine.queue.Queue;
  */
 final class ResetSources {
 
-	private static final Duration LIMIT = Duration.ofSeconds(5);
+	private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(5);
 
 	private final Queue queue;
 
@@ -87,7 +87,7 @@ final class ResetSources {
 		KafkaCluster cluster = this.queue.cluster();
 		String group = this.queue.group();
 		LongAdder count = new LongAdder();
-		try (CopyScanner scanner = new CopyScanner(cluster, LIMIT)) {
+		try (CopyScanner scanner = new CopyScanner(cluster, SCAN_TIMEOUT)) {
 			scanner.read(topic, group, cluster.groups().commits(group), (copy) -> {
 				Origin origin = Origin.written(copy);
 				// On a cluster without leader epochs, the queue's own commits look like

@@ -30,19 +30,19 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * them.
  * <p>
  * It sends no request while the side and schedule topics are empty. <em>Confined to its
- * task</em>, except {@link #surveyed()}.
+ * task</em>, except {@link #markSurveyed()}.
  */
 public final class SidePlacement {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(SidePlacement.class);
 
-	private static final Duration USUAL = Duration.ofSeconds(15);
+	private static final Duration INTERVAL = Duration.ofSeconds(15);
 
 	/**
 	 * The interval after a failure, while the group rebalances, or while an instance of
 	 * an earlier version is in it.
 	 */
-	private static final Duration SOON = Duration.ofSeconds(1);
+	private static final Duration SHORT_INTERVAL = Duration.ofSeconds(1);
 
 	private static final int FAILURES_UNTIL_FINDING = 3;
 
@@ -71,7 +71,7 @@ public final class SidePlacement {
 	/**
 	 * Notes that the topics have been surveyed. Returns whether this was the first time.
 	 */
-	public boolean surveyed() {
+	public boolean markSurveyed() {
 		return !this.isSurveyed.getAndSet(true);
 	}
 
@@ -79,24 +79,24 @@ public final class SidePlacement {
 	 * Updates the placement, and returns the time until the next update. Waits for the
 	 * broker.
 	 */
-	public Duration look() {
+	public Duration refresh() {
 		if (!this.isSurveyed.get()) {
-			return USUAL;
+			return INTERVAL;
 		}
 		try {
-			boolean isCalm = place(this.topics.toRead());
+			boolean isStable = place(this.topics.toRead());
 			this.failures = 0;
 			this.queue.findings().report("placement", List.of());
-			return isCalm ? USUAL : SOON;
+			return isStable ? INTERVAL : SHORT_INTERVAL;
 		}
 		catch (QueueException ex) {
 			if (++this.failures < FAILURES_UNTIL_FINDING) {
 				LOGGER.debug("Queue '{}' could not place its side partitions", this.queue.id(), ex);
-				return SOON;
+				return SHORT_INTERVAL;
 			}
 			this.queue.findings()
 				.reportFailedCheck("placement", "records in side and schedule topics may not be read", ex);
-			return USUAL;
+			return INTERVAL;
 		}
 	}
 
@@ -105,32 +105,33 @@ public final class SidePlacement {
 	 * to a member. Returns whether the result is stable, so that the next update can
 	 * wait.
 	 */
-	private boolean place(Set<String> read) {
-		if (read.isEmpty()) {
-			this.topics.orphans(read);
+	private boolean place(Set<String> topicsToRead) {
+		if (topicsToRead.isEmpty()) {
+			this.topics.orphans(topicsToRead);
 			this.topics.place((topic) -> 0, Set.of());
 			return true;
 		}
-		Set<String> names = new HashSet<>(read);
-		read.forEach((topic) -> names.add(this.topics.role(topic).source()));
+		Set<String> names = new HashSet<>(topicsToRead);
+		topicsToRead.forEach((topic) -> names.add(this.topics.role(topic).source()));
 		Map<String, TopicState> states = this.queue.cluster().topics().withDenialBackoff().states(names);
 		Function<String, TopicState> state = (topic) -> Objects.requireNonNull(states.get(topic));
-		read.stream().map(state).forEach(this::checkExists);
-		Set<String> orphans = read.stream()
+		topicsToRead.stream().map(state).forEach(this::checkExists);
+		Set<String> orphans = topicsToRead.stream()
 			.filter((topic) -> state.apply(topic).description() != null)
 			.filter((topic) -> isAbsent(state.apply(this.topics.role(topic).source())))
 			.collect(Collectors.toSet());
 		this.topics.orphans(orphans);
-		Set<TopicPartition> taken = assigned();
-		if (taken == null) {
+		Set<TopicPartition> assignedByGroup = assigned();
+		if (assignedByGroup == null) {
 			return this.queue.partitions().isEmpty();
 		}
-		taken.removeIf((partition) -> !read.contains(partition.topic()) || orphans.contains(partition.topic()));
+		assignedByGroup
+			.removeIf((partition) -> !topicsToRead.contains(partition.topic()) || orphans.contains(partition.topic()));
 		this.topics.place((topic) -> {
 			TopicState found = states.get(topic);
 			return (found != null && found.description() != null) ? found.partitions().size() : 0;
-		}, taken);
-		return taken.isEmpty();
+		}, assignedByGroup);
+		return assignedByGroup.isEmpty();
 	}
 
 	private static boolean isAbsent(TopicState topic) {

@@ -33,7 +33,7 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  */
 final class StoppedGroups {
 
-	private static final Duration LIMIT = Duration.ofSeconds(5);
+	private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(5);
 
 	/**
 	 * For this long after startup, instances with the old group name may still run and
@@ -41,7 +41,7 @@ final class StoppedGroups {
 	 */
 	private static final long DEPLOYMENT_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
-	private static final int MOST_RECORDS = 100_000;
+	private static final int MAX_RECORDS = 100_000;
 
 	private final Queue queue;
 
@@ -79,8 +79,8 @@ final class StoppedGroups {
 			.stream()
 			.filter(Predicate.not(this.seenSources::contains))
 			.toList();
-		SideTopics names = this.queue.topics().sideTopics();
-		added.stream().flatMap(names::allFor).filter(names::isRead).forEach(this.inherited::add);
+		SideTopics sideTopics = this.queue.topics().sideTopics();
+		added.stream().flatMap(sideTopics::allFor).filter(sideTopics::isRead).forEach(this.inherited::add);
 		this.seenSources.addAll(added);
 		List<Finding> findings = new ArrayList<>();
 		for (TopicState topic : new TreeMap<>(cluster.topics().withDenialBackoff().states(this.inherited)).values()) {
@@ -113,7 +113,7 @@ final class StoppedGroups {
 		if (isVisible && !groups.members(group).isEmpty()) {
 			return Optional.empty();
 		}
-		try (CopyScanner scanner = new CopyScanner(this.queue.cluster(), LIMIT)) {
+		try (CopyScanner scanner = new CopyScanner(this.queue.cluster(), SCAN_TIMEOUT)) {
 			long count = isVisible ? countUncommitted(scanner, topic, group) : countNotDue(scanner, topic, group);
 			if (count == 0 && scanner.isComplete()) {
 				this.cleared.add(List.of(group, topic.name()));
@@ -149,7 +149,7 @@ final class StoppedGroups {
 		LongAccumulator written = new LongAccumulator(Math::max, 0);
 		scanner.read(topic, group, Map.of(), (copy) -> {
 			written.accumulate(copy.timestamp());
-			if (records.size() < MOST_RECORDS && Schedule.dueMillis(copy, this.queue.time()) > this.startMillis) {
+			if (records.size() < MAX_RECORDS && Schedule.dueMillis(copy, this.queue.time()) > this.startMillis) {
 				records.add(Origin.written(copy));
 			}
 		});

@@ -53,7 +53,7 @@ public final class TakeoverCheck {
 				sources.stream().flatMap((source) -> Stream.ofNullable(commits.get(source))).toList()));
 	}
 
-	/** Whether {@link #look} has anything to do. */
+	/** Whether {@link #checkIfDue} has anything to do. */
 	boolean isDue() {
 		return !this.isDone && this.first.get() != null;
 	}
@@ -62,12 +62,12 @@ public final class TakeoverCheck {
 	 * Notes that the topics which a queue creates at its first start were all missing, so
 	 * the queue has probably never run.
 	 */
-	void lacksTopics() {
+	void markTopicsMissing() {
 		this.lackedTopics = true;
 	}
 
 	/** Runs the check if it is due. Waits for the broker. */
-	void look() {
+	void checkIfDue() {
 		Start start = this.first.get();
 		if (this.isDone || start == null) {
 			return;

@@ -30,7 +30,7 @@ import io.queuestarter.outage.CircuitState;
  */
 public final class TopicCatalog {
 
-	private static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(5);
+	private static final long LISTING_MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	private final List<Queue> queues = new CopyOnWriteArrayList<>();
 
@@ -97,7 +97,7 @@ public final class TopicCatalog {
 
 	private Listing listing(KafkaCluster cluster) {
 		Listing last = this.listings.get(cluster);
-		if (last == null || cluster.time().nanoTime() - last.nanos() > LISTING_NANOS) {
+		if (last == null || cluster.time().nanoTime() - last.nanos() > LISTING_MAX_AGE_NANOS) {
 			last = new Listing(new TreeSet<>(cluster.topics().names()), new EmptyTopics(cluster),
 					cluster.time().nanoTime());
 			this.listings.put(cluster, last);

@@ -28,44 +28,44 @@ public final class TopicMonitor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(TopicMonitor.class);
 
-	private static final Duration SURVEY = Duration.ofSeconds(30);
+	private static final Duration INTERVAL = Duration.ofSeconds(30);
 
 	/**
 	 * Time between two surveys while something is wrong, or a former topic is being
 	 * drained.
 	 */
-	private static final Duration SURVEY_SOON = Duration.ofSeconds(10);
+	private static final Duration SHORT_INTERVAL = Duration.ofSeconds(10);
 
-	private static final Duration SECOND_TRY = Duration.ofSeconds(1);
+	private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
 	private final Queue queue;
 
-	private final FormerTopics former;
+	private final FormerTopics formerTopics;
 
-	private final NestedTopics nested;
+	private final NestedTopics nestedTopics;
 
 	private final TakeoverCheck takeover;
 
-	private final LeftCopies left;
+	private final LeftCopies leftCopies;
 
 	/** Runs in each survey, once missing topics are created. */
-	private final Runnable prepared;
+	private final Runnable onPrepared;
 
 	/**
 	 * The last message about missing permissions, so that it is logged only once; empty
 	 * if none is missing.
 	 */
-	private String hint = "";
+	private String lastPermissionText = "";
 
 	private boolean hasFailed;
 
-	public TopicMonitor(Queue queue, TopicCatalog catalog, Runnable prepared) {
+	public TopicMonitor(Queue queue, TopicCatalog catalog, Runnable onPrepared) {
 		this.queue = queue;
-		this.former = new FormerTopics(queue, queue.topics(), catalog);
-		this.nested = new NestedTopics(queue, catalog);
+		this.formerTopics = new FormerTopics(queue, queue.topics(), catalog);
+		this.nestedTopics = new NestedTopics(queue, catalog);
 		this.takeover = new TakeoverCheck(queue);
-		this.left = new LeftCopies(queue, catalog);
-		this.prepared = prepared;
+		this.leftCopies = new LeftCopies(queue, catalog);
+		this.onPrepared = onPrepared;
 	}
 
 	/**
@@ -74,7 +74,7 @@ public final class TopicMonitor {
 	 */
 	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		boolean areFirst = this.takeover.startsFrom(partitions, commits);
-		return this.left.startsFrom(commits) || areFirst;
+		return this.leftCopies.startsFrom(commits) || areFirst;
 	}
 
 	/**
@@ -82,7 +82,7 @@ public final class TopicMonitor {
 	 * version, id or name.
 	 */
 	public void searchSoon() {
-		this.former.searchSoon();
+		this.formerTopics.searchSoon();
 	}
 
 	/**
@@ -92,40 +92,41 @@ public final class TopicMonitor {
 	 * permission needs no check
 	 */
 	public Duration survey(BooleanSupplier maySkip, boolean readsCommands) {
-		if (this.hint.isEmpty() && !this.former.isDraining() && !this.takeover.isDue() && maySkip.getAsBoolean()) {
-			return SURVEY;
+		if (this.lastPermissionText.isEmpty() && !this.formerTopics.isDraining() && !this.takeover.isDue()
+				&& maySkip.getAsBoolean()) {
+			return INTERVAL;
 		}
 		KafkaCluster cluster = this.queue.cluster();
-		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.former, this.queue.group());
+		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.formerTopics, this.queue.group());
 		try {
-			survey.run(this.prepared, readsCommands);
+			survey.run(this.onPrepared, readsCommands);
 		}
 		catch (QueueException ex) {
 			return failed(ex);
 		}
 		finally {
 			if (survey.lackedTopics()) {
-				this.takeover.lacksTopics();
+				this.takeover.markTopicsMissing();
 			}
 		}
-		this.takeover.look();
+		this.takeover.checkIfDue();
 		this.hasFailed = false;
 		List<Finding> found = new ArrayList<>(survey.findings());
-		this.nested.look().ifPresent(found::add);
+		this.nestedTopics.findDeletable().ifPresent(found::add);
 		String missing = survey.grants().text(cluster.scripts());
 		if (survey.grants().isSerious()) {
 			found.add(Finding.of(Finding.Kind.PERMISSION_MISSING, null, this.queue.time().now(), missing));
 		}
-		else if (!missing.isEmpty() && !missing.equals(this.hint)) {
+		else if (!missing.isEmpty() && !missing.equals(this.lastPermissionText)) {
 			LOGGER.info("Queue '{}': optional {}", this.queue.id(), missing);
 		}
-		this.hint = missing;
+		this.lastPermissionText = missing;
 		this.queue.findings().report("survey", List.of());
 		this.queue.findings().report("topics", found);
-		this.left.lookIfDue();
-		boolean isCalm = !this.former.isDraining()
+		this.leftCopies.checkIfDue();
+		boolean isHealthy = !this.formerTopics.isDraining()
 				&& found.stream().allMatch((finding) -> finding.kind() == Finding.Kind.TOPIC_DRAINED);
-		return isCalm ? SURVEY : SURVEY_SOON;
+		return isHealthy ? INTERVAL : SHORT_INTERVAL;
 	}
 
 	/**
@@ -136,12 +137,12 @@ public final class TopicMonitor {
 		if (!this.hasFailed) {
 			this.hasFailed = true;
 			LOGGER.debug("Queue '{}' could not check its topics", this.queue.id(), error);
-			return SECOND_TRY;
+			return RETRY_DELAY;
 		}
 		this.queue.findings()
 			.reportFailedCheck("survey",
 					"the queue's topics could not be checked, so records may wait in them unnoticed", error);
-		return SURVEY_SOON;
+		return SHORT_INTERVAL;
 	}
 
 }

@@ -44,9 +44,9 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  */
 record TopicSample(Set<Copy> copies, boolean hasOthers) {
 
-	private static final int RECORDS = 10;
+	private static final int RECORDS_AT_EACH_END = 10;
 
-	private static final int MOST_PARTITIONS = 8;
+	private static final int MAX_PARTITIONS = 8;
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -57,10 +57,11 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	static TopicSample read(KafkaCluster cluster, List<TopicPartition> filled) {
 		List<Optional<Copy>> found = new ArrayList<>();
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime)) {
-			scanner.spans(filled.stream().limit(MOST_PARTITIONS).toList(), TIMEOUT).forEach((partition, span) -> {
-				for (long start : new TreeSet<>(List.of(span.start(), Math.max(span.start(), span.end() - RECORDS)))) {
-					Scan scan = scanner.scan(Map.of(partition, start), Map.of(partition, span.end()), RECORDS, TIMEOUT,
-							(record) -> {
+			scanner.spans(filled.stream().limit(MAX_PARTITIONS).toList(), TIMEOUT).forEach((partition, span) -> {
+				for (long start : new TreeSet<>(
+						List.of(span.start(), Math.max(span.start(), span.end() - RECORDS_AT_EACH_END)))) {
+					Scan scan = scanner.scan(Map.of(partition, start), Map.of(partition, span.end()),
+							RECORDS_AT_EACH_END, TIMEOUT, (record) -> {
 								found.add(Copy.of(record));
 								return ScanDecision.NEXT;
 							});
@@ -108,9 +109,9 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	 * in a dead-letter topic
 	 */
 	boolean isOnlyWaiting(boolean isCommitted) {
-		Set<Shape> shapes = this.copies.stream().map(Copy::shape).collect(Collectors.toSet());
-		return !this.hasOthers && !shapes.contains(Shape.DEAD)
-				&& (isCommitted || shapes.contains(Shape.WAITING) || shapes.contains(Shape.SCHEDULED));
+		Set<CopyKind> kinds = this.copies.stream().map(Copy::kind).collect(Collectors.toSet());
+		return !this.hasOthers && !kinds.contains(CopyKind.DEAD)
+				&& (isCommitted || kinds.contains(CopyKind.WAITING) || kinds.contains(CopyKind.SCHEDULED));
 	}
 
 	/**
@@ -118,7 +119,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	 * waits in a side topic, or a dead letter. The last two cannot always be
 	 * distinguished.
 	 */
-	enum Shape {
+	enum CopyKind {
 
 		SCHEDULED, WAITING, WAITING_OR_DEAD, DEAD
 
@@ -129,9 +130,9 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	 *
 	 * @param group consumer group of the queue
 	 * @param source source topic of the record
-	 * @param shape why it was written
+	 * @param kind why it was written
 	 */
-	record Copy(String group, String source, Shape shape) {
+	record Copy(String group, String source, CopyKind kind) {
 
 		static Optional<Copy> of(DeadLetter copy) {
 			String group = copy.group();
@@ -141,13 +142,13 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 					&& LenientHeaders.last(record.headers(), QueueSchedule.HEADER) != null;
 			// A record that was moved without a failure names no listener. Spring
 			// Kafka's dead letters name none either, but they have an exception.
-			boolean isHealthy = copy.listener() == null
+			boolean hasNoFailure = copy.listener() == null
 					&& record.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_FQCN) == null;
-			if (group == null || source == null || (!isScheduled && !isHealthy && copy.listener() == null)) {
+			if (group == null || source == null || (!isScheduled && !hasNoFailure && copy.listener() == null)) {
 				return Optional.empty();
 			}
 			return Optional.of(new Copy(group, source,
-					isScheduled ? Shape.SCHEDULED : isHealthy ? Shape.WAITING_OR_DEAD : shapeOf(copy)));
+					isScheduled ? CopyKind.SCHEDULED : hasNoFailure ? CopyKind.WAITING_OR_DEAD : kindOf(copy)));
 		}
 
 		/**
@@ -155,17 +156,17 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 		 * both retries and timeouts to waiting records, but only counts above 0 to dead
 		 * letters. So a count of 0 proves that the record waits.
 		 */
-		private static Shape shapeOf(DeadLetter copy) {
+		private static CopyKind kindOf(DeadLetter copy) {
 			List<String> counts = List.of(DeadLetterHeaders.RETRIES, DeadLetterHeaders.TIMEOUTS);
 			if (counts.stream().allMatch((name) -> copy.record().headers().lastHeader(name) != null)) {
 				return counts.stream().anyMatch((name) -> HeaderHistory.number(copy.record(), name) == 0)
-						? Shape.WAITING : Shape.WAITING_OR_DEAD;
+						? CopyKind.WAITING : CopyKind.WAITING_OR_DEAD;
 			}
-			return DeadLetterReason.BLOCKING.tag().equals(copy.reason()) ? Shape.WAITING_OR_DEAD : Shape.DEAD;
+			return DeadLetterReason.BLOCKING.tag().equals(copy.reason()) ? CopyKind.WAITING_OR_DEAD : CopyKind.DEAD;
 		}
 
 		TopicRole role() {
-			return (this.shape == Shape.SCHEDULED) ? TopicRole.schedule(this.source) : TopicRole.side(this.source);
+			return (this.kind == CopyKind.SCHEDULED) ? TopicRole.schedule(this.source) : TopicRole.side(this.source);
 		}
 
 	}

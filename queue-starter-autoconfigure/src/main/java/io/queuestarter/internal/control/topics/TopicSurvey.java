@@ -49,7 +49,7 @@ final class TopicSurvey {
 
 	private final QueueTopics topics;
 
-	private final FormerTopics former;
+	private final FormerTopics formerTopics;
 
 	private final String group;
 
@@ -63,22 +63,22 @@ final class TopicSurvey {
 
 	private boolean lackedTopics;
 
-	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics former, String group) {
+	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics formerTopics, String group) {
 		this.cluster = cluster;
 		this.topics = topics;
-		this.former = former;
+		this.formerTopics = formerTopics;
 		this.group = group;
 		this.targets = new ArrayList<>(topics.targets());
 	}
 
 	/**
 	 * Runs the check.
-	 * @param prepared runs once it is known which topics can be used
+	 * @param onPrepared runs once it is known which topics can be used
 	 * @param readsCommands whether the queue is known to have the permission for its
 	 * commands
 	 * @throws ClusterException if the cluster does not answer
 	 */
-	void run(Runnable prepared, boolean readsCommands) {
+	void run(Runnable onPrepared, boolean readsCommands) {
 		Set<String> sources = new TreeSet<>(this.topics.sources());
 		this.targets.forEach((target) -> sources.addAll(target.sources()));
 		this.states.putAll(this.cluster.writtenTopics()
@@ -87,11 +87,11 @@ final class TopicSurvey {
 		this.targets.removeIf(this::isUnneeded);
 		this.lackedTopics = lacksOwnTopics();
 		this.targets.forEach(this::prepare);
-		prepared.run();
+		onPrepared.run();
 		this.targets.forEach(this::checkPermissions);
 		commitsOf(this.group, "no record is processed").ifPresent((commits) -> {
 			findWaitingRecords(commits.keySet());
-			this.findings.addAll(this.former.look(commits, this.grants));
+			this.findings.addAll(this.formerTopics.check(commits, this.grants));
 		});
 		if (!readsCommands) {
 			commitsOf(CommandStore.groupOf(this.group),
@@ -276,7 +276,7 @@ final class TopicSurvey {
 				.weakness(topic, configs.get(target.name()), this.cluster.scripts()) : null;
 			String text = Stream
 				.of((weakness != null) ? target + " can lose or refuse records: " + weakness : null,
-						(topic.description() != null) ? narrowness(target, topic) : null)
+						(topic.description() != null) ? describeTooFewPartitions(target, topic) : null)
 				.filter(Objects::nonNull)
 				.collect(Collectors.joining("\n"));
 			if (!text.isEmpty()) {
@@ -285,7 +285,7 @@ final class TopicSurvey {
 		}
 	}
 
-	private @Nullable String narrowness(TargetTopic target, TopicState topic) {
+	private @Nullable String describeTooFewPartitions(TargetTopic target, TopicState topic) {
 		String cost = (target.kind() == Destination.Kind.SIDE) ? this.topics.costOfFewSidePartitions() : null;
 		int wanted = visibleSources(target).stream().mapToInt((source) -> source.partitions().size()).max().orElse(0);
 		return (cost != null && topic.partitions().size() < wanted)

@@ -117,7 +117,7 @@ public final class Doctor {
 
 	/** Synchronized, because an older answer could otherwise replace a newer one. */
 	private synchronized void readLogBounds(Collection<Queue> wanted) {
-		LogBoundsReader.look(wanted);
+		LogBoundsReader.refresh(wanted);
 	}
 
 	/**

@@ -203,7 +203,7 @@ public final class Reports implements AutoCloseable {
 
 	public void readPausedEnds(KafkaCluster cluster) {
 		try {
-			LogBoundsReader.lookAtPaused(cluster, queuesOf(cluster));
+			LogBoundsReader.refreshPausedEnds(cluster, queuesOf(cluster));
 		}
 		catch (ClusterException ex) {
 			LOGGER.debug("Ends of paused partitions stay as they are; the queues report a missing broker", ex);

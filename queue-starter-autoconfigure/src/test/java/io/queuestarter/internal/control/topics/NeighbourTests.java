@@ -128,7 +128,7 @@ class NeighbourTests {
 			awaitRead("a", nested);
 			assertThat(app.bean(Orders.class).handled).containsExactly("waiting");
 			NestedTopics search = new NestedTopics(app.queue("a"), new TopicCatalog());
-			assertThat(search.look().orElseThrow().text()).contains(orphan).doesNotContain(neighbours);
+			assertThat(search.findDeletable().orElseThrow().text()).contains(orphan).doesNotContain(neighbours);
 		}
 		commit("b", nested, 1);
 		try (QueueApp app = service("a").start()) {
