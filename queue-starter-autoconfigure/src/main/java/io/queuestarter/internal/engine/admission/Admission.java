@@ -27,7 +27,7 @@ import io.queuestarter.setting.QueueProperties;
 /**
  * Decides whether a record that was just polled or merged runs, waits, moves to another
  * topic or is skipped. The first rule that applies decides; if none does, the record
- * waits for a slot. {@link StartGate} checks the record again when it has a slot, and
+ * waits for a slot. {@link StartCheck} checks the record again when it has a slot, and
  * {@link PartitionUnblocker} when its partition's window or memory is nearly full.
  * <em>Thread-safe; never blocks.</em>
  */
@@ -35,11 +35,11 @@ public final class Admission {
 
 	private final List<Lane> lanes;
 
-	private final Policy policy;
+	private final AdmissionSettings admissionSettings;
 
-	private final KafkaCopyWriter copies;
+	private final KafkaCopyWriter copyWriter;
 
-	private final SurplusRule surplus;
+	private final SurplusRule surplusRule;
 
 	private final LongAdder skipped = new LongAdder();
 
@@ -56,20 +56,22 @@ public final class Admission {
 	 * Creates the rules of a queue.
 	 * @param lanes lanes that this instance serves, by index
 	 */
-	public Admission(List<Lane> lanes, Policy policy, KafkaCopyWriter copies, TimeSource time) {
+	public Admission(List<Lane> lanes, AdmissionSettings admissionSettings, KafkaCopyWriter copyWriter,
+			TimeSource time) {
 		this.lanes = lanes;
-		this.policy = policy;
-		this.copies = copies;
-		QueueProperties settings = policy.settings();
+		this.admissionSettings = admissionSettings;
+		this.copyWriter = copyWriter;
+		QueueProperties settings = admissionSettings.settings();
 		boolean isOrdered = settings.isOrdered();
-		this.surplus = new SurplusRule(new SlowLanes(lanes, policy.defaultLane(), time), isOrdered, copies::isFailing);
+		this.surplusRule = new SurplusRule(new SlowLanes(lanes, admissionSettings.defaultLane(), time), isOrdered,
+				copyWriter::isFailing);
 		// @formatter:off
-		add(policy.neighbours(),                                                 Kind.SOURCE);
-		add(new OtherGroupRule(policy.group()),                                  Kind.SIDE, Kind.SCHEDULED);
+		add(admissionSettings.neighbours(),                                                 Kind.SOURCE);
+		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
-		add(new ForeignRule(policy.group(), settings.lanes(), policy.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
+		add(new ForeignLaneRule(admissionSettings.group(), settings.lanes(), admissionSettings.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
 		add(new FailOverRule(settings.zone(), time),                             Kind.SOURCE, Kind.SIDE);
-		if (policy.followsSchedules()) {
+		if (admissionSettings.followsSchedules()) {
 			add(new ScheduleRule(isOrdered, time),                               Kind.SOURCE);
 		}
 		add(new RetryNowRule(true, isOrdered, this::retryCutOff, time),          Kind.SCHEDULED);
@@ -77,9 +79,9 @@ public final class Admission {
 		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);
 		add(new DueRule(isOrdered, time),                                        Kind.SIDE);
 		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);
-		add(new OwnerRule(() -> true, !isOrdered, time),                         Kind.SCHEDULED);
-		add(new OwnerRule(() -> isOrdered || policy.hasNoRate().getAsBoolean(), false, time), Kind.DEAD_LETTER);
-		add(this.surplus,                                                        Kind.SOURCE);
+		add(new MoveToOwnerRule(() -> true, !isOrdered, time),                         Kind.SCHEDULED);
+		add(new MoveToOwnerRule(() -> isOrdered || admissionSettings.hasNoRate().getAsBoolean(), false, time), Kind.DEAD_LETTER);
+		add(this.surplusRule,                                                        Kind.SOURCE);
 		// @formatter:on
 	}
 
@@ -104,15 +106,15 @@ public final class Admission {
 		// A lane that is not served here has no index. Any lane will do for its records,
 		// because ForeignLaneRule stops them.
 		Lane lane = this.lanes.get(Math.max(0, delivery.context().index()));
-		lane.label(delivery, record);
+		lane.assignTenant(delivery, record);
 		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.range().role().kind()))) {
-			AdmissionDecision verdict = rule.check(delivery, record, lane);
-			if (verdict != null) {
-				this.skipped.add((verdict instanceof AdmissionDecision.Skip) ? 1 : 0);
-				if (verdict instanceof AdmissionDecision.Skip && rule instanceof ForeignRule) {
-					this.copies.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
+			AdmissionDecision decision = rule.check(delivery, record, lane);
+			if (decision != null) {
+				this.skipped.add((decision instanceof AdmissionDecision.Skip) ? 1 : 0);
+				if (decision instanceof AdmissionDecision.Skip && rule instanceof ForeignLaneRule) {
+					this.copyWriter.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
 				}
-				verdict.apply(delivery, lane.room(), this.copies);
+				decision.apply(delivery, lane.parkedRecords(), this.copyWriter);
 				return false;
 			}
 		}
@@ -125,17 +127,18 @@ public final class Admission {
 	 */
 	public @Nullable Destination deadLetterOf(Delivery delivery) {
 		RecordContext context = delivery.context();
-		return (context.isServed() ? this.lanes.get(context.index()).routes() : this.policy.foreignRoutes())
+		return (context.isServed() ? this.lanes.get(context.index()).routes() : this.admissionSettings.foreignRoutes())
 			.deadLetter(delivery);
 	}
 
 	/**
 	 * Creates the unblocker of one consumer.
-	 * @param moves limits the log lines about moved records
+	 * @param moveLogLimit limits the log lines about moved records
 	 */
-	public PartitionUnblocker unblocker(Refetcher refetcher, LogLimit moves, long nowNanos) {
-		return new PartitionUnblocker(this.lanes, this.policy.settings().isOrdered(), this.policy.readsLetters(),
-				refetcher, moves, new QueuedSurplus(this.lanes, this.surplus, this.copies, nowNanos), nowNanos);
+	public PartitionUnblocker unblocker(Refetcher refetcher, LogLimit moveLogLimit, long nowNanos) {
+		return new PartitionUnblocker(this.lanes, this.admissionSettings.settings().isOrdered(),
+				this.admissionSettings.readsLetters(), refetcher, moveLogLimit,
+				new QueuedSurplus(this.lanes, this.surplusRule, this.copyWriter, nowNanos), nowNanos);
 	}
 
 	/**

@@ -15,13 +15,13 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
 sealed interface AdmissionDecision {
 
 	/** Carries the decision out for a record in state {@code QUEUED}. */
-	void apply(Delivery delivery, ParkedRecords room, CopyWriter copies);
+	void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter);
 
 	/** The record is settled without processing. */
 	record Skip() implements AdmissionDecision {
 
 		@Override
-		public void apply(Delivery delivery, ParkedRecords room, CopyWriter copies) {
+		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
 			delivery.settle(DeliveryState.QUEUED);
 		}
 
@@ -35,7 +35,7 @@ sealed interface AdmissionDecision {
 	record Keep(WaitReason reason) implements AdmissionDecision {
 
 		@Override
-		public void apply(Delivery delivery, ParkedRecords room, CopyWriter copies) {
+		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
 			delivery.waits(this.reason, Delivery.NOT_KNOWN);
 		}
 
@@ -50,8 +50,8 @@ sealed interface AdmissionDecision {
 	record WaitUntil(WaitReason reason, long dueMillis) implements AdmissionDecision {
 
 		@Override
-		public void apply(Delivery delivery, ParkedRecords room, CopyWriter copies) {
-			room.parkUntil(delivery, this.reason, this.dueMillis);
+		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
+			parkedRecords.parkUntil(delivery, this.reason, this.dueMillis);
 		}
 
 	}
@@ -67,10 +67,10 @@ sealed interface AdmissionDecision {
 	record Move(Destination destination, Failure failure, long fallbackNanos) implements AdmissionDecision {
 
 		@Override
-		public void apply(Delivery delivery, ParkedRecords room, CopyWriter copies) {
+		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
 			delivery.waits(WaitReason.MOVE, this.fallbackNanos);
 			if (delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING)) {
-				copies.publish(delivery, this.failure, this.destination);
+				copyWriter.publish(delivery, this.failure, this.destination);
 			}
 		}
 

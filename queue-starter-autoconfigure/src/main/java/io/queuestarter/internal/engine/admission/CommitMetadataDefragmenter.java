@@ -20,7 +20,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  */
 final class CommitMetadataDefragmenter {
 
-	private static final int MOST_AT_ONCE = 1_000;
+	private static final int MAX_CONCURRENT_MOVES = 1_000;
 
 	private final List<Lane> lanes;
 
@@ -34,11 +34,11 @@ final class CommitMetadataDefragmenter {
 	/**
 	 * Starts moves if the metadata is nearly full. Returns whether moves are in progress.
 	 */
-	boolean look(PartitionRange side, long nowNanos) {
+	boolean defragment(PartitionRange range, long nowNanos) {
 		this.moving.removeIf((delivery) -> !delivery.isDropped() && delivery.waitsFor() != WaitReason.MOVE);
-		if (this.moving.isEmpty() && side.window().isFragmented()) {
-			side.ledger().forEachOutstanding((delivery) -> {
-				if (this.moving.size() < MOST_AT_ONCE && isScattered(delivery)) {
+		if (this.moving.isEmpty() && range.window().isFragmented()) {
+			range.ledger().forEachOutstanding((delivery) -> {
+				if (this.moving.size() < MAX_CONCURRENT_MOVES && shouldMove(delivery)) {
 					this.moving.add(delivery);
 				}
 			});
@@ -51,7 +51,7 @@ final class CommitMetadataDefragmenter {
 	 * Whether a record is paused and should move. A record that is in memory and has had
 	 * no attempt stays, because its content can be dropped instead.
 	 */
-	private static boolean isScattered(Delivery delivery) {
+	private static boolean shouldMove(Delivery delivery) {
 		WaitReason reason = delivery.waitsFor();
 		return (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.context().isServed()
 				&& !delivery.isAwaited()

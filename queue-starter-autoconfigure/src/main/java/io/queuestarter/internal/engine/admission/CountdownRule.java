@@ -26,12 +26,12 @@ record CountdownRule(boolean isOrdered, TimeSource time) implements Rule {
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		long due = Schedule.dueMillis(record, this.time);
-		long left = due - this.time.now().toEpochMilli();
-		if (due == 0 || left <= 0) {
+		long remainingMillis = due - this.time.now().toEpochMilli();
+		if (due == 0 || remainingMillis <= 0) {
 			return null;
 		}
-		long dueNanos = this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left);
-		Destination next = Schedule.isFar(left) ? lane.routes().schedule(delivery, dueNanos)
+		long dueNanos = this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(remainingMillis);
+		Destination next = Schedule.isFar(remainingMillis) ? lane.routes().schedule(delivery, dueNanos)
 				: lane.routes().side(delivery);
 		return (next != null)
 				? new AdmissionDecision.Move(next, Failure.NONE, this.isOrdered ? Delivery.NOT_KNOWN : dueNanos) : null;

@@ -59,7 +59,7 @@ public final class ExpectedHeader {
 		return (name != null && !name.isEmpty()) ? Optional.of(new ExpectedHeader(setting, name)) : Optional.empty();
 	}
 
-	public void look(Headers headers) {
+	public void observe(Headers headers) {
 		if (this.isSeen) {
 			return;
 		}

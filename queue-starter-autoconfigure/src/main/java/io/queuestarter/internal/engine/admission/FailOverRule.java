@@ -30,8 +30,8 @@ record FailOverRule(Zone zone, TimeSource time) implements Rule {
 		long now = this.time.now().toEpochMilli();
 		long sent = delivery.range().role().original(record).timestamp();
 		long due = Math.min(sent, now) + this.zone.failOverAfter().toMillis();
-		boolean isLast = due > now && due >= Schedule.dueMillis(record, this.time);
-		return isLast ? new AdmissionDecision.WaitUntil(WaitReason.ZONE, due) : null;
+		boolean mustWait = due > now && due >= Schedule.dueMillis(record, this.time);
+		return mustWait ? new AdmissionDecision.WaitUntil(WaitReason.ZONE, due) : null;
 	}
 
 }

@@ -19,16 +19,17 @@ import io.queuestarter.internal.engine.waiting.Routes;
  *
  * @param dispatcher runs its records
  * @param circuits its circuit breakers
- * @param room holds its records that wait in memory without a slot
+ * @param parkedRecords holds its records that wait in memory without a slot
  * @param routes topics to which its records can move
  * @param settler applies the outcomes of its attempts
  * @param timeout maximum duration of an attempt
  * @param sharingHeader header by which its records share the slots, or {@code null}
- * @param tenants finds the records that a tenant must move to the side topic, or {@code
+ * @param tenantSurplus finds the records that a tenant must move to the side topic, or
+ * {@code
  * null} without {@code tenant-header}
  */
-public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords room, Routes routes,
-		Settler settler, Duration timeout, @Nullable String sharingHeader, @Nullable Tenants tenants) {
+public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords, Routes routes,
+		Settler settler, Duration timeout, @Nullable String sharingHeader, @Nullable TenantSurplus tenantSurplus) {
 
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that
@@ -39,10 +40,10 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 	}
 
 	/** Sets the tenant of a record that was just polled, from its header. */
-	void label(Delivery delivery, ConsumerRecord<?, ?> record) {
+	void assignTenant(Delivery delivery, ConsumerRecord<?, ?> record) {
 		if (this.sharingHeader != null) {
 			String tenant = LenientHeaders.text(record.headers(), this.sharingHeader);
-			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.tenants != null);
+			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.tenantSurplus != null);
 		}
 	}
 

@@ -29,7 +29,7 @@ final class LaneLoad {
 	 * A lane's traffic is negligible if another lane starts over this many times as many
 	 * records.
 	 */
-	private static final int TRICKLE = 50;
+	private static final int NEGLIGIBLE_RATIO = 50;
 
 	private final Lane lane;
 
@@ -40,7 +40,7 @@ final class LaneLoad {
 	private int waiting;
 
 	/** Last time at which the lane had free slots, and no record for them. */
-	private long roomNanos;
+	private long lastFreeSlotNanos;
 
 	/**
 	 * Last time at which the lane was paused, or had been without records for a second.
@@ -55,7 +55,7 @@ final class LaneLoad {
 		this.usage = new SlotUsage(nowNanos);
 		this.idleNanos = nowNanos;
 		this.busyNanos = nowNanos - NEW_NANOS;
-		this.roomNanos = nowNanos;
+		this.lastFreeSlotNanos = nowNanos;
 	}
 
 	void sample(long nowNanos) {
@@ -68,7 +68,7 @@ final class LaneLoad {
 		this.usage.update(inFlight, this.started - before, nowNanos);
 		this.waiting = dispatcher.waiting() + dispatcher.waitingForTurn();
 		if (dispatcher.waiting() == 0 && inFlight < dispatcher.limit() && !this.lane.isPaused()) {
-			this.roomNanos = nowNanos;
+			this.lastFreeSlotNanos = nowNanos;
 		}
 	}
 
@@ -91,8 +91,8 @@ final class LaneLoad {
 	/**
 	 * Whether the lane had free slots, and no record for them, within the last second.
 	 */
-	boolean hasRoom(long nowNanos) {
-		return nowNanos - this.roomNanos < NEW_NANOS;
+	boolean hadFreeSlots(long nowNanos) {
+		return nowNanos - this.lastFreeSlotNanos < NEW_NANOS;
 	}
 
 	boolean isBehind() {
@@ -117,7 +117,7 @@ final class LaneLoad {
 	 * quicker calls.
 	 */
 	boolean isNegligibleBeside(LaneLoad other) {
-		return this.usage.perSecond() * TRICKLE < other.usage.perSecond() && !isQuickerThan(other);
+		return this.usage.perSecond() * NEGLIGIBLE_RATIO < other.usage.perSecond() && !isQuickerThan(other);
 	}
 
 }

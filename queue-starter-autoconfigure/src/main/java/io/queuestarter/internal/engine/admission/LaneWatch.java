@@ -11,13 +11,13 @@ final class LaneWatch {
 
 	private long handled;
 
-	private long sinceNanos;
+	private long lastProgressNanos;
 
-	private boolean isHeldUp;
+	private boolean isStalled;
 
 	LaneWatch(Lane lane, long nowNanos) {
 		this.lane = lane;
-		this.sinceNanos = nowNanos;
+		this.lastProgressNanos = nowNanos;
 	}
 
 	Lane lane() {
@@ -28,19 +28,19 @@ final class LaneWatch {
 	 * Checks for progress. Time in which the lane is idle, because it has no unsettled
 	 * record, does not count as a stall.
 	 */
-	void look(boolean isIdle, long nowNanos) {
+	void update(boolean isIdle, long nowNanos) {
 		long current = this.lane.settler().handledCount();
 		if (isIdle || current != this.handled) {
 			this.handled = current;
-			this.sinceNanos = nowNanos;
+			this.lastProgressNanos = nowNanos;
 		}
-		this.isHeldUp = this.lane.dispatcher().isPaused() || this.lane.circuits().isPaused()
-				|| nowNanos - this.sinceNanos >= this.lane.timeout().toNanos() / 2;
+		this.isStalled = this.lane.dispatcher().isPaused() || this.lane.circuits().isPaused()
+				|| nowNanos - this.lastProgressNanos >= this.lane.timeout().toNanos() / 2;
 	}
 
 	/** Whether the lane is paused, or nothing has succeeded for half a timeout. */
-	boolean isHeldUp() {
-		return this.isHeldUp;
+	boolean isStalled() {
+		return this.isStalled;
 	}
 
 }

@@ -50,14 +50,14 @@ public final class PartitionUnblocker {
 
 	private final RefetchSelector refetchSelector;
 
-	private final CommitMetadataDefragmenter defragmentation;
+	private final CommitMetadataDefragmenter defragmenter;
 
 	/** Moves the records of tenants and lanes that delay others. */
 	private final @Nullable QueuedSurplus surplus;
 
-	private final LogLimit moves;
+	private final LogLimit moveLogLimit;
 
-	private long lookedNanos;
+	private long lastCheckNanos;
 
 	/** Last time at which records were dropped, or were fetched again to move. */
 	private long droppedNanos;
@@ -65,19 +65,20 @@ public final class PartitionUnblocker {
 	/**
 	 * Creates an unblocker that does not move the records of large tenants or slow lanes.
 	 */
-	public PartitionUnblocker(List<Lane> lanes, boolean isOrdered, Refetcher refetcher, LogLimit moves, long nowNanos) {
-		this(lanes, isOrdered, false, refetcher, moves, null, nowNanos);
+	public PartitionUnblocker(List<Lane> lanes, boolean isOrdered, Refetcher refetcher, LogLimit moveLogLimit,
+			long nowNanos) {
+		this(lanes, isOrdered, false, refetcher, moveLogLimit, null, nowNanos);
 	}
 
-	PartitionUnblocker(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher, LogLimit moves,
-			@Nullable QueuedSurplus surplus, long nowNanos) {
+	PartitionUnblocker(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher,
+			LogLimit moveLogLimit, @Nullable QueuedSurplus surplus, long nowNanos) {
 		this.surplus = surplus;
 		this.lanes = lanes.stream().map((lane) -> new LaneWatch(lane, nowNanos)).toList();
 		this.isOrdered = isOrdered;
 		this.refetchSelector = new RefetchSelector(lanes, isOrdered, readsLetters, refetcher);
-		this.defragmentation = new CommitMetadataDefragmenter(lanes);
-		this.moves = moves;
-		this.lookedNanos = nowNanos;
+		this.defragmenter = new CommitMetadataDefragmenter(lanes);
+		this.moveLogLimit = moveLogLimit;
+		this.lastCheckNanos = nowNanos;
 		this.droppedNanos = nowNanos - INTERVAL_NANOS;
 	}
 
@@ -90,30 +91,30 @@ public final class PartitionUnblocker {
 	 * Drops the content of a record that is about to be submitted, if it will run after
 	 * records that are dropped already.
 	 */
-	public void follow(Delivery delivery) {
-		this.refetchSelector.follow(delivery);
+	public void dropIfBehindDropped(Delivery delivery) {
+		this.refetchSelector.dropIfBehindDropped(delivery);
 	}
 
 	/**
 	 * Checks the partitions if a check is due. Nothing changes while an operator has
 	 * paused the queue or the partition.
 	 */
-	public void lookIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
+	public void unblockIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
 		if (this.surplus != null) {
-			this.surplus.lookIfDue(ranges, nowNanos);
+			this.surplus.moveSurplusIfDue(ranges, nowNanos);
 		}
 		boolean isBusy = nowNanos - this.droppedNanos < INTERVAL_NANOS;
-		if (nowNanos - this.lookedNanos < (isBusy ? BUSY_INTERVAL_NANOS : INTERVAL_NANOS)) {
+		if (nowNanos - this.lastCheckNanos < (isBusy ? BUSY_INTERVAL_NANOS : INTERVAL_NANOS)) {
 			return;
 		}
-		this.lookedNanos = nowNanos;
+		this.lastCheckNanos = nowNanos;
 		if (this.lanes.stream().allMatch((watch) -> watch.lane().dispatcher().isPaused())) {
 			return;
 		}
 		for (int lane = 0; lane < this.lanes.size(); lane++) {
-			this.lanes.get(lane).look(isIdle(ranges, lane), nowNanos);
+			this.lanes.get(lane).update(isIdle(ranges, lane), nowNanos);
 		}
-		ranges.forEach((range) -> look(range, nowNanos));
+		ranges.forEach((range) -> unblock(range, nowNanos));
 	}
 
 	private static boolean isIdle(Iterable<PartitionRange> ranges, int lane) {
@@ -125,50 +126,50 @@ public final class PartitionUnblocker {
 		return true;
 	}
 
-	private void look(PartitionRange range, long nowNanos) {
+	private void unblock(PartitionRange range, long nowNanos) {
 		if (!this.isOrdered && range.role().kind() == TopicRole.Kind.SIDE && !range.queues().isPaused()
-				&& this.defragmentation.look(range, nowNanos)) {
+				&& this.defragmenter.defragment(range, nowNanos)) {
 			this.droppedNanos = nowNanos;
 		}
-		boolean isFull = range.window().isNearlyFull();
-		boolean drops = this.refetchSelector.helps(range);
+		boolean isWindowFull = range.window().isNearlyFull();
+		boolean shouldDrop = this.refetchSelector.wouldDroppingHelp(range);
 		// A dropped record cannot move, so moves are tried before anything is dropped.
-		boolean moves = isFull || range.memory().isNearlySpent() || (drops && !this.isOrdered);
-		if ((!moves && !drops) || range.queues().isPaused()) {
+		boolean shouldMove = isWindowFull || range.memory().isNearlySpent() || (shouldDrop && !this.isOrdered);
+		if ((!shouldMove && !shouldDrop) || range.queues().isPaused()) {
 			return;
 		}
-		boolean anyRuns = !this.lanes.stream().allMatch((watch) -> watch.lane().isPaused());
-		List<Delivery> held = new ArrayList<>();
+		boolean anyLaneRuns = !this.lanes.stream().allMatch((watch) -> watch.lane().isPaused());
+		List<Delivery> candidates = new ArrayList<>();
 		range.ledger().forEachOutstanding((delivery) -> {
 			// A record that is suspected of a crash must stay, because its copy would
 			// not be a suspect.
 			boolean isSuspect = delivery.waitedFor(WaitReason.SUSPECT) && range.suspects().exist();
 			if (delivery.context().isServed() && !delivery.isDropped() && !isSuspect && !delivery.awaitsResult()) {
-				held.add(delivery);
+				candidates.add(delivery);
 			}
 		});
-		Predicate<Delivery> isBlocking = (delivery) -> isBlocking(delivery, isFull, anyRuns, nowNanos);
-		if (moves) {
-			move(range, held.stream().filter(isBlocking).toList(), isFull, nowNanos);
+		Predicate<Delivery> isBlocking = (delivery) -> isBlocking(delivery, isWindowFull, anyLaneRuns, nowNanos);
+		if (shouldMove) {
+			move(range, candidates.stream().filter(isBlocking).toList(), isWindowFull, nowNanos);
 		}
-		if (drops && anyRuns) {
+		if (shouldDrop && anyLaneRuns) {
 			Predicate<Delivery> isOfSlowLane = (delivery) -> this.surplus != null
 					&& this.surplus.isOfSlowLane(delivery, nowNanos);
-			for (Delivery delivery : held.stream()
+			for (Delivery delivery : candidates.stream()
 				.filter(isBlocking.or(this.refetchSelector::isFailedLetter)
-					.or(this.refetchSelector.surplus(range, held, isOfSlowLane)))
+					.or(this.refetchSelector.surplus(range, candidates, isOfSlowLane)))
 				.toList()) {
 				this.droppedNanos = this.refetchSelector.drop(delivery) ? nowNanos : this.droppedNanos;
 			}
 		}
 	}
 
-	private void move(PartitionRange range, List<Delivery> blocking, boolean isFull, long nowNanos) {
+	private void move(PartitionRange range, List<Delivery> blocking, boolean isWindowFull, long nowNanos) {
 		// Whether the window is full although at least half of its records are settled.
-		boolean isHeldBack = isFull && range.outstanding() <= range.ledger().tracked() / 2;
+		boolean isMostlySettled = isWindowFull && range.outstanding() <= range.ledger().tracked() / 2;
 		int moved = 0;
 		for (Delivery delivery : blocking) {
-			Destination destination = destination(delivery, isFull, isHeldBack, nowNanos);
+			Destination destination = destination(delivery, isWindowFull, isMostlySettled, nowNanos);
 			if (destination != null && lane(delivery).settler().interventions().moveAside(delivery, destination)) {
 				moved++;
 			}
@@ -176,50 +177,53 @@ public final class PartitionUnblocker {
 		if (moved > 0) {
 			// Moved records would otherwise keep waiting for a slot.
 			range.queues().dropEnded();
-			this.moves.warn(LOGGER, "Moved {} blocking records out of '{}' because its {} was nearly full", moved,
-					range.partition(), isFull ? "window" : "memory");
+			this.moveLogLimit.warn(LOGGER, "Moved {} blocking records out of '{}' because its {} was nearly full",
+					moved, range.partition(), isWindowFull ? "window" : "memory");
 		}
 	}
 
 	/**
 	 * Whether a record is unlikely to be settled soon.
-	 * @param anyRuns whether any lane is not paused, so that reading further is of use
+	 * @param anyLaneRuns whether any lane is not paused, so that reading further is of
+	 * use
 	 */
-	private boolean isBlocking(Delivery delivery, boolean isFull, boolean anyRuns, long nowNanos) {
+	private boolean isBlocking(Delivery delivery, boolean isWindowFull, boolean anyLaneRuns, long nowNanos) {
 		if (delivery.isWithFormerOwner()) {
 			// The former owner may still run the record, and a copy would run it again.
 			// So it gets half of its timeout, like a call of this instance.
-			return isFull && delivery.waitsFor() == WaitReason.HANDOVER
+			return isWindowFull && delivery.waitsFor() == WaitReason.HANDOVER
 					&& nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
 		}
 		Attempt attempt = delivery.attempt();
 		return switch (delivery.state()) {
-			case IN_FLIGHT -> isFull && attempt != null && !attempt.isShared() && attempt.isHalfOver(nowNanos);
-			case BACKOFF -> (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyRuns
+			case IN_FLIGHT -> isWindowFull && attempt != null && !attempt.isShared() && attempt.isHalfOver(nowNanos);
+			case BACKOFF -> (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
 					: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;
 			case QUEUED -> delivery.hasFailed()
-					|| (this.lanes.size() > 1 && anyRuns && this.lanes.get(delivery.context().index()).isHeldUp());
+					|| (this.lanes.size() > 1 && anyLaneRuns && this.lanes.get(delivery.context().index()).isStalled());
 			default -> false;
 		};
 	}
 
 	/** Where a blocking record goes, or null if it must stay in its topic. */
-	private @Nullable Destination destination(Delivery delivery, boolean isFull, boolean isHeldBack, long nowNanos) {
+	private @Nullable Destination destination(Delivery delivery, boolean isWindowFull, boolean isMostlySettled,
+			long nowNanos) {
 		Lane lane = lane(delivery);
 		Routes routes = lane.routes();
 		Attempt attempt = delivery.attempt();
 		boolean isSource = !isMoved(delivery.range());
 		// Without a side topic, only a dead letter can free the partition.
 		if (!routes.sideTopics().exist()) {
-			boolean mayGiveUp = !lane.settler().ofListener().decidesFailures() && attempt != null
+			boolean mayDeadLetter = !lane.settler().ofListener().decidesFailures() && attempt != null
 					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
 					&& !(delivery.hasFailed() && delivery.failed().isOnlyRefused());
-			return (isSource && mayGiveUp) ? routes.deadLetter(delivery) : null;
+			return (isSource && mayDeadLetter) ? routes.deadLetter(delivery) : null;
 		}
 		if (this.isOrdered) {
 			return null;
 		}
-		return isSource ? routes.side(delivery) : onward(delivery, isFull, isHeldBack, nowNanos);
+		return isSource ? routes.side(delivery)
+				: destinationFromSideTopic(delivery, isWindowFull, isMostlySettled, nowNanos);
 	}
 
 	/**
@@ -228,15 +232,16 @@ public final class PartitionUnblocker {
 	 * that frees the window or it is not due for a while; otherwise it would be copied in
 	 * an endless loop.
 	 */
-	private @Nullable Destination onward(Delivery delivery, boolean isFull, boolean isHeldBack, long nowNanos) {
+	private @Nullable Destination destinationFromSideTopic(Delivery delivery, boolean isWindowFull,
+			boolean isMostlySettled, long nowNanos) {
 		boolean isParked = delivery.state() == DeliveryState.BACKOFF;
 		if (!isParked && delivery.waitsFor() != WaitReason.PAUSE) {
 			return null;
 		}
 		long until = isParked ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
-		boolean gains = (until != Delivery.NOT_KNOWN)
-				? isFull || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)) : isHeldBack;
-		return gains ? lane(delivery).routes().schedule(delivery, (until != Delivery.NOT_KNOWN) ? until : nowNanos)
+		boolean moveHelps = (until != Delivery.NOT_KNOWN)
+				? isWindowFull || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)) : isMostlySettled;
+		return moveHelps ? lane(delivery).routes().schedule(delivery, (until != Delivery.NOT_KNOWN) ? until : nowNanos)
 				: null;
 	}
 

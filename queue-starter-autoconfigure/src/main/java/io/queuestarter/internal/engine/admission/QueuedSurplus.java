@@ -29,46 +29,46 @@ final class QueuedSurplus {
 
 	private final SurplusRule rule;
 
-	private final CopyWriter copies;
+	private final CopyWriter copyWriter;
 
-	private long lookedNanos;
+	private long lastCheckNanos;
 
-	QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copies, long nowNanos) {
+	QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter, long nowNanos) {
 		this.lanes = lanes;
 		this.rule = rule;
-		this.copies = copies;
-		this.lookedNanos = nowNanos;
+		this.copyWriter = copyWriter;
+		this.lastCheckNanos = nowNanos;
 	}
 
 	boolean isOfSlowLane(Delivery delivery, long nowNanos) {
 		return this.rule.slowLanes().isSurplus(delivery, nowNanos);
 	}
 
-	void lookIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
-		if (nowNanos - this.lookedNanos < INTERVAL_NANOS) {
+	void moveSurplusIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
+		if (nowNanos - this.lastCheckNanos < INTERVAL_NANOS) {
 			return;
 		}
-		this.lookedNanos = nowNanos;
-		this.rule.slowLanes().lookIfDue(nowNanos);
-		for (int index = 0; index < this.lanes.size(); index++) {
-			Lane lane = this.lanes.get(index);
-			if (!lane.isPaused() && (lane.tenants() != null || this.rule.slowLanes().delaysOthers(index))) {
-				look(ranges, index, nowNanos);
+		this.lastCheckNanos = nowNanos;
+		this.rule.slowLanes().compareIfDue(nowNanos);
+		for (int laneIndex = 0; laneIndex < this.lanes.size(); laneIndex++) {
+			Lane lane = this.lanes.get(laneIndex);
+			if (!lane.isPaused() && (lane.tenantSurplus() != null || this.rule.slowLanes().delaysOthers(laneIndex))) {
+				moveSurplusOfLane(ranges, laneIndex, nowNanos);
 			}
 		}
 	}
 
-	private void look(Iterable<PartitionRange> ranges, int index, long nowNanos) {
-		Lane lane = this.lanes.get(index);
-		boolean isCrowded = lane.tenants() != null && lane.tenants().isBufferCrowded();
+	private void moveSurplusOfLane(Iterable<PartitionRange> ranges, int laneIndex, long nowNanos) {
+		Lane lane = this.lanes.get(laneIndex);
+		boolean isCrowded = lane.tenantSurplus() != null && lane.tenantSurplus().isBufferCrowded();
 		Map<Delivery, AdmissionDecision> surplus = new LinkedHashMap<>();
 		for (PartitionRange range : ranges) {
 			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isCrowded || range.window().isTight())) {
 				range.ledger().forEachOutstanding((delivery) -> {
-					AdmissionDecision verdict = (delivery.context().index() == index && mayMove(delivery))
+					AdmissionDecision decision = (delivery.context().index() == laneIndex && mayMove(delivery))
 							? this.rule.decide(delivery, lane, true, nowNanos) : null;
-					if (verdict != null) {
-						surplus.put(delivery, verdict);
+					if (decision != null) {
+						surplus.put(delivery, decision);
 					}
 				});
 			}
@@ -102,7 +102,7 @@ final class QueuedSurplus {
 			.forEach((queue) -> queue.drop(
 					(delivery) -> surplus.containsKey(delivery) && delivery.attempt() == null && taken.add(delivery)));
 		surplus.keySet().retainAll(taken);
-		surplus.forEach((delivery, verdict) -> verdict.apply(delivery, lane.room(), this.copies));
+		surplus.forEach((delivery, decision) -> decision.apply(delivery, lane.parkedRecords(), this.copyWriter));
 	}
 
 }

@@ -45,7 +45,7 @@ final class RefetchSelector {
 	}
 
 	/** Whether dropping records would let a partition be read further. */
-	boolean helps(PartitionRange range) {
+	boolean wouldDroppingHelp(PartitionRange range) {
 		boolean isMoved = PartitionUnblocker.isMoved(range);
 		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : (isMoved || this.dropsFailed);
 		return (this.isOrdered || isMoved || this.dropsFailed)
@@ -66,21 +66,23 @@ final class RefetchSelector {
 	 * others from being read. The test counts the records that it sees, so that the first
 	 * records of each lane and tenant stay in memory.
 	 */
-	Predicate<Delivery> surplus(PartitionRange range, List<Delivery> held, Predicate<Delivery> isOfSlowLane) {
-		if (this.lanes.size() == 1 && this.lanes.get(0).tenants() == null) {
+	Predicate<Delivery> surplus(PartitionRange range, List<Delivery> candidates, Predicate<Delivery> isOfSlowLane) {
+		if (this.lanes.size() == 1 && this.lanes.get(0).tenantSurplus() == null) {
 			return (delivery) -> false;
 		}
-		Function<Delivery, Object> line = (delivery) -> Map.entry(delivery.context().index(), delivery.waitingTenant());
-		MemoryAllowance kept = this.refetcher.kept().divide(held.stream().map(line).distinct().count());
+		Function<Delivery, Object> laneAndTenant = (delivery) -> Map.entry(delivery.context().index(),
+				delivery.waitingTenant());
+		MemoryAllowance allowance = this.refetcher.kept()
+			.divide(candidates.stream().map(laneAndTenant).distinct().count());
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
 			if (delivery.state() != DeliveryState.QUEUED || delivery.waitedFor(WaitReason.FETCH)
 					|| !(PartitionUnblocker.isMoved(range) || isOfSlowLane.test(delivery))) {
 				return false;
 			}
-			LongSummaryStatistics before = sizes.computeIfAbsent(line.apply(delivery),
+			LongSummaryStatistics before = sizes.computeIfAbsent(laneAndTenant.apply(delivery),
 					(key) -> new LongSummaryStatistics());
-			boolean isSurplus = !kept.exceeds(range, before.getSum(), before.getCount());
+			boolean isSurplus = !allowance.exceeds(range, before.getSum(), before.getCount());
 			before.accept(delivery.size());
 			return isSurplus;
 		};
@@ -91,7 +93,7 @@ final class RefetchSelector {
 	 * it will run after them. That does not apply where failed letters are dropped,
 	 * because new letters do not wait for those.
 	 */
-	void follow(Delivery delivery) {
+	void dropIfBehindDropped(Delivery delivery) {
 		if (!this.dropsFailed && this.refetcher.isBehindDropped(delivery)) {
 			drop(delivery);
 		}

@@ -19,14 +19,14 @@ import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
  * The admission rule that ignores the retry delay stored in the copy of a failed record,
  * because an operator has ended the retry delays since the copy was written.
  *
- * @param moves whether the record must first move to its side partition, which the owner
- * of its source partition reads
+ * @param movesToOwner whether the record must first move to its side partition, which the
+ * owner of its source partition reads
  * @param isOrdered whether the queue is ordered, so that the record must not run on this
  * instance if the move fails
  * @param cutOffs the offsets that the operator's command covers, by partition
  * @param time clock
  */
-record RetryNowRule(boolean moves, boolean isOrdered, Function<TopicPartition, RetryCutOff> cutOffs,
+record RetryNowRule(boolean movesToOwner, boolean isOrdered, Function<TopicPartition, RetryCutOff> cutOffs,
 		TimeSource time) implements Rule {
 
 	@Override
@@ -35,7 +35,7 @@ record RetryNowRule(boolean moves, boolean isOrdered, Function<TopicPartition, R
 				|| RetryState.of(record) == null || Schedule.millisUntilDue(record, this.time) <= 0) {
 			return null;
 		}
-		Destination side = this.moves ? lane.routes().side(delivery) : null;
+		Destination side = this.movesToOwner ? lane.routes().side(delivery) : null;
 		return (side != null)
 				? new AdmissionDecision.Move(side, Failure.DUE_NOW,
 						this.isOrdered ? Delivery.NOT_KNOWN : this.time.nanoTime())

@@ -34,9 +34,9 @@ record ScheduleRule(boolean isOrdered, TimeSource time) implements Rule {
 		long now = this.time.now().toEpochMilli();
 		// In an ordered queue even a due record may have to move, or it could overtake a
 		// record that has just moved.
-		boolean leaves = this.isOrdered ? delivery.range().scheduledMoves().add(due, now) : due - now > SOON_MILLIS;
+		boolean mustMove = this.isOrdered ? delivery.range().scheduledMoves().add(due, now) : due - now > SOON_MILLIS;
 		long dueNanos = this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(due - now);
-		Destination schedule = leaves ? lane.routes().schedule(delivery, dueNanos) : null;
+		Destination schedule = mustMove ? lane.routes().schedule(delivery, dueNanos) : null;
 		return (schedule != null) ? new AdmissionDecision.Move(schedule, Failure.NONE, dueNanos)
 				: new DueRule(false, this.time).check(delivery, due, due - now, lane);
 	}

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.admission.SurplusPolicy.Standing;
+import io.queuestarter.internal.engine.admission.SurplusPolicy.Assessment;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
@@ -26,14 +26,14 @@ final class SlowLanes {
 	private final SurplusPolicy policy;
 
 	/** Volatile; written under this object's lock. */
-	private volatile long lookedNanos;
+	private volatile long lastComparisonNanos;
 
 	SlowLanes(List<Lane> lanes, int defaultLane, TimeSource time) {
 		long now = time.nanoTime();
 		this.lanes = lanes.stream().map((lane) -> new State(new LaneLoad(lane, now), now)).toList();
 		this.defaultLane = defaultLane;
 		this.policy = new SurplusPolicy(time);
-		this.lookedNanos = now;
+		this.lastComparisonNanos = now;
 	}
 
 	/** Notes that the lane of a record is active. */
@@ -44,7 +44,7 @@ final class SlowLanes {
 	}
 
 	boolean delaysOthers(int lane) {
-		return this.lanes.get(lane).standing.delaysOthers();
+		return this.lanes.get(lane).assessment.delaysOthers();
 	}
 
 	/**
@@ -53,30 +53,30 @@ final class SlowLanes {
 	 */
 	boolean isSurplus(Delivery delivery, long nowNanos) {
 		State lane = this.lanes.get(delivery.context().index());
-		Standing standing = lane.standing;
-		return this.policy.isSurplus(lane, standing, delivery,
-				standing.delaysOthers() && delivery.range().window().isTight(), false, nowNanos);
+		Assessment assessment = lane.assessment;
+		return this.policy.isSurplus(lane, assessment, delivery,
+				assessment.delaysOthers() && delivery.range().window().isTight(), false, nowNanos);
 	}
 
-	void lookIfDue(long nowNanos) {
-		if (this.lanes.size() > 1 && nowNanos - this.lookedNanos >= SurplusPolicy.COMPARE_NANOS) {
-			look(nowNanos);
+	void compareIfDue(long nowNanos) {
+		if (this.lanes.size() > 1 && nowNanos - this.lastComparisonNanos >= SurplusPolicy.COMPARE_NANOS) {
+			compare(nowNanos);
 		}
 	}
 
-	private synchronized void look(long nowNanos) {
-		this.lookedNanos = nowNanos;
+	private synchronized void compare(long nowNanos) {
+		this.lastComparisonNanos = nowNanos;
 		this.policy.forgetOldMoves(nowNanos);
 		this.lanes.forEach((lane) -> lane.load.sample(nowNanos));
 		for (int index = 0; index < this.lanes.size(); index++) {
-			this.lanes.get(index).standing = standingOf(this.lanes.get(index), index == this.defaultLane, nowNanos);
+			this.lanes.get(index).assessment = assess(this.lanes.get(index), index == this.defaultLane, nowNanos);
 		}
 	}
 
-	private Standing standingOf(State lane, boolean isDefault, long nowNanos) {
+	private Assessment assess(State lane, boolean isDefault, long nowNanos) {
 		LaneLoad load = lane.load;
 		if (!load.isSlow(nowNanos)) {
-			return Standing.HARMLESS;
+			return Assessment.HARMLESS;
 		}
 		List<State> others = this.lanes.stream().filter((other) -> other != lane).toList();
 		List<State> active = others.stream().filter((other) -> nowNanos - other.polledNanos < RECENT_NANOS).toList();
@@ -92,7 +92,7 @@ final class SlowLanes {
 			.filter((other) -> (this.policy.isMoving(other) || other.load.waiting() > 0)
 					&& load.isQuickerThan(other.load))
 			.toList();
-		return new Standing(false, isLarge && delayed.stream().anyMatch((other) -> other.load.hasRoom(nowNanos)),
+		return new Assessment(false, isLarge && delayed.stream().anyMatch((other) -> other.load.hadFreeSlots(nowNanos)),
 				this.policy.isMoving(lane) && load.waiting() > 0 && !delayed.isEmpty(), !slower.isEmpty(),
 				load.isBehind(), !slower.containsAll(active));
 	}
@@ -103,7 +103,7 @@ final class SlowLanes {
 		/** Guarded by the lock of the enclosing object. */
 		private final LaneLoad load;
 
-		private volatile Standing standing = Standing.HARMLESS;
+		private volatile Assessment assessment = Assessment.HARMLESS;
 
 		private volatile long polledNanos;
 

@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 /**
  * Decides whether a record is <em>surplus</em>: whether it moves to the side topic, so
  * that the records of others behind it can be read. The same policy applies to tenants
- * and to lanes, both of which are called a <em>party</em> here. {@link Tenants} and
+ * and to lanes, both of which are called a <em>party</em> here. {@link TenantSurplus} and
  * {@link SlowLanes} measure how a party compares with the others. <em>Thread-safe.</em>
  */
 final class SurplusPolicy {
@@ -50,8 +50,8 @@ final class SurplusPolicy {
 	}
 
 	/** Whether records of a party have moved in the last two seconds. */
-	boolean isMoving(Object owner) {
-		return this.moving.containsKey(owner);
+	boolean isMoving(Object party) {
+		return this.moving.containsKey(party);
 	}
 
 	/** Call it before each comparison. */
@@ -61,22 +61,22 @@ final class SurplusPolicy {
 
 	/**
 	 * Whether a record should move. Call it on the thread of its consumer.
-	 * @param isShortOfRoom whether window or buffer are nearly full
+	 * @param isNearlyFull whether window or buffer are nearly full
 	 * @param isOfSlowLane whether the party is a tenant whose whole lane delays other
 	 * lanes
 	 */
-	boolean isSurplus(Object owner, Standing standing, Delivery delivery, boolean isShortOfRoom, boolean isOfSlowLane,
-			long nowNanos) {
+	boolean isSurplus(Object party, Assessment assessment, Delivery delivery, boolean isNearlyFull,
+			boolean isOfSlowLane, long nowNanos) {
 		// A slow party keeps moving, because its records between quick records would
 		// hold the window.
-		boolean followsMoved = standing.followsMoved() && !delivery.range().ranges().isFreshFirst();
-		boolean isOwn = standing.hasTooMany() || followsMoved || (standing.delaysOthers() && isShortOfRoom);
-		if ((!isOwn && !isOfSlowLane) || (standing.isQuick()
-				&& stays(owner, delivery, standing.isBehind(), standing.hasThirdParty(), nowNanos))) {
+		boolean followsMoved = assessment.followsMoved() && !delivery.range().ranges().isFreshFirst();
+		boolean isOwnSurplus = assessment.hasTooMany() || followsMoved || (assessment.delaysOthers() && isNearlyFull);
+		if ((!isOwnSurplus && !isOfSlowLane) || (assessment.isQuick()
+				&& stays(party, delivery, assessment.isBehind(), assessment.hasThirdParty(), nowNanos))) {
 			return false;
 		}
-		if (isOwn) {
-			this.moving.put(owner, nowNanos);
+		if (isOwnSurplus) {
+			this.moving.put(party, nowNanos);
 		}
 		return true;
 	}
@@ -87,16 +87,16 @@ final class SurplusPolicy {
 	 * keeps falling behind. For example, if records were 2 s old when the backlog began
 	 * and are now 8 s old, the backlog has added 6 s of lag.
 	 */
-	private synchronized boolean stays(Object owner, Delivery delivery, boolean isBehind, boolean hasThirdParty,
+	private synchronized boolean stays(Object party, Delivery delivery, boolean isBehind, boolean hasThirdParty,
 			long nowNanos) {
 		this.backlogs.values().removeIf((backlog) -> nowNanos - backlog.seenNanos > END_NANOS);
-		Backlog backlog = isBehind ? this.backlogs.computeIfAbsent(owner, (same) -> new Backlog())
-				: this.backlogs.get(owner);
+		Backlog backlog = isBehind ? this.backlogs.computeIfAbsent(party, (same) -> new Backlog())
+				: this.backlogs.get(party);
 		if (backlog != null && isBehind) {
 			long age = this.time.now().toEpochMilli()
 					- backlog.newest.merge(delivery.source(), delivery.timestamp(), Math::max);
-			long added = age - backlog.firstAges.computeIfAbsent(delivery.source(), (same) -> age);
-			backlog.moves |= added > (hasThirdParty ? SHORT_LAG_MILLIS : LONG_LAG_MILLIS);
+			long addedLagMillis = age - backlog.firstAges.computeIfAbsent(delivery.source(), (same) -> age);
+			backlog.moves |= addedLagMillis > (hasThirdParty ? SHORT_LAG_MILLIS : LONG_LAG_MILLIS);
 			backlog.seenNanos = nowNanos;
 		}
 		return backlog == null || !backlog.moves;
@@ -114,10 +114,10 @@ final class SurplusPolicy {
 	 * @param isBehind whether more of its records wait than run
 	 * @param hasThirdParty whether a further party is active, which is not slow
 	 */
-	record Standing(boolean hasTooMany, boolean delaysOthers, boolean followsMoved, boolean isQuick, boolean isBehind,
+	record Assessment(boolean hasTooMany, boolean delaysOthers, boolean followsMoved, boolean isQuick, boolean isBehind,
 			boolean hasThirdParty) {
 
-		static final Standing HARMLESS = new Standing(false, false, false, false, false, false);
+		static final Assessment HARMLESS = new Assessment(false, false, false, false, false, false);
 
 	}
 

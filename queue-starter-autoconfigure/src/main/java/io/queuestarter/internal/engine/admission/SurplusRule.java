@@ -28,11 +28,11 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 		if (!appliesTo(delivery.range())) {
 			return null;
 		}
-		AdmissionDecision verdict = decide(delivery, lane, false, delivery.admittedNanos());
-		if (verdict == null && lane.tenants() != null) {
-			lane.tenants().count(delivery);
+		AdmissionDecision decision = decide(delivery, lane, false, delivery.admittedNanos());
+		if (decision == null && lane.tenantSurplus() != null) {
+			lane.tenantSurplus().count(delivery);
 		}
-		return verdict;
+		return decision;
 	}
 
 	/**
@@ -50,12 +50,13 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 	 * slot
 	 */
 	@Nullable AdmissionDecision decide(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
-		Tenants tenants = lane.tenants();
+		TenantSurplus tenantSurplus = lane.tenantSurplus();
 		// In a lane with tenants, the quick tenants must not move with the slow tenants.
-		boolean isSurplus = (tenants != null)
-				? tenants.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), nowNanos)
+		boolean isSurplus = (tenantSurplus != null)
+				? tenantSurplus.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), nowNanos)
 				: this.slowLanes.isSurplus(delivery, nowNanos);
-		if (!isSurplus || lane.isPaused() || lane.room().isPaused(delivery.source()) || delivery.isWithFormerOwner()) {
+		if (!isSurplus || lane.isPaused() || lane.parkedRecords().isPaused(delivery.source())
+				|| delivery.isWithFormerOwner()) {
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);

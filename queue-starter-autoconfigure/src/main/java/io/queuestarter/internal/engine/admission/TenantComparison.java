@@ -21,7 +21,7 @@ import io.queuestarter.internal.engine.dispatch.TenantLoad;
 final class TenantComparison {
 
 	/** A tenant with more than one in this many of the used slots is large. */
-	private static final int PARTS = 50;
+	private static final int ONE_IN = 50;
 
 	private final Map<String, TenantLoad> loads;
 
@@ -37,7 +37,7 @@ final class TenantComparison {
 	 */
 	private final List<TenantLoad> overloaded;
 
-	private final double mostOverloadedSlots;
+	private final double maxOverloadedSlots;
 
 	/** Caches the results of {@link #slowerThan}. */
 	private final Map<CallTime, Long> slower = new ConcurrentHashMap<>();
@@ -45,7 +45,7 @@ final class TenantComparison {
 	TenantComparison(List<TenantLoad> all, Predicate<String> isMoving, long nowNanos) {
 		this.loads = all.stream().collect(Collectors.toMap(TenantLoad::name, Function.identity()));
 		this.takenNanos = nowNanos;
-		this.largeSlots = all.stream().mapToDouble(TenantLoad::slots).sum() / PARTS;
+		this.largeSlots = all.stream().mapToDouble(TenantLoad::slots).sum() / ONE_IN;
 		this.quickest = all.stream()
 			.filter((load) -> !load.isNew() || load.inFlight() == 0)
 			.map(TenantLoad::callTime)
@@ -53,24 +53,24 @@ final class TenantComparison {
 		this.overloaded = all.stream()
 			.filter((load) -> isMoving.test(load.name()) || load.waiting() > (isLarge(load) ? 0 : load.inFlight()))
 			.toList();
-		this.mostOverloadedSlots = this.overloaded.stream().mapToDouble(TenantLoad::slots).max().orElse(0);
+		this.maxOverloadedSlots = this.overloaded.stream().mapToDouble(TenantLoad::slots).max().orElse(0);
 	}
 
 	long takenNanos() {
 		return this.takenNanos;
 	}
 
-	SurplusPolicy.Standing standingOf(String tenant, boolean hasTooMany, boolean isMoving) {
-		TenantLoad load = of(tenant);
+	SurplusPolicy.Assessment assess(String tenant, boolean hasTooMany, boolean isMoving) {
+		TenantLoad load = loadOf(tenant);
 		boolean isKnown = !isUndecided(load);
 		long slowerTenants = slowerThan(load);
-		return new SurplusPolicy.Standing(isKnown && hasTooMany, isKnown && delaysOthers(load),
+		return new SurplusPolicy.Assessment(isKnown && hasTooMany, isKnown && delaysOthers(load),
 				isKnown && isMoving && load.waiting() > 0 && isSlow(load), slowerTenants > 0, isBehind(load),
 				this.loads.size() > slowerTenants + 1);
 	}
 
 	/** A tenant that has not had a slot lately counts as new. */
-	private TenantLoad of(String tenant) {
+	private TenantLoad loadOf(String tenant) {
 		TenantLoad load = this.loads.get(tenant);
 		return (load != null) ? load : new TenantLoad(tenant, 0, 0, 0, CallTime.NONE, true);
 	}
@@ -112,7 +112,7 @@ final class TenantComparison {
 	 * many slots as any overloaded tenant.
 	 */
 	private boolean isBehind(TenantLoad load) {
-		return load.waiting() > load.inFlight() && this.mostOverloadedSlots <= 2 * load.slots();
+		return load.waiting() > load.inFlight() && this.maxOverloadedSlots <= 2 * load.slots();
 	}
 
 }

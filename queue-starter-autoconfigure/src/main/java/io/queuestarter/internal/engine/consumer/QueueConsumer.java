@@ -396,7 +396,7 @@ public final class QueueConsumer {
 	 */
 	private void unblockPartitions(long now) {
 		this.overflow.look(now);
-		this.unblocker.lookIfDue(this.intake.ranges(), now);
+		this.unblocker.unblockIfDue(this.intake.ranges(), now);
 		this.unblocker.refetcher().look(this.intake.ranges(), now);
 	}
 

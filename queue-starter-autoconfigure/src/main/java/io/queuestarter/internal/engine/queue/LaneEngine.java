@@ -15,8 +15,8 @@ import org.springframework.kafka.support.KafkaUtils;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
-import io.queuestarter.internal.engine.admission.StartGate;
-import io.queuestarter.internal.engine.admission.Tenants;
+import io.queuestarter.internal.engine.admission.StartCheck;
+import io.queuestarter.internal.engine.admission.TenantSurplus;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
@@ -87,7 +87,7 @@ public final class LaneEngine {
 
 	private final Lane parts;
 
-	private final StartGate gate;
+	private final StartCheck gate;
 
 	private final ConcurrencyLimit pace;
 
@@ -159,8 +159,8 @@ public final class LaneEngine {
 				this.pace, this.room, this.stuckHandlers, this.outcomes, time, fatal);
 		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
-				Tenants.of(settings.properties(), this.dispatcher, runtime.time()));
-		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order, this.freezeDetector);
+				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()));
+		this.gate = new StartCheck(this.dispatcher, this.circuits, this.room, order, this.freezeDetector);
 		if (this.limits.maxInFlight() < this.dispatcher.size()) {
 			resize(this.limits.maxInFlight());
 		}
@@ -168,7 +168,7 @@ public final class LaneEngine {
 
 	private @Nullable Tenancy<Delivery> tenancy() {
 		return (this.settings.properties().sharingHeader() != null) ? new Tenancy<>(Delivery::tenant,
-				Tenants.limitOf(this.settings.properties()), this.runtime.time()::nanoTime) : null;
+				TenantSurplus.limitOf(this.settings.properties()), this.runtime.time()::nanoTime) : null;
 	}
 
 	private @Nullable Batching<Delivery> batching() {
@@ -229,7 +229,7 @@ public final class LaneEngine {
 	 * @return {@code false} if it is not set, or if no recent record had that header
 	 */
 	public boolean hasTenants() {
-		return this.parts.tenants() != null
+		return this.parts.tenantSurplus() != null
 				&& this.dispatcher.tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
 	}
 
@@ -328,7 +328,7 @@ public final class LaneEngine {
 		this.stuckHandlers.grow(slots);
 		this.stuckHandlers.allow(this.settings.maxLeaked(slots));
 		this.pace.resize(slots);
-		Tenants tenants = this.parts.tenants();
+		TenantSurplus tenants = this.parts.tenantSurplus();
 		if (tenants != null) {
 			tenants.resize(slots);
 		}

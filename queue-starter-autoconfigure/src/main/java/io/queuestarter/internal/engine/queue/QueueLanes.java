@@ -15,10 +15,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.Admission;
+import io.queuestarter.internal.engine.admission.AdmissionSettings;
 import io.queuestarter.internal.engine.admission.ExpectedHeader;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.admission.PartitionUnblocker;
-import io.queuestarter.internal.engine.admission.Policy;
 import io.queuestarter.internal.engine.consumer.intake.HeapShare;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
@@ -90,8 +90,9 @@ public final class QueueLanes {
 		}
 		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
-				new Policy(group, settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare,
-						neighbours, defaultLane, settings.followsSchedules(), settings.readsLetters()),
+				new AdmissionSettings(group, settings.properties(), routes(settings, sideTopics),
+						this.rates::hasNoShare, neighbours, defaultLane, settings.followsSchedules(),
+						settings.readsLetters()),
 				deadLetters, time);
 		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), deadLetters.journal());
 	}
@@ -121,13 +122,13 @@ public final class QueueLanes {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
 				this.settings.properties().zone().own() != null,
-				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit, unblocker::follow);
+				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit, unblocker::dropIfBehindDropped);
 	}
 
 	private boolean checkAndAdmit(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		if (record != null && delivery.context().isServed()) {
-			this.headersOfLanes.get(delivery.context().index()).forEach((header) -> header.look(record.headers()));
+			this.headersOfLanes.get(delivery.context().index()).forEach((header) -> header.observe(record.headers()));
 		}
 		return this.admission.admits(delivery);
 	}

@@ -191,7 +191,7 @@ public final class QueueTopics {
 		if (this.settings.properties().ordering() != Ordering.UNORDERED) {
 			return "with several instances, scheduled and merged records can run beside others of their key";
 		}
-		return this.lanes.engines().stream().anyMatch((engine) -> engine.parts().tenants() != null)
+		return this.lanes.engines().stream().anyMatch((engine) -> engine.parts().tenantSurplus() != null)
 				? "not all instances process the records of large tenants" : null;
 	}
 

@@ -31,7 +31,7 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.PartitionUnblocker;
-import io.queuestarter.internal.engine.admission.StartGate;
+import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
@@ -184,7 +184,7 @@ final class FailingService {
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
-						new StartGate(this.dispatcher, this.circuits, room, null, new FreezeDetector(this.clock))),
+						new StartCheck(this.dispatcher, this.circuits, room, null, new FreezeDetector(this.clock))),
 				HandlerEnvironment.NONE);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});
@@ -237,7 +237,7 @@ final class FailingService {
 		if (this.steps++ % STEPS_PER_LOOK == 0) {
 			this.settler.look();
 			this.pace.look(0, now);
-			this.unblocker.lookIfDue(this.intake.ranges(), now);
+			this.unblocker.unblockIfDue(this.intake.ranges(), now);
 			this.dispatcher.catchUp();
 		}
 		this.logs.forEach(this::poll);

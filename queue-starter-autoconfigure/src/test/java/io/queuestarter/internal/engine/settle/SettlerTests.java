@@ -31,7 +31,7 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.PartitionUnblocker;
-import io.queuestarter.internal.engine.admission.StartGate;
+import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.deadletter.Destination;
@@ -625,7 +625,7 @@ class SettlerTests {
 				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), this.clock.nanoTime());
 
 		passTime(Duration.ofSeconds(1));
-		unblocker.lookIfDue(List.of(this.range), this.clock.nanoTime());
+		unblocker.unblockIfDue(List.of(this.range), this.clock.nanoTime());
 		assertThat(this.destinations).isEmpty();
 
 		this.range.queues().pause(false);
@@ -961,8 +961,8 @@ class SettlerTests {
 			this.attempts.add(attempt);
 			call(attempt);
 		}, new MockConsumer<>("earliest"),
-				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
-						new StartGate(this.dispatcher, this.circuits, this.room, null, new FreezeDetector(this.clock))),
+				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), new StartCheck(this.dispatcher,
+						this.circuits, this.room, null, new FreezeDetector(this.clock))),
 				HandlerEnvironment.NONE)
 			.run(delivery, slot);
 	}

@@ -9,7 +9,7 @@ import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
-import io.queuestarter.internal.engine.admission.StartGate;
+import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
@@ -50,7 +50,7 @@ final class Stages {
 
 	private final Settler settler;
 
-	private final StartGate gate;
+	private final StartCheck gate;
 
 	Stages(int inFlight, int buffer, Executor workers, ScheduledExecutorService timer, TaskRunner<Delivery> runner,
 			Runnable roomListener) {
@@ -60,7 +60,7 @@ final class Stages {
 				new ExceptionTypes(List.of(), List.of()));
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
 		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
-		this.gate = new StartGate(this.dispatcher, this.circuits, parkedRecords, null,
+		this.gate = new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
 				new FreezeDetector(TimeSource.SYSTEM));
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
@@ -82,7 +82,7 @@ final class Stages {
 		return this.circuits;
 	}
 
-	StartGate gate() {
+	StartCheck gate() {
 		return this.gate;
 	}
 

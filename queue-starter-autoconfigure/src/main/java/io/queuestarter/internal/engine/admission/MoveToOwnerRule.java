@@ -19,7 +19,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * @param mayRunHere whether the record runs on this instance if the write fails
  * @param time clock
  */
-record OwnerRule(BooleanSupplier applies, boolean mayRunHere, TimeSource time) implements Rule {
+record MoveToOwnerRule(BooleanSupplier applies, boolean mayRunHere, TimeSource time) implements Rule {
 
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {

@@ -30,11 +30,11 @@ import io.queuestarter.setting.QueueProperties.Lanes;
  * @param group consumer group of the queue, for the log
  * @param lanes the lane settings of the queue
  * @param routes has the dead-letter topic of such records
- * @param unknown limits the warnings about header values that name no lane
+ * @param unknownLaneLogLimit limits the warnings about header values that name no lane
  */
-record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) implements Rule {
+record ForeignLaneRule(String group, Lanes lanes, Routes routes, LogLimit unknownLaneLogLimit) implements Rule {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(ForeignRule.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(ForeignLaneRule.class);
 
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
@@ -44,9 +44,9 @@ record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) i
 		}
 		boolean isUnknown = context.lane().equals(ContextRules.UNKNOWN_LANE);
 		if (isUnknown && (this.lanes.onForeign() == Foreign.SKIP || this.lanes.onForeign() == Foreign.HOLD)) {
-			this.unknown.warn(LOGGER, "Group '{}' {} {}: {}. Add the value to a lane, or serve the lane 'unknown'",
-					this.group, (this.lanes.onForeign() == Foreign.SKIP) ? "skips" : "holds", delivery,
-					valueIn(record));
+			this.unknownLaneLogLimit.warn(LOGGER,
+					"Group '{}' {} {}: {}. Add the value to a lane, or serve the lane 'unknown'", this.group,
+					(this.lanes.onForeign() == Foreign.SKIP) ? "skips" : "holds", delivery, valueIn(record));
 		}
 		return switch (this.lanes.onForeign()) {
 			case SKIP -> new AdmissionDecision.Skip();

@@ -20,14 +20,14 @@ import io.queuestarter.setting.QueueProperties;
  * A slow tenant also has a surplus when the buffer or window is nearly full. The
  * {@link SurplusPolicy} makes the final decision. <em>Thread-safe.</em>
  */
-public final class Tenants {
+public final class TenantSurplus {
 
 	private final Dispatcher<?> dispatcher;
 
-	private final int limit;
+	private final int maxSlotsPerTenant;
 
 	/** Half of the records that one partition may buffer. */
-	private final int crowded;
+	private final int crowdedThreshold;
 
 	private final SurplusPolicy policy;
 
@@ -40,17 +40,17 @@ public final class Tenants {
 	 * Unfinished records that one tenant may have. Volatile, because operators can change
 	 * the slots.
 	 */
-	private volatile int most;
+	private volatile int maxUnfinished;
 
 	/**
 	 * Volatile; threads may race to replace it, because any recent comparison will do.
 	 */
 	private volatile @Nullable TenantComparison comparison;
 
-	private Tenants(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
+	private TenantSurplus(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
 		this.dispatcher = dispatcher;
-		this.limit = limitOf(settings);
-		this.crowded = Math.max(1, settings.buffer().partition().maxRecords() / 2);
+		this.maxSlotsPerTenant = limitOf(settings);
+		this.crowdedThreshold = Math.max(1, settings.buffer().partition().maxRecords() / 2);
 		this.policy = new SurplusPolicy(time);
 		resize(settings.dispatch().maxInFlight());
 	}
@@ -59,8 +59,8 @@ public final class Tenants {
 	 * Creates the instance for a lane, or returns {@code null} without {@code
 	 * tenant-header}.
 	 */
-	public static @Nullable Tenants of(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
-		return (settings.dispatch().tenantHeader() != null) ? new Tenants(settings, dispatcher, time) : null;
+	public static @Nullable TenantSurplus of(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
+		return (settings.dispatch().tenantHeader() != null) ? new TenantSurplus(settings, dispatcher, time) : null;
 	}
 
 	/**
@@ -73,7 +73,7 @@ public final class Tenants {
 	/** Adapts to a new number of slots of the lane. */
 	public void resize(int slots) {
 		// The extra records let a tenant refill all the slots that it may have.
-		this.most = Math.min(slots, this.limit) + (slots + 3) / 4;
+		this.maxUnfinished = Math.min(slots, this.maxSlotsPerTenant) + (slots + 3) / 4;
 	}
 
 	/** Counts a record that stays in its partition, until it is finished. */
@@ -84,7 +84,7 @@ public final class Tenants {
 	}
 
 	boolean isBufferCrowded() {
-		return this.dispatcher.buffered() >= this.crowded;
+		return this.dispatcher.buffered() >= this.crowdedThreshold;
 	}
 
 	/**
@@ -94,14 +94,13 @@ public final class Tenants {
 	 */
 	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
 		String tenant = delivery.tenant();
-		boolean isTooMany = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1) > this.most;
-		boolean isShortOfRoom = isBufferCrowded() || delivery.range().window().isTight();
-		if (!isTooMany && !isShortOfRoom && !isOfSlowLane && !this.policy.isMoving(tenant)) {
+		boolean isTooMany = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1) > this.maxUnfinished;
+		boolean isNearlyFull = isBufferCrowded() || delivery.range().window().isTight();
+		if (!isTooMany && !isNearlyFull && !isOfSlowLane && !this.policy.isMoving(tenant)) {
 			return false;
 		}
-		return this.policy.isSurplus(tenant,
-				compare(nowNanos).standingOf(tenant, isTooMany, this.policy.isMoving(tenant)), delivery, isShortOfRoom,
-				isOfSlowLane, nowNanos);
+		return this.policy.isSurplus(tenant, compare(nowNanos).assess(tenant, isTooMany, this.policy.isMoving(tenant)),
+				delivery, isNearlyFull, isOfSlowLane, nowNanos);
 	}
 
 	private TenantComparison compare(long nowNanos) {

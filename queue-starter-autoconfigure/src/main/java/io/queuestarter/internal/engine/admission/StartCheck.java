@@ -28,12 +28,12 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
  *
  * @param dispatcher dispatcher of the lane
  * @param circuits circuit breakers of the lane
- * @param room holds the records that must wait
+ * @param parkedRecords holds the records that must wait
  * @param order tells which records have the same key, or {@code null} in an unordered
  * queue
  * @param freezeDetector delays starts after the JVM was frozen
  */
-public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords room,
+public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
 		@Nullable DeliveryOrder order, FreezeDetector freezeDetector) implements Gate {
 
 	@Override
@@ -53,7 +53,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 		if (delivery.state() != DeliveryState.QUEUED || delivery.range().ranges().isRevoked()) {
 			return null;
 		}
-		if (waitsForPause(delivery, delivery.source()) || waitsForPause(delivery, delivery.range().partition())) {
+		if (parkIfPaused(delivery, delivery.source()) || parkIfPaused(delivery, delivery.range().partition())) {
 			return null;
 		}
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
@@ -65,14 +65,14 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);
-		if (!this.room.admitOrPark(delivery, circuit)) {
+		if (!this.parkedRecords.admitOrPark(delivery, circuit)) {
 			return null;
 		}
 		if ((circuit.permitsFirstAttempts() && !delivery.isBegun()) || circuit.tryAcquire()) {
 			return circuit;
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.OUTAGE, Delivery.NOT_KNOWN)) {
-			this.room.hold(delivery, circuit);
+			this.parkedRecords.hold(delivery, circuit);
 		}
 		return null;
 	}
@@ -83,8 +83,8 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 	 */
 	private boolean waitsAfterAssignment(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		AwaitedCalls awaited = delivery.range().ranges().awaitedCalls();
-		return (awaited != null && !awaited.lets(delivery, record, this.room::dispatch))
-				|| !delivery.range().suspects().lets(delivery, this.room::dispatch);
+		return (awaited != null && !awaited.lets(delivery, record, this.parkedRecords::dispatch))
+				|| !delivery.range().suspects().lets(delivery, this.parkedRecords::dispatch);
 	}
 
 	/**
@@ -97,10 +97,10 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 		dropped.forEach(Delivery::fetch);
 	}
 
-	private boolean waitsForPause(Delivery delivery, TopicPartition partition) {
-		boolean isPaused = this.room.isPaused(partition);
+	private boolean parkIfPaused(Delivery delivery, TopicPartition partition) {
+		boolean isPaused = this.parkedRecords.isPaused(partition);
 		if (isPaused) {
-			this.room.parkWhilePaused(delivery, partition);
+			this.parkedRecords.parkWhilePaused(delivery, partition);
 		}
 		return isPaused;
 	}

@@ -20,6 +20,6 @@ import io.queuestarter.setting.QueueProperties;
  * their header
  * @param readsLetters whether the queue runs a dead-letter listener
  */
-public record Policy(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
+public record AdmissionSettings(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
 		NeighbourRule neighbours, int defaultLane, boolean followsSchedules, boolean readsLetters) {
 }
