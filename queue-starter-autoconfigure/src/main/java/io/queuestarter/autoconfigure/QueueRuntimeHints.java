@@ -44,7 +44,7 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 			.registerJdkProxy(Producer.class)
 			.registerJdkProxy(TypeReference.of("io.micrometer.observation.Observation"))
 			.registerJdkProxy(TypeReference.of(Consumer.class),
-					TypeReference.of("io.queuestarter.internal.engine.consumer.GatedConsumer"));
+					TypeReference.of("io.queuestarter.internal.engine.consumer.ProxiedConsumer"));
 		Stream
 			.of(ContextInterceptor.class, CommitRelay.class, CustomConsumerFactory.ProbingDeserializer.class,
 					PushHandler.class, Consumer.class, Producer.class, RecordMessageConverter.class)

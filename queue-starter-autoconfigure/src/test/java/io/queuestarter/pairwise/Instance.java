@@ -30,7 +30,7 @@ import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.move.Merge;
 import io.queuestarter.internal.control.renewal.CommitRenewal;
-import io.queuestarter.internal.engine.consumer.ConsumerGate;
+import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
@@ -156,7 +156,7 @@ final class Instance {
 		this.queue.longestSilence(Duration.ofMillis(World.SESSION_MILLIS * 4 / 5));
 		this.queues.add(this.queue);
 		this.queue.starting();
-		this.consumer = new ConsumerGate(this::newConsumer).proxy();
+		this.consumer = new ConsumerProxyHandler(this::newConsumer).proxy();
 		this.consumer.subscribe(this.world.sources, new ConsumerAwareRebalanceListener() {
 		});
 		return this;

@@ -23,7 +23,7 @@ public final class IntakeListener implements BatchMessageListener<byte[], byte[]
 	@Override
 	public void onMessage(ConsumerRecords<byte[], byte[]> records, @Nullable Acknowledgment acknowledgment,
 			Consumer<byte[], byte[]> consumer) {
-		((GatedConsumer) consumer).queue().accept(records);
+		((ProxiedConsumer) consumer).queue().accept(records);
 	}
 
 	@Override

@@ -40,18 +40,18 @@ final class PollResults {
 
 	private final RetentionLoss retentionLoss;
 
-	private final RecreatedTopicDetector topics;
+	private final RecreatedTopicDetector recreatedTopics;
 
 	/** Polled, but not yet passed to the listener. */
-	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
+	private @Nullable ConsumerRecords<byte[], byte[]> awaitingListener;
 
 	PollResults(Consumer<?, ?> consumer, Intake intake, Positions positions, RetentionLoss retentionLoss,
-			RecreatedTopicDetector topics) {
+			RecreatedTopicDetector recreatedTopics) {
 		this.consumer = consumer;
 		this.intake = intake;
 		this.positions = positions;
 		this.retentionLoss = retentionLoss;
-		this.topics = topics;
+		this.recreatedTopics = recreatedTopics;
 	}
 
 	void polled(ConsumerRecords<byte[], byte[]> records) {
@@ -59,17 +59,17 @@ final class PollResults {
 			this.intake.feed().reached(this.positions.after(records));
 		}
 		else {
-			this.handedOver = records;
+			this.awaitingListener = records;
 		}
 	}
 
 	/** Seeks back to the records of the last poll if they never reached the listener. */
-	void setBackDropped() {
-		ConsumerRecords<byte[], byte[]> dropped = this.handedOver;
+	void seekBackToDropped() {
+		ConsumerRecords<byte[], byte[]> dropped = this.awaitingListener;
 		if (dropped == null) {
 			return;
 		}
-		this.handedOver = null;
+		this.awaitingListener = null;
 		Set<TopicPartition> assigned = this.consumer.assignment();
 		for (TopicPartition partition : dropped.partitions()) {
 			if (assigned.contains(partition)) {
@@ -102,12 +102,12 @@ final class PollResults {
 		records.partitions().forEach(this::noteEnd);
 		this.intake.feed().reached(this.positions.after(records));
 		if (!startedOver.isEmpty()) {
-			this.topics.startedOver(startedOver.stream().map(this.intake::present).toList());
+			this.recreatedTopics.startedOver(startedOver.stream().map(this.intake::present).toList());
 		}
 		for (TopicPartition partition : records.partitions()) {
-			this.intake.present(partition).ranges().noteTopicId(this.topics.identityOf(partition));
+			this.intake.present(partition).ranges().noteTopicId(this.recreatedTopics.identityOf(partition));
 		}
-		this.handedOver = null;
+		this.awaitingListener = null;
 	}
 
 	/**

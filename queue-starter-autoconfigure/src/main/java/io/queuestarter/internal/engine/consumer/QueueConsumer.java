@@ -74,7 +74,7 @@ public final class QueueConsumer {
 	 */
 	private static final long BEHIND_WORKERS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-	private static final int SESSIONS_AFTER_A_VAIN_REPLACEMENT = 8;
+	private static final int SESSIONS_AFTER_A_USELESS_REPLACEMENT = 8;
 
 	private final ConsumerHost queue;
 
@@ -86,7 +86,7 @@ public final class QueueConsumer {
 
 	private final Intake intake;
 
-	private final FetchFlowControl feed;
+	private final FetchFlowControl flowControl;
 
 	private final Committer committer;
 
@@ -98,7 +98,7 @@ public final class QueueConsumer {
 
 	private final RetentionLoss retentionLoss;
 
-	private final RecreatedTopicDetector topics;
+	private final RecreatedTopicDetector recreatedTopics;
 
 	private final PartitionViews views;
 
@@ -110,17 +110,17 @@ public final class QueueConsumer {
 
 	private final PartitionUnblocker unblocker;
 
-	private final PendingRecordEvictor overflow;
+	private final PendingRecordEvictor evictor;
 
-	private final DeniedTopics denied;
+	private final DeniedTopics deniedTopics;
 
-	private final SidePartitions side;
+	private final SidePartitions sidePartitions;
 
-	private final PriorityTracker ranks;
+	private final PriorityTracker priorityTracker;
 
-	private final CrashSearch crashes;
+	private final CrashSearch crashSearch;
 
-	private final GapReader gaps;
+	private final GapReader gapReader;
 
 	private final FreshFirst freshFirst;
 
@@ -150,37 +150,38 @@ public final class QueueConsumer {
 	 */
 	public QueueConsumer(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers, TimeSource time,
 			ConsumerSignal signal, Intake intake, PartitionUnblocker unblocker, OffsetReset reset) {
-		JoinedConsumer joined = new JoinedConsumer(member, readers, time);
-		Consumer<byte[], byte[]> consumer = joined.proxy();
+		JoinedConsumer combined = new JoinedConsumer(member, readers, time);
+		Consumer<byte[], byte[]> consumer = combined.proxy();
 		this.member = member;
 		this.session = new SessionWatch(member, queue::describeGroup);
 		this.recovery = new RecoveryWatch(this.session);
-		this.side = new SidePartitions(queue, joined);
-		this.ranks = new PriorityTracker(consumer, intake, time);
+		this.sidePartitions = new SidePartitions(queue, combined);
+		this.priorityTracker = new PriorityTracker(consumer, intake, time);
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
 		this.signal = signal;
 		this.intake = intake;
-		this.feed = intake.feed();
+		this.flowControl = intake.feed();
 		this.unblocker = unblocker;
-		this.denied = new DeniedTopics(consumer);
-		this.overflow = new PendingRecordEvictor(consumer, this.feed, time.nanoTime());
-		this.topics = new RecreatedTopicDetector(queue.topicIds());
-		this.committer = new Committer(queue, consumer, time, intake, this.topics);
+		this.deniedTopics = new DeniedTopics(consumer);
+		this.evictor = new PendingRecordEvictor(consumer, this.flowControl, time.nanoTime());
+		this.recreatedTopics = new RecreatedTopicDetector(queue.topicIds());
+		this.committer = new Committer(queue, consumer, time, intake, this.recreatedTopics);
 		this.positions = new Positions(consumer);
-		this.gaps = new GapReader(queue, readers, intake, time);
-		this.freshFirst = new FreshFirst(queue, intake, this.gaps, this.positions, time);
+		this.gapReader = new GapReader(queue, readers, intake, time);
+		this.freshFirst = new FreshFirst(queue, intake, this.gapReader, this.positions, time);
 		this.views = new PartitionViews(consumer, intake, this.committer.commits(), this.freshFirst, queue, time);
-		this.retentionLoss = new RetentionLoss(queue.id(), joined::of, this.positions, this.feed, intake.counts(),
-				time.nanoTime());
-		this.crashes = new CrashSearch(queue.crashes());
-		this.starter = new PartitionStarter(queue, consumer, time, intake, this.topics, this.crashes, reset);
-		this.revoker = new PartitionRevoker(queue, consumer, time, signal, this.topics, this.crashes);
+		this.retentionLoss = new RetentionLoss(queue.id(), combined::of, this.positions, this.flowControl,
+				intake.counts(), time.nanoTime());
+		this.crashSearch = new CrashSearch(queue.crashes());
+		this.starter = new PartitionStarter(queue, consumer, time, intake, this.recreatedTopics, this.crashSearch,
+				reset);
+		this.revoker = new PartitionRevoker(queue, consumer, time, signal, this.recreatedTopics, this.crashSearch);
 		this.pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, this.starter,
-				this.side);
-		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.topics);
-		this.rebalances = new RebalanceHandler(queue, consumer, intake, this.side, this.starter, this.revoker,
+				this.sidePartitions);
+		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.recreatedTopics);
+		this.rebalances = new RebalanceHandler(queue, consumer, intake, this.sidePartitions, this.starter, this.revoker,
 				this.pauses, this.views::take);
 	}
 
@@ -250,9 +251,10 @@ public final class QueueConsumer {
 		if (problem == null) {
 			return false;
 		}
-		boolean wasInVain = isMember() && problem.equals(earlierProblem);
+		boolean replacementHasNotHelped = isMember() && problem.equals(earlierProblem);
 		return this.recovery.hasFailedFor(
-				this.queue.longestSilence().multipliedBy(wasInVain ? SESSIONS_AFTER_A_VAIN_REPLACEMENT : 1),
+				this.queue.longestSilence()
+					.multipliedBy(replacementHasNotHelped ? SESSIONS_AFTER_A_USELESS_REPLACEMENT : 1),
 				this.time.nanoTime());
 	}
 
@@ -287,16 +289,16 @@ public final class QueueConsumer {
 			return ConsumerRecords.empty();
 		}
 		this.delaysFirstPoll = null;
-		this.results.setBackDropped();
+		this.results.seekBackToDropped();
 		workBetweenPolls();
-		awaitRoom();
+		awaitCapacity();
 		this.pauses.apply();
-		long slice = pollNanos(timeout.toNanos());
-		boolean waits = this.feed.isAllPaused();
-		ConsumerRecords<byte[], byte[]> records = this.revoker
-			.owned(Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(slice))));
+		long waitNanos = pollNanos(timeout.toNanos());
+		boolean waits = this.flowControl.isAllPaused();
+		ConsumerRecords<byte[], byte[]> records = this.revoker.owned(
+				Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(waitNanos))));
 		if (waits && records.isEmpty()) {
-			awaitSignal(slice);
+			awaitSignal(waitNanos);
 		}
 		this.queue.polled(this.time.now());
 		this.recovery.pollSucceeded(this.time.nanoTime());
@@ -320,7 +322,7 @@ public final class QueueConsumer {
 		}
 		Set<String> names = (error instanceof TopicAuthorizationException denial) ? denial.unauthorizedTopics()
 				: Set.of();
-		this.denied.add(names, this.time.nanoTime());
+		this.deniedTopics.add(names, this.time.nanoTime());
 		if (names.isEmpty() || !names.stream().allMatch(this.queue.sideTopics()::isRead)) {
 			return true;
 		}
@@ -359,10 +361,10 @@ public final class QueueConsumer {
 	 * commits the offsets of the old topic.
 	 */
 	private void startAndCheckPartitions(long now) {
-		this.topics.lookIfDue(this.intake.partitions(), now);
-		this.starter.beginAnew(this.topics.outlived(this.intake.partitions()));
+		this.recreatedTopics.lookIfDue(this.intake.partitions(), now);
+		this.starter.beginAnew(this.recreatedTopics.outlived(this.intake.partitions()));
 		this.rebalances.askAgainIfDue();
-		this.denied.askIfDue(now);
+		this.deniedTopics.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
 		this.starter.notePositions(this.positions);
 	}
@@ -375,7 +377,7 @@ public final class QueueConsumer {
 	 */
 	private boolean choosePositions() {
 		boolean hasJumped = this.freshFirst.lookIfDue(this.pauses.byContainer());
-		this.gaps.look(this.pauses.byContainer());
+		this.gapReader.look(this.pauses.byContainer());
 		this.starter.place();
 		return hasJumped;
 	}
@@ -385,8 +387,8 @@ public final class QueueConsumer {
 	 * start.
 	 */
 	private void admitPendingRecords(long now) {
-		this.crashes.look(now);
-		this.feed.readAhead(this.positions, now);
+		this.crashSearch.look(now);
+		this.flowControl.readAhead(this.positions, now);
 		admit();
 	}
 
@@ -395,7 +397,7 @@ public final class QueueConsumer {
 	 * admission, which shows what still does not fit.
 	 */
 	private void unblockPartitions(long now) {
-		this.overflow.look(now);
+		this.evictor.look(now);
 		this.unblocker.unblockIfDue(this.intake.ranges(), now);
 		this.unblocker.refetcher().look(this.intake.ranges(), now);
 	}
@@ -405,7 +407,7 @@ public final class QueueConsumer {
 	 * Records may wait for a crash mark, so the crash search can ask for an early commit.
 	 */
 	private void commitIfDue(long now) {
-		this.committer.commits().hurry(this.crashes.commitNanos(now));
+		this.committer.commits().hurry(this.crashSearch.commitNanos(now));
 		this.committer.commitIfDue(now);
 	}
 
@@ -420,17 +422,17 @@ public final class QueueConsumer {
 	private void admit() {
 		boolean isHeld = !this.queue.arePausesKnown() || this.starter.awaitsFirstCommit();
 		// Higher priorities may wait for a suspect, so it must not wait for them.
-		boolean isRanked = this.queue.isRanked() && !this.crashes.hasSuspectToRunAlone();
-		int floor = isRanked ? this.ranks.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
-		this.intake.proceed(isHeld, floor);
+		boolean isRanked = this.queue.isRanked() && !this.crashSearch.hasSuspectToRunAlone();
+		int minRank = isRanked ? this.priorityTracker.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
+		this.intake.proceed(isHeld, minRank);
 	}
 
 	/**
 	 * If all partitions are paused, waits briefly for room. Pausing and resuming all of
 	 * them costs more than fast handlers take.
 	 */
-	private void awaitRoom() {
-		if (this.feed.isAllPaused() && this.feed.isShortOfRoom() && this.intake.split().isEmpty()) {
+	private void awaitCapacity() {
+		if (this.flowControl.isAllPaused() && this.flowControl.isShortOfRoom() && this.intake.split().isEmpty()) {
 			this.signal.await(PAUSED_POLL_NANOS);
 			admit();
 		}
@@ -443,7 +445,7 @@ public final class QueueConsumer {
 	 */
 	private void awaitSignal(long nanos) {
 		long start = this.time.nanoTime();
-		if (!this.crashes.isWaitedFor()) {
+		if (!this.crashSearch.isWaitedFor()) {
 			this.queue.waitBehindWorkers(Math.min(BEHIND_WORKERS_NANOS, this.committer.commits().nanosUntilDue(start)));
 		}
 		this.signal.await(nanos - (this.time.nanoTime() - start));
@@ -451,34 +453,35 @@ public final class QueueConsumer {
 
 	/** Maximum duration of the next poll. */
 	private long pollNanos(long timeoutNanos) {
-		long slice = this.starter.waiting().isEmpty() ? timeoutNanos
+		long waitNanos = this.starter.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, PartitionStarter.ASK_AGAIN_NANOS);
-		slice = Math.min(slice, this.session.nanosUntilLook(this.queue.longestSilence(), this.time.nanoTime()));
-		if (this.feed.readings().isEmpty()) {
-			slice = Math.min(slice, UNASSIGNED_NANOS);
+		waitNanos = Math.min(waitNanos, this.session.nanosUntilLook(this.queue.longestSilence(), this.time.nanoTime()));
+		if (this.flowControl.readings().isEmpty()) {
+			waitNanos = Math.min(waitNanos, UNASSIGNED_NANOS);
 		}
 		if (this.committer.hasUncommitted()) {
 			long due = this.committer.commits().nanosUntilDue(this.time.nanoTime());
 			long interval = this.queue.commitInterval().toNanos();
-			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
+			waitNanos = Math.min(waitNanos, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		slice = Math.min(slice,
+		waitNanos = Math.min(waitNanos,
 				Math.min(this.unblocker.refetcher().nanosUntilLook(), this.freshFirst.nanosUntilLook()));
-		if (this.crashes.isWaitedFor()) {
-			slice = Math.min(slice, PAUSED_POLL_NANOS);
+		if (this.crashSearch.isWaitedFor()) {
+			waitNanos = Math.min(waitNanos, PAUSED_POLL_NANOS);
 		}
-		long due = this.feed.nanosUntilDue();
+		long due = this.flowControl.nanosUntilDue();
 		if (due < Long.MAX_VALUE) {
 			// At least 1 ms, or Kafka would not wait; at most 100 ms, to keep snapshots
 			// fresh.
-			slice = Math.min(slice, Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
+			waitNanos = Math.min(waitNanos,
+					Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		if (this.feed.isAllPaused() && !this.feed.isCrowded() && !this.feed.isOverflowing()) {
+		if (this.flowControl.isAllPaused() && !this.flowControl.isCrowded() && !this.flowControl.isOverflowing()) {
 			// Nothing wakes this thread when a lower priority may start, so it checks
 			// often.
-			return Math.min(slice, this.feed.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
+			return Math.min(waitNanos, this.flowControl.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
 		}
-		return this.feed.isShortOfRoom() ? Math.min(slice, PAUSED_POLL_NANOS) : slice;
+		return this.flowControl.isShortOfRoom() ? Math.min(waitNanos, PAUSED_POLL_NANOS) : waitNanos;
 	}
 
 	/** Adds records that the container passed to the listener. */
@@ -490,7 +493,7 @@ public final class QueueConsumer {
 	void assigned(Collection<TopicPartition> partitions) {
 		this.session.assigned(this.time.nanoTime());
 		this.rebalances.assigned(partitions);
-		this.ranks.assigned();
+		this.priorityTracker.assigned();
 	}
 
 	/**
@@ -502,10 +505,10 @@ public final class QueueConsumer {
 			this.rebalances.leave(afterCalls);
 		}
 		finally {
-			this.crashes.close();
-			this.side.endAll();
+			this.crashSearch.close();
+			this.sidePartitions.endAll();
 			this.unblocker.refetcher().close();
-			this.gaps.close();
+			this.gapReader.close();
 			if (interrupted) {
 				Thread.currentThread().interrupt();
 			}

@@ -22,9 +22,9 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(RebalanceRelay.class);
 
-	private static final Duration CLOSE = Duration.ofSeconds(5);
+	private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-	private final QueueConsumer queue;
+	private final QueueConsumer queueConsumer;
 
 	/**
 	 * The cached assignment, or null during a rebalance. The container asks for it twice
@@ -38,43 +38,43 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 */
 	private @Nullable ConsumerRebalanceListener listener;
 
-	RebalanceRelay(QueueConsumer queue) {
-		this.queue = queue;
+	RebalanceRelay(QueueConsumer queueConsumer) {
+		this.queueConsumer = queueConsumer;
 	}
 
-	void passTo(ConsumerRebalanceListener container) {
+	void setContainerListener(ConsumerRebalanceListener container) {
 		this.listener = container;
 	}
 
 	Set<TopicPartition> assignment() {
-		return (this.assignment != null) ? this.assignment : this.queue.member().assignment();
+		return (this.assignment != null) ? this.assignment : this.queueConsumer.member().assignment();
 	}
 
 	@Override
 	public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-		this.assignment = this.queue.member().assignment();
-		this.queue.assigned(partitions);
-		tell((container) -> container.onPartitionsAssigned(partitions));
+		this.assignment = this.queueConsumer.member().assignment();
+		this.queueConsumer.assigned(partitions);
+		notifyContainer((container) -> container.onPartitionsAssigned(partitions));
 	}
 
 	@Override
 	public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
 		this.assignment = null;
-		RebalanceHandler rebalances = this.queue.rebalances();
-		if (this.queue.queue().revokesBeforeCommit()) {
+		RebalanceHandler rebalances = this.queueConsumer.rebalances();
+		if (this.queueConsumer.queue().revokesBeforeCommit()) {
 			rebalances.revoked(partitions, () -> revokeBeforeCommit(partitions));
 		}
 		else {
 			rebalances.revoked(partitions);
-			tell((container) -> container.onPartitionsRevoked(partitions));
+			notifyContainer((container) -> container.onPartitionsRevoked(partitions));
 		}
 	}
 
 	@Override
 	public void onPartitionsLost(Collection<TopicPartition> partitions) {
 		this.assignment = null;
-		this.queue.rebalances().lost(partitions);
-		tell((container) -> container.onPartitionsLost(partitions));
+		this.queueConsumer.rebalances().lost(partitions);
+		notifyContainer((container) -> container.onPartitionsLost(partitions));
 	}
 
 	/**
@@ -82,10 +82,10 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 */
 	@SuppressWarnings("deprecation") // The newer close requires Kafka 4.1.
 	void discard() {
-		QueueConsumer old = this.queue;
+		QueueConsumer old = this.queueConsumer;
 		// A broken client may throw in each step.
-		for (Runnable step : List.<Runnable>of(this::giveUpPartitions, () -> this.listener = null, this::leave,
-				() -> old.member().close(CLOSE), old::closed)) {
+		for (Runnable step : List.<Runnable>of(this::revokeOrLoseAll, () -> this.listener = null, this::leave,
+				() -> old.member().close(CLOSE_TIMEOUT), old::closed)) {
 			try {
 				step.run();
 			}
@@ -102,12 +102,12 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 * A consumer that is still a member of its group can drain and commit its partitions.
 	 * Otherwise they count as lost.
 	 */
-	private void giveUpPartitions() {
-		List<TopicPartition> assigned = List.copyOf(this.queue.member().assignment());
+	private void revokeOrLoseAll() {
+		List<TopicPartition> assigned = List.copyOf(this.queueConsumer.member().assignment());
 		if (assigned.isEmpty()) {
 			return;
 		}
-		if (this.queue.isMember()) {
+		if (this.queueConsumer.isMember()) {
 			onPartitionsRevoked(assigned);
 		}
 		else {
@@ -121,9 +121,9 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 * only afterwards.
 	 */
 	void leave() {
-		this.queue.leave(() -> {
-			if (this.queue.queue().revokesBeforeCommit() && this.listener != null) {
-				List<TopicPartition> assigned = List.copyOf(this.queue.member().assignment());
+		this.queueConsumer.leave(() -> {
+			if (this.queueConsumer.queue().revokesBeforeCommit() && this.listener != null) {
+				List<TopicPartition> assigned = List.copyOf(this.queueConsumer.member().assignment());
 				if (!assigned.isEmpty()) {
 					revokeBeforeCommit(assigned);
 				}
@@ -135,16 +135,16 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 
 	private void revokeBeforeCommit(Collection<TopicPartition> partitions) {
 		try {
-			tell((container) -> container.onPartitionsRevoked(partitions));
+			notifyContainer((container) -> container.onPartitionsRevoked(partitions));
 		}
 		catch (RuntimeException ex) {
 			LOGGER.error(
 					"The rebalance listener of queue '{}' failed for the revoked partitions {}; records that it has not acknowledged run again",
-					this.queue.queue().id(), partitions, ex);
+					this.queueConsumer.queue().id(), partitions, ex);
 		}
 	}
 
-	private void tell(java.util.function.Consumer<ConsumerRebalanceListener> callback) {
+	private void notifyContainer(java.util.function.Consumer<ConsumerRebalanceListener> callback) {
 		if (this.listener != null) {
 			callback.accept(this.listener);
 		}

@@ -25,7 +25,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
-import io.queuestarter.internal.engine.consumer.ConsumerGate;
+import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
@@ -197,7 +197,7 @@ public final class Queue extends QueueFigures {
 	 */
 	public Consumer<byte[], byte[]> gate(Supplier<Consumer<byte[], byte[]>> members, Readers readers,
 			OffsetReset reset) {
-		return new ConsumerGate(() -> add(members.get(), readers, new ConsumerSignal(), reset)).proxy();
+		return new ConsumerProxyHandler(() -> add(members.get(), readers, new ConsumerSignal(), reset)).proxy();
 	}
 
 	/**

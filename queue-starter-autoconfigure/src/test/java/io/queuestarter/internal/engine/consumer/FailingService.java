@@ -121,7 +121,8 @@ final class FailingService {
 
 	private final SideTopics sideTopics = new SideTopics("{topic}-retry", TOPIC::equals);
 
-	private final ConcurrencyLimit pace = new ConcurrencyLimit(this.dispatcher, false, this.clock.nanoTime());
+	private final ConcurrencyLimit concurrencyLimit = new ConcurrencyLimit(this.dispatcher, false,
+			this.clock.nanoTime());
 
 	private final Circuits circuits = new Circuits(new OutageSettings(TOPIC, null), CircuitBreakerRegistry.ofDefaults(),
 			null, this.clock);
@@ -168,13 +169,13 @@ final class FailingService {
 		this.isGood = isGood;
 		this.outcomes = outcomes;
 		this.sideTopics.ready(TOPIC, PARTITIONS);
-		this.circuits.onChange(() -> this.pace.restart(this.clock.nanoTime()));
-		ParkedRecords room = new ParkedRecords(this.timer, this.dispatcher, this.clock);
+		this.circuits.onChange(() -> this.concurrencyLimit.restart(this.clock.nanoTime()));
+		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		this.settler = new Settler(TOPIC,
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
 				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), this.random::nextDouble), routes,
-				this::publish, this.dispatcher, this.pace, room,
+				this::publish, this.dispatcher, this.concurrencyLimit, parkedRecords,
 				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock), new Outcomes(), this.clock,
 				(error) -> {
 					throw new IllegalStateException(error);
@@ -183,17 +184,18 @@ final class FailingService {
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
-				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
-						new StartCheck(this.dispatcher, this.circuits, room, null, new FreezeDetector(this.clock))),
+				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), new StartCheck(this.dispatcher,
+						this.circuits, parkedRecords, null, new FreezeDetector(this.clock))),
 				HandlerEnvironment.NONE);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});
 		this.intake = new Intake(new IntakeLimits(Integer.MAX_VALUE, 1_000, 10 << 20, 500, 5 << 20),
 				this.sideTopics::role, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
 				});
-		this.unblocker = new PartitionUnblocker(List.of(new Lane(this.dispatcher, this.circuits, room, routes,
-				this.settler, Duration.ofSeconds(30), null, null)), false, Refetcher.none(this.clock),
-				new LogLimit(this.clock::nanoTime), 0);
+		this.unblocker = new PartitionUnblocker(
+				List.of(new Lane(this.dispatcher, this.circuits, parkedRecords, routes, this.settler,
+						Duration.ofSeconds(30), null, null)),
+				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), 0);
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)
 				.mapToObj((partition) -> new TopicPartition(topic, partition))
@@ -236,7 +238,7 @@ final class FailingService {
 		}
 		if (this.steps++ % STEPS_PER_LOOK == 0) {
 			this.settler.look();
-			this.pace.look(0, now);
+			this.concurrencyLimit.look(0, now);
 			this.unblocker.unblockIfDue(this.intake.ranges(), now);
 			this.dispatcher.catchUp();
 		}

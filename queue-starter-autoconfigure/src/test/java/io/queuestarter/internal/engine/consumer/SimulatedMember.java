@@ -75,7 +75,7 @@ final class SimulatedMember {
 		this.simulation = simulation;
 		this.kafka = new SimulatedConsumer(name, simulation, past, this::checkPaused);
 		this.queue = queue.add(this.kafka.proxy(), Readers.NONE, this.signal, OffsetReset.BY_CLIENT);
-		this.consumer = new ConsumerGate(() -> this.queue).proxy();
+		this.consumer = new ConsumerProxyHandler(() -> this.queue).proxy();
 		subscribe();
 	}
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.admission.PartitionUnblocker;
-import io.queuestarter.internal.engine.consumer.ConsumerGate;
+import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
@@ -89,8 +89,9 @@ final class EngineArm implements Arm {
 					this::handle, signal::raise);
 			PartitionUnblocker unblocker = new PartitionUnblocker(List.of(), false, Refetcher.none(TimeSource.SYSTEM),
 					new LogLimit(System::nanoTime), 0);
-			this.consumer = new ConsumerGate(() -> new QueueConsumer(this, kafka, Readers.NONE, TimeSource.SYSTEM,
-					signal, this.stages.intake(BYTES, signal::raise), unblocker, OffsetReset.BY_CLIENT))
+			this.consumer = new ConsumerProxyHandler(
+					() -> new QueueConsumer(this, kafka, Readers.NONE, TimeSource.SYSTEM, signal,
+							this.stages.intake(BYTES, signal::raise), unblocker, OffsetReset.BY_CLIENT))
 				.proxy();
 		}
 

@@ -36,7 +36,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
  * The gate over a consumer that the test scripts, without a broker: what the container
  * may do to the consumer, and what becomes of records that it does not hand over.
  */
-class ConsumerGateTests {
+class ConsumerProxyHandlerTests {
 
 	private static final TopicPartition P0 = new TopicPartition("orders", 0);
 
@@ -87,7 +87,8 @@ class ConsumerGateTests {
 		ConsumerRecords<byte[], byte[]> withForeign = new ConsumerRecords<>(
 				Map.of(P0, mine.records(P0), P1, List.of(new ConsumerRecord<>("orders", 1, 0, null, null))), Map.of());
 
-		assertThatIllegalStateException().isThrownBy(() -> ((GatedConsumer) this.consumer).queue().accept(withForeign));
+		assertThatIllegalStateException()
+			.isThrownBy(() -> ((ProxiedConsumer) this.consumer).queue().accept(withForeign));
 		send(P0, 0, 2);
 
 		assertThat(poll()).extracting(ConsumerRecord::offset).containsExactly(0L, 1L);
@@ -192,7 +193,7 @@ class ConsumerGateTests {
 	void consumerIsClosedThoughGivingUpItsPartitionsFails() {
 		assign(P0);
 		send(P0, 0, 1);
-		((GatedConsumer) this.consumer).queue().accept(this.consumer.poll(Duration.ZERO));
+		((ProxiedConsumer) this.consumer).queue().accept(this.consumer.poll(Duration.ZERO));
 		this.kafka.setOffsetsException(new org.apache.kafka.common.KafkaException("no offsets"));
 
 		this.consumer.close();

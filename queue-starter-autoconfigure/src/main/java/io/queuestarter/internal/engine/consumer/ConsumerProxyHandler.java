@@ -36,23 +36,23 @@ import org.slf4j.LoggerFactory;
  * A dynamic proxy, since every minor version of Kafka adds methods to the Consumer
  * interface. The reflective call costs time per poll, not per record.
  */
-public final class ConsumerGate implements InvocationHandler {
+public final class ConsumerProxyHandler implements InvocationHandler {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(ConsumerGate.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(ConsumerProxyHandler.class);
 
 	/**
 	 * Methods that are ignored between the close of a consumer and the creation of its
 	 * successor.
 	 */
-	private static final Set<String> NEEDLESS_WHILE_CLOSED = Set.of("pause", "resume", "enforceRebalance",
-			"unsubscribe", "close");
+	private static final Set<String> IGNORED_WHILE_CLOSED = Set.of("pause", "resume", "enforceRebalance", "unsubscribe",
+			"close");
 
-	private final Supplier<QueueConsumer> consumers;
+	private final Supplier<QueueConsumer> consumerFactory;
 
 	/** Volatile for {@code wakeup}; written by the consumer thread. */
-	private volatile QueueConsumer queue;
+	private volatile QueueConsumer queueConsumer;
 
-	private RebalanceRelay rebalances;
+	private RebalanceRelay rebalanceRelay;
 
 	/** Whether the current consumer is closed, and its successor is not created yet. */
 	private boolean awaitsSuccessor;
@@ -74,33 +74,33 @@ public final class ConsumerGate implements InvocationHandler {
 
 	/**
 	 * Creates the first consumer at once.
-	 * @param consumers creates the first consumer, and each successor
+	 * @param consumerFactory creates the first consumer, and each successor
 	 */
-	public ConsumerGate(Supplier<QueueConsumer> consumers) {
-		this.consumers = consumers;
-		this.queue = consumers.get();
-		this.rebalances = new RebalanceRelay(this.queue);
+	public ConsumerProxyHandler(Supplier<QueueConsumer> consumerFactory) {
+		this.consumerFactory = consumerFactory;
+		this.queueConsumer = consumerFactory.get();
+		this.rebalanceRelay = new RebalanceRelay(this.queueConsumer);
 	}
 
 	/** The consumer that the container uses in place of Kafka's. */
 	@SuppressWarnings("unchecked")
 	public Consumer<byte[], byte[]> proxy() {
 		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
-				new Class<?>[] { Consumer.class, GatedConsumer.class }, this);
+				new Class<?>[] { Consumer.class, ProxiedConsumer.class }, this);
 	}
 
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		Object first = (args != null && args.length > 0) ? args[0] : null;
-		if (this.awaitsSuccessor && NEEDLESS_WHILE_CLOSED.contains(method.getName())) {
+		if (this.awaitsSuccessor && IGNORED_WHILE_CLOSED.contains(method.getName())) {
 			if (method.getName().equals("close")) {
-				this.queue.endKeptCalls();
+				this.queueConsumer.endKeptCalls();
 			}
 			return null;
 		}
 		switch (method.getName()) {
 			case "queue" -> {
-				return this.queue;
+				return this.queueConsumer;
 			}
 			case "equals" -> {
 				return proxy == first;
@@ -112,39 +112,40 @@ public final class ConsumerGate implements InvocationHandler {
 				return poll((first instanceof Duration timeout) ? timeout : Duration.ZERO);
 			}
 			case "pause" -> {
-				this.queue.pauses().pause(partitionsIn(first));
+				this.queueConsumer.pauses().pause(partitionsIn(first));
 				return null;
 			}
 			case "resume" -> {
-				this.queue.pauses().resume(partitionsIn(first));
+				this.queueConsumer.pauses().resume(partitionsIn(first));
 				return null;
 			}
 			case "assignment" -> {
-				return this.rebalances.assignment();
+				return this.rebalanceRelay.assignment();
 			}
 			case "paused" -> {
-				return this.queue.pauses().byContainer();
+				return this.queueConsumer.pauses().byContainer();
 			}
-			case "commitSync", "commitAsync" -> throw new IllegalStateException("Queue '" + this.queue.queue().id()
-					+ "' commits its offsets itself; use ack() of QueueContext to settle a record");
-			case "wakeup" -> this.queue.signal().raise();
+			case "commitSync", "commitAsync" ->
+				throw new IllegalStateException("Queue '" + this.queueConsumer.queue().id()
+						+ "' commits its offsets itself; use ack() of QueueContext to settle a record");
+			case "wakeup" -> this.queueConsumer.signal().raise();
 			case "subscribe" -> {
 				this.subscribe = method;
 				this.subscription = args;
-				this.orphans = this.queue.queue().sideTopics().orphans();
+				this.orphans = this.queueConsumer.queue().sideTopics().orphans();
 			}
-			case "unsubscribe" -> this.rebalances.leave();
+			case "unsubscribe" -> this.rebalanceRelay.leave();
 			case "close" -> {
-				this.rebalances.leave();
+				this.rebalanceRelay.leave();
 				return close(method, args);
 			}
 			default -> {
 				// Passed on unchanged.
 			}
 		}
-		Object result = pass(method, args);
+		Object result = invokeOnMember(method, args);
 		if (method.getName().startsWith("seek")) {
-			this.queue.rebalances().restart(partitionsIn(first));
+			this.queueConsumer.rebalances().restart(partitionsIn(first));
 		}
 		return result;
 	}
@@ -155,22 +156,23 @@ public final class ConsumerGate implements InvocationHandler {
 	 * without publishing an event.
 	 */
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
-		if (this.awaitsSuccessor || this.queue.isRetired() || this.queue.isBeyondRecovery(this.earlierProblem)) {
+		if (this.awaitsSuccessor || this.queueConsumer.isRetired()
+				|| this.queueConsumer.isBeyondRecovery(this.earlierProblem)) {
 			replace();
 		}
-		Set<String> current = this.queue.queue().sideTopics().orphans();
+		Set<String> current = this.queueConsumer.queue().sideTopics().orphans();
 		if (!current.equals(this.orphans) && this.subscribe != null) {
 			this.orphans = current;
-			pass(this.subscribe, this.subscription);
+			invokeOnMember(this.subscribe, this.subscription);
 		}
 		try {
-			return this.queue.poll(timeout);
+			return this.queueConsumer.poll(timeout);
 		}
 		catch (WakeupException ex) {
 			throw ex;
 		}
 		catch (RuntimeException ex) {
-			if (this.queue.pollFailed(ex)) {
+			if (this.queueConsumer.pollFailed(ex)) {
 				throw ex;
 			}
 			return ConsumerRecords.empty();
@@ -184,46 +186,47 @@ public final class ConsumerGate implements InvocationHandler {
 	private void replace() throws Throwable {
 		if (!this.awaitsSuccessor) {
 			noteFailure();
-			this.rebalances.discard();
+			this.rebalanceRelay.discard();
 			this.awaitsSuccessor = true;
 		}
 		try {
-			this.queue = this.consumers.get();
+			this.queueConsumer = this.consumerFactory.get();
 		}
 		catch (RuntimeException ex) {
-			this.queue.queue().awaitsSuccessor(ex.toString());
+			this.queueConsumer.queue().awaitsSuccessor(ex.toString());
 			throw ex;
 		}
-		this.rebalances = new RebalanceRelay(this.queue);
+		this.rebalanceRelay = new RebalanceRelay(this.queueConsumer);
 		this.awaitsSuccessor = false;
 		if (this.subscribe != null) {
-			pass(this.subscribe, this.subscription);
+			invokeOnMember(this.subscribe, this.subscription);
 		}
 	}
 
 	private void noteFailure() {
-		String problem = this.queue.pollProblem();
-		if (problem != null && !this.queue.isRetired()) {
-			LOGGER.warn("Queue '{}' replaces a Kafka consumer that does not recover: {}", this.queue.queue().id(),
-					problem);
+		String problem = this.queueConsumer.pollProblem();
+		if (problem != null && !this.queueConsumer.isRetired()) {
+			LOGGER.warn("Queue '{}' replaces a Kafka consumer that does not recover: {}",
+					this.queueConsumer.queue().id(), problem);
 			this.earlierProblem = problem;
-			this.queue.queue().awaitsSuccessor(problem);
+			this.queueConsumer.queue().awaitsSuccessor(problem);
 		}
 	}
 
 	private @Nullable Object close(Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		try {
-			return pass(method, args);
+			return invokeOnMember(method, args);
 		}
 		finally {
-			this.queue.endKeptCalls();
-			this.queue.closed();
+			this.queueConsumer.endKeptCalls();
+			this.queueConsumer.closed();
 		}
 	}
 
-	private @Nullable Object pass(Method method, @Nullable Object @Nullable [] args) throws Throwable {
+	private @Nullable Object invokeOnMember(Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		try {
-			return method.invoke(this.queue.member(), gated(method.getName().equals("subscribe"), args));
+			return method.invoke(this.queueConsumer.member(),
+					adaptArguments(method.getName().equals("subscribe"), args));
 		}
 		catch (InvocationTargetException ex) {
 			throw ex.getTargetException();
@@ -234,25 +237,25 @@ public final class ConsumerGate implements InvocationHandler {
 	 * Wraps the container's rebalance listener, and adds the side and schedule topics of
 	 * missing sources to its subscription.
 	 */
-	private @Nullable Object @Nullable [] gated(boolean subscribes, @Nullable Object @Nullable [] args) {
+	private @Nullable Object @Nullable [] adaptArguments(boolean subscribes, @Nullable Object @Nullable [] args) {
 		if (args == null) {
 			return null;
 		}
-		@Nullable Object[] gated = args.clone();
-		for (int i = 0; i < gated.length; i++) {
-			if (gated[i] instanceof ConsumerRebalanceListener container) {
-				this.rebalances.passTo(container);
-				gated[i] = this.rebalances;
+		@Nullable Object[] adapted = args.clone();
+		for (int i = 0; i < adapted.length; i++) {
+			if (adapted[i] instanceof ConsumerRebalanceListener container) {
+				this.rebalanceRelay.setContainerListener(container);
+				adapted[i] = this.rebalanceRelay;
 			}
-			else if (subscribes && gated[i] instanceof Collection<?> topics) {
-				gated[i] = Stream.concat(topics.stream(), this.orphans.stream()).distinct().toList();
+			else if (subscribes && adapted[i] instanceof Collection<?> topics) {
+				adapted[i] = Stream.concat(topics.stream(), this.orphans.stream()).distinct().toList();
 			}
-			else if (subscribes && gated[i] instanceof Pattern topics && !this.orphans.isEmpty()) {
+			else if (subscribes && adapted[i] instanceof Pattern topics && !this.orphans.isEmpty()) {
 				String names = this.orphans.stream().map(Pattern::quote).collect(Collectors.joining("|"));
-				gated[i] = Pattern.compile("(?:" + topics + ")|" + names, topics.flags());
+				adapted[i] = Pattern.compile("(?:" + topics + ")|" + names, topics.flags());
 			}
 		}
-		return gated;
+		return adapted;
 	}
 
 	private static Collection<TopicPartition> partitionsIn(@Nullable Object argument) {
