@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.PartitionUnblocker;
+import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
 import io.queuestarter.internal.engine.consumer.client.FetchPauses;
-import io.queuestarter.internal.engine.consumer.client.JoinedConsumer;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
@@ -150,7 +150,7 @@ public final class QueueConsumer {
 	 */
 	public QueueConsumer(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers, TimeSource time,
 			ConsumerSignal signal, Intake intake, PartitionUnblocker unblocker, OffsetReset reset) {
-		JoinedConsumer combined = new JoinedConsumer(member, readers, time);
+		CombinedConsumer combined = new CombinedConsumer(member, readers, time);
 		Consumer<byte[], byte[]> consumer = combined.proxy();
 		this.member = member;
 		this.session = new SessionWatch(member, queue::describeGroup);
@@ -172,7 +172,7 @@ public final class QueueConsumer {
 		this.gapReader = new GapReader(queue, readers, intake, time);
 		this.freshFirst = new FreshFirst(queue, intake, this.gapReader, this.positions, time);
 		this.views = new PartitionViews(consumer, intake, this.committer.commits(), this.freshFirst, queue, time);
-		this.retentionLoss = new RetentionLoss(queue.id(), combined::of, this.positions, this.flowControl,
+		this.retentionLoss = new RetentionLoss(queue.id(), combined::consumerOf, this.positions, this.flowControl,
 				intake.counts(), time.nanoTime());
 		this.crashSearch = new CrashSearch(queue.crashes());
 		this.starter = new PartitionStarter(queue, consumer, time, intake, this.recreatedTopics, this.crashSearch,

@@ -30,7 +30,7 @@ public final class FetchPauses {
 
 	private final Set<TopicPartition> byContainer = new HashSet<>();
 
-	private Set<TopicPartition> told = Set.of();
+	private Set<TopicPartition> lastNotified = Set.of();
 
 	public FetchPauses(String queue, Consumer<?, ?> consumer) {
 		this.queue = queue;
@@ -53,17 +53,17 @@ public final class FetchPauses {
 	 * Calls the listener with the partitions that the container has paused and their side
 	 * partitions, if these have changed since the last call.
 	 */
-	public void ifChanged(Function<Set<TopicPartition>, List<TopicPartition>> sidePartitions,
+	public void notifyIfChanged(Function<Set<TopicPartition>, List<TopicPartition>> sidePartitions,
 			java.util.function.Consumer<Set<TopicPartition>> listener) {
-		if (this.byContainer.isEmpty() && this.told.isEmpty()) {
+		if (this.byContainer.isEmpty() && this.lastNotified.isEmpty()) {
 			return;
 		}
 		Set<TopicPartition> all = new HashSet<>(this.byContainer);
 		if (!all.isEmpty()) {
 			all.addAll(sidePartitions.apply(this.byContainer));
 		}
-		if (!all.equals(this.told)) {
-			this.told = all;
+		if (!all.equals(this.lastNotified)) {
+			this.lastNotified = all;
 			listener.accept(all);
 		}
 	}

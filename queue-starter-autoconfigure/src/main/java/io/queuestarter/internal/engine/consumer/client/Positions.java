@@ -26,7 +26,7 @@ public final class Positions {
 	private static final Logger LOGGER = LoggerFactory.getLogger(Positions.class);
 
 	/** Kafka clients before 4.0 do not return positions with the records. */
-	private static final boolean RETURNED = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
+	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
 	private final Consumer<?, ?> consumer;
 
@@ -36,7 +36,7 @@ public final class Positions {
 
 	/** Positions after the last poll, which returned these records. */
 	public Map<TopicPartition, OffsetAndMetadata> after(ConsumerRecords<?, ?> records) {
-		if (RETURNED) {
+		if (HAS_NEXT_OFFSETS) {
 			return records.nextOffsets();
 		}
 		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
@@ -58,7 +58,7 @@ public final class Positions {
 				others.put(partition, records.records(partition));
 			}
 		}
-		if (!RETURNED) {
+		if (!HAS_NEXT_OFFSETS) {
 			return new ConsumerRecords<>(others);
 		}
 		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>(records.nextOffsets());
@@ -86,10 +86,10 @@ public final class Positions {
 		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
 		for (ConsumerRecords<K, V> part : List.of(one, other)) {
 			part.partitions().forEach((partition) -> records.put(partition, part.records(partition)));
-			positions.putAll(RETURNED ? part.nextOffsets() : Map.of());
+			positions.putAll(HAS_NEXT_OFFSETS ? part.nextOffsets() : Map.of());
 		}
 		records.values().removeIf(List::isEmpty);
-		return RETURNED ? new ConsumerRecords<>(records, positions) : new ConsumerRecords<>(records);
+		return HAS_NEXT_OFFSETS ? new ConsumerRecords<>(records, positions) : new ConsumerRecords<>(records);
 	}
 
 	/**

@@ -60,7 +60,7 @@ public final class PausedPartitions {
 	 * already must wait, too.
 	 */
 	private void tellContainerPauses() {
-		this.pauses.ifChanged(this.side::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
+		this.pauses.notifyIfChanged(this.side::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
 	}
 
 	/**

@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.engine.consumer.client.JoinedConsumer;
+import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 
 /**
@@ -31,7 +31,7 @@ public final class SidePartitions {
 
 	private final ConsumerHost queue;
 
-	private final JoinedConsumer consumer;
+	private final CombinedConsumer consumer;
 
 	/** The partitions that the group has assigned to this consumer. */
 	private final Set<TopicPartition> sources = new HashSet<>();
@@ -48,7 +48,7 @@ public final class SidePartitions {
 
 	private long failedNanos;
 
-	public SidePartitions(ConsumerHost queue, JoinedConsumer consumer) {
+	public SidePartitions(ConsumerHost queue, CombinedConsumer consumer) {
 		this.queue = queue;
 		this.consumer = consumer;
 	}
@@ -95,7 +95,7 @@ public final class SidePartitions {
 		partitions.forEach(this.sources::remove);
 		this.followed = null;
 		if (this.read.keySet().removeAll(OrderedCopy.of(partitions))) {
-			this.consumer.read(this.read.keySet());
+			this.consumer.assignToReader(this.read.keySet());
 		}
 	}
 
@@ -145,7 +145,7 @@ public final class SidePartitions {
 		}
 		KafkaException failure = null;
 		try {
-			this.consumer.read(partitions);
+			this.consumer.assignToReader(partitions);
 		}
 		catch (KafkaException ex) {
 			failure = ex;

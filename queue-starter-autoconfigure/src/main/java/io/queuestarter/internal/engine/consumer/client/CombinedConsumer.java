@@ -31,7 +31,7 @@ import io.queuestarter.internal.engine.waiting.Readers;
  * The member commits for both, so that the group refuses the commits of an instance that
  * it has dropped. <em>Consumer thread only</em>, except the consumer's {@code wakeup}.
  */
-public final class JoinedConsumer implements InvocationHandler {
+public final class CombinedConsumer implements InvocationHandler {
 
 	/**
 	 * Longest poll of the member while the reader is idle. It is short because one thread
@@ -50,7 +50,7 @@ public final class JoinedConsumer implements InvocationHandler {
 
 	private @Nullable Consumer<byte[], byte[]> reader;
 
-	private Set<TopicPartition> read = Set.of();
+	private Set<TopicPartition> readerPartitions = Set.of();
 
 	/** Whether the reader's last poll returned records. */
 	private boolean isReading;
@@ -68,9 +68,9 @@ public final class JoinedConsumer implements InvocationHandler {
 	 * A failure of the reader, which the next poll throws. Throwing it at once would drop
 	 * the records that the member has just returned.
 	 */
-	private @Nullable RuntimeException deferred;
+	private @Nullable RuntimeException deferredFailure;
 
-	public JoinedConsumer(Consumer<byte[], byte[]> member, Readers readers, TimeSource time) {
+	public CombinedConsumer(Consumer<byte[], byte[]> member, Readers readers, TimeSource time) {
 		this.time = time;
 		this.polledNanos = time.nanoTime();
 		this.member = member;
@@ -83,28 +83,28 @@ public final class JoinedConsumer implements InvocationHandler {
 				new Class<?>[] { Consumer.class }, this);
 	}
 
-	Set<TopicPartition> read() {
-		return this.read;
+	Set<TopicPartition> readerPartitions() {
+		return this.readerPartitions;
 	}
 
 	/** Sets the partitions of the reader. New ones need a seek before the next poll. */
-	public void read(Set<TopicPartition> partitions) {
+	public void assignToReader(Set<TopicPartition> partitions) {
 		if (partitions.isEmpty() && this.reader != null) {
 			Readers.close(this.reader);
 			this.reader = null;
-			this.deferred = null;
+			this.deferredFailure = null;
 		}
 		else if (!partitions.isEmpty()) {
 			this.reader = (this.reader != null) ? this.reader : this.readers.open(Readers.Purpose.SIDE);
 			this.reader.assign(partitions);
 		}
-		this.read = OrderedCopy.of(partitions);
+		this.readerPartitions = OrderedCopy.of(partitions);
 		this.isIdle = false;
 	}
 
 	/** The consumer that fetches a partition. */
-	public Consumer<byte[], byte[]> of(TopicPartition partition) {
-		return (this.reader != null && this.read.contains(partition)) ? this.reader : this.member;
+	public Consumer<byte[], byte[]> consumerOf(TopicPartition partition) {
+		return (this.reader != null && this.readerPartitions.contains(partition)) ? this.reader : this.member;
 	}
 
 	@Override
@@ -116,19 +116,20 @@ public final class JoinedConsumer implements InvocationHandler {
 		this.isIdle &= !method.getName().equals("seek");
 		return switch (method.getName()) {
 			case "poll" -> poll((Duration) Objects.requireNonNull(first));
-			case "assignment" -> union(this.member.assignment(), this.read);
+			case "assignment" -> union(this.member.assignment(), this.readerPartitions);
 			case "paused" -> union(this.member.paused(), this.reader.paused());
 			case "pause", "resume", "seekToBeginning", "seekToEnd", "endOffsets" ->
 				passToBoth(method, Objects.requireNonNull(args));
-			default -> pass((first instanceof TopicPartition partition) ? of(partition) : this.member, method, args);
+			default ->
+				pass((first instanceof TopicPartition partition) ? consumerOf(partition) : this.member, method, args);
 		};
 	}
 
 	/** The reader is polled last, because the member's poll may revoke its partitions. */
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
-		RuntimeException failure = this.deferred;
+		RuntimeException failure = this.deferredFailure;
 		if (failure != null) {
-			this.deferred = null;
+			this.deferredFailure = null;
 			throw failure;
 		}
 		this.isIdle = this.isIdle || !(this.isReading || isBehind());
@@ -141,12 +142,12 @@ public final class JoinedConsumer implements InvocationHandler {
 		this.polledNanos = this.time.nanoTime();
 		this.isIdle = false;
 		try {
-			ConsumerRecords<byte[], byte[]> moved = this.reader.poll(Duration.ZERO);
-			this.isReading = !moved.isEmpty();
-			return Positions.join(records, moved);
+			ConsumerRecords<byte[], byte[]> readerRecords = this.reader.poll(Duration.ZERO);
+			this.isReading = !readerRecords.isEmpty();
+			return Positions.join(records, readerRecords);
 		}
 		catch (RuntimeException ex) {
-			this.deferred = ex;
+			this.deferredFailure = ex;
 			return records;
 		}
 	}
@@ -162,7 +163,7 @@ public final class JoinedConsumer implements InvocationHandler {
 	private boolean isBehind() {
 		Consumer<?, ?> current = Objects.requireNonNull(this.reader);
 		Set<TopicPartition> paused = current.paused();
-		return this.read.stream()
+		return this.readerPartitions.stream()
 			.anyMatch((partition) -> !paused.contains(partition) && current.currentLag(partition).orElse(1) > 0);
 	}
 
@@ -176,7 +177,7 @@ public final class JoinedConsumer implements InvocationHandler {
 		Consumer<byte[], byte[]> current = Objects.requireNonNull(this.reader);
 		for (Consumer<?, ?> consumer : List.of(current, this.member)) {
 			List<?> own = ((Collection<?>) Objects.requireNonNull(args[0])).stream()
-				.filter((partition) -> of((TopicPartition) partition) == consumer)
+				.filter((partition) -> consumerOf((TopicPartition) partition) == consumer)
 				.toList();
 			@Nullable Object[] part = args.clone();
 			part[0] = own;

@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * How often the reader of the side partitions is polled beside a busy member.
  */
-class JoinedConsumerTests {
+class CombinedConsumerTests {
 
 	private static final TopicPartition SOURCE = new TopicPartition("trips", 0);
 
@@ -32,13 +32,13 @@ class JoinedConsumerTests {
 
 	private final MockConsumer<byte[], byte[]> reader = Mockito.spy(new MockConsumer<>("earliest"));
 
-	private final JoinedConsumer joined = new JoinedConsumer(this.member, (purpose) -> this.reader, this.clock);
+	private final CombinedConsumer joined = new CombinedConsumer(this.member, (purpose) -> this.reader, this.clock);
 
 	@BeforeEach
 	void assign() {
 		this.member.assign(Set.of(SOURCE));
 		this.member.seek(SOURCE, 0);
-		this.joined.read(Set.of(SIDE));
+		this.joined.assignToReader(Set.of(SIDE));
 		this.reader.seek(SIDE, 0);
 		this.reader.updateEndOffsets(Map.of(SIDE, 0L));
 	}
