@@ -171,7 +171,7 @@ public final class QueueConsumer {
 		this.positions = new Positions(consumer);
 		this.gapReader = new GapReader(queue, readers, intake, time);
 		this.freshFirst = new FreshFirst(queue, intake, this.gapReader, this.positions, time);
-		this.views = new PartitionViews(consumer, intake, this.committer.commits(), this.freshFirst, queue, time);
+		this.views = new PartitionViews(consumer, intake, this.committer.schedule(), this.freshFirst, queue, time);
 		this.retentionLoss = new RetentionLoss(queue.id(), combined::consumerOf, this.positions, this.flowControl,
 				intake.counts(), time.nanoTime());
 		this.crashSearch = new CrashSearch(queue.crashes());
@@ -407,7 +407,7 @@ public final class QueueConsumer {
 	 * Records may wait for a crash mark, so the crash search can ask for an early commit.
 	 */
 	private void commitIfDue(long now) {
-		this.committer.commits().hurry(this.crashSearch.commitNanos(now));
+		this.committer.schedule().capInterval(this.crashSearch.commitNanos(now));
 		this.committer.commitIfDue(now);
 	}
 
@@ -446,7 +446,8 @@ public final class QueueConsumer {
 	private void awaitSignal(long nanos) {
 		long start = this.time.nanoTime();
 		if (!this.crashSearch.isWaitedFor()) {
-			this.queue.waitBehindWorkers(Math.min(BEHIND_WORKERS_NANOS, this.committer.commits().nanosUntilDue(start)));
+			this.queue
+				.waitBehindWorkers(Math.min(BEHIND_WORKERS_NANOS, this.committer.schedule().nanosUntilDue(start)));
 		}
 		this.signal.await(nanos - (this.time.nanoTime() - start));
 	}
@@ -460,7 +461,7 @@ public final class QueueConsumer {
 			waitNanos = Math.min(waitNanos, UNASSIGNED_NANOS);
 		}
 		if (this.committer.hasUncommitted()) {
-			long due = this.committer.commits().nanosUntilDue(this.time.nanoTime());
+			long due = this.committer.schedule().nanosUntilDue(this.time.nanoTime());
 			long interval = this.queue.commitInterval().toNanos();
 			waitNanos = Math.min(waitNanos, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}

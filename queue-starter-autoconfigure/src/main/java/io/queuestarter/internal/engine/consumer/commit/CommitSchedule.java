@@ -21,16 +21,16 @@ import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 public final class CommitSchedule {
 
 	/** Minimum time between a failed commit and the next. */
-	private static final long REPEAT_NANOS = 100_000_000;
+	private static final long RETRY_NANOS = 100_000_000;
 
 	private final long intervalNanos;
 
 	private Map<OwnedPartition, OffsetAndMetadata> inFlight = Map.of();
 
-	private boolean repeat;
+	private boolean isRetry;
 
 	/** A shorter interval that the search for a crashing record has requested. */
-	private long hurriedNanos = Long.MAX_VALUE;
+	private long intervalCapNanos = Long.MAX_VALUE;
 
 	private long lastNanos;
 
@@ -79,7 +79,7 @@ public final class CommitSchedule {
 		if (!this.inFlight.isEmpty()) {
 			return Long.MAX_VALUE;
 		}
-		long pause = Math.min(this.intervalNanos, this.repeat ? REPEAT_NANOS : this.hurriedNanos);
+		long pause = Math.min(this.intervalNanos, this.isRetry ? RETRY_NANOS : this.intervalCapNanos);
 		return this.lastNanos + pause - nowNanos;
 	}
 
@@ -87,14 +87,14 @@ public final class CommitSchedule {
 	 * Caps the commit interval until the next call. The cap does not apply after a failed
 	 * commit.
 	 */
-	public void hurry(long nanos) {
-		this.hurriedNanos = nanos;
+	public void capInterval(long nanos) {
+		this.intervalCapNanos = nanos;
 	}
 
 	/** A commit starts. Without changes, nothing is sent. */
 	void begin(long nowNanos, Map<OwnedPartition, OffsetAndMetadata> changes) {
 		this.lastNanos = nowNanos;
-		this.repeat = false;
+		this.isRetry = false;
 		this.inFlight = changes;
 	}
 
@@ -111,7 +111,7 @@ public final class CommitSchedule {
 			this.failingSince = now;
 		}
 		this.inFlight = Map.of();
-		this.repeat = true;
+		this.isRetry = true;
 		this.failures++;
 	}
 

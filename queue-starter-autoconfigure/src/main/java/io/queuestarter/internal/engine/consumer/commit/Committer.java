@@ -38,25 +38,25 @@ public final class Committer {
 
 	private final Intake intake;
 
-	private final RecreatedTopicDetector topics;
+	private final RecreatedTopicDetector recreatedTopics;
 
-	private final CommitSchedule commits;
+	private final CommitSchedule schedule;
 
 	/** Set by any thread. */
 	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
 
 	public Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
-			RecreatedTopicDetector topics) {
+			RecreatedTopicDetector recreatedTopics) {
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
 		this.intake = intake;
-		this.topics = topics;
-		this.commits = new CommitSchedule(queue.commitInterval().toNanos(), time.nanoTime());
+		this.recreatedTopics = recreatedTopics;
+		this.schedule = new CommitSchedule(queue.commitInterval().toNanos(), time.nanoTime());
 	}
 
-	public CommitSchedule commits() {
-		return this.commits;
+	public CommitSchedule schedule() {
+		return this.schedule;
 	}
 
 	/**
@@ -74,8 +74,8 @@ public final class Committer {
 	public boolean hasUncommitted() {
 		// The few partitions with records are checked first, which usually saves the
 		// loop over all.
-		for (RangeReader reading : this.intake.feed().busy()) {
-			if (reading.ledger().tracked() > 0) {
+		for (RangeReader reader : this.intake.feed().busy()) {
+			if (reader.ledger().tracked() > 0) {
 				return true;
 			}
 		}
@@ -89,23 +89,23 @@ public final class Committer {
 	}
 
 	public void commitIfDue(long now) {
-		if (this.commits.nanosUntilDue(now) > 0) {
+		if (this.schedule.nanosUntilDue(now) > 0) {
 			return;
 		}
 		if (this.isRenewalDue.getAndSet(false)) {
 			this.intake.partitions().forEach(OwnedPartition::renew);
 		}
-		this.topics.stamp(this.intake.partitions());
+		this.recreatedTopics.stamp(this.intake.partitions());
 		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(this.intake.partitions());
-		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
-		this.commits.begin(now, changes);
+		changes.keySet().removeIf((partition) -> !this.recreatedTopics.isPresent(partition));
+		this.schedule.begin(now, changes);
 		if (changes.isEmpty()) {
 			return;
 		}
 		try {
 			this.consumer.commitAsync(CommitSchedule.toSend(changes), (offsets, error) -> {
 				if (error == null) {
-					this.commits.succeeded();
+					this.schedule.succeeded();
 					this.queue.committed(null);
 				}
 				else {
@@ -119,20 +119,20 @@ public final class Committer {
 	}
 
 	private void commitFailed(Exception error) {
-		this.commits.failed(this.time.now());
+		this.schedule.failed(this.time.now());
 		this.queue.committed(error.toString());
 		if (isUnknownTopic(error) || isUnknownTopic(error.getCause())) {
-			this.topics.doubt();
+			this.recreatedTopics.doubt();
 		}
 		if (error instanceof OffsetMetadataTooLarge) {
 			this.intake.shortenCommits();
 		}
-		boolean rebalances = error instanceof RebalanceInProgressException
+		boolean isRebalancing = error instanceof RebalanceInProgressException
 				|| error.getCause() instanceof RebalanceInProgressException;
 		// Logs only the failures 1, 2, 4, 8 and so on.
-		if (!rebalances && Integer.bitCount(this.commits.failures()) == 1) {
+		if (!isRebalancing && Integer.bitCount(this.schedule.failures()) == 1) {
 			LOGGER.warn("Commit of queue '{}' failed ({} in a row) and will be retried: {}", this.queue.id(),
-					this.commits.failures(), error.toString());
+					this.schedule.failures(), error.toString());
 		}
 	}
 

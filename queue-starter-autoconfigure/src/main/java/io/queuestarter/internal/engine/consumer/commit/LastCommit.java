@@ -33,9 +33,9 @@ public final class LastCommit {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LastCommit.class);
 
-	private static final Duration LIMIT = Duration.ofSeconds(5);
+	private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-	private static final Duration POLL = Duration.ofMillis(50);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
 	private static final int ATTEMPTS_WITHIN_POLL = 3;
 
@@ -46,7 +46,7 @@ public final class LastCommit {
 	private final TimeSource time;
 
 	/** The offsets that a leaving consumer has yet to commit. */
-	private final Map<TopicPartition, OffsetAndMetadata> open = new HashMap<>();
+	private final Map<TopicPartition, OffsetAndMetadata> pendingOffsets = new HashMap<>();
 
 	private int failures;
 
@@ -58,9 +58,9 @@ public final class LastCommit {
 
 	/** Commits outside of a poll, before the consumer leaves its group. */
 	public void beforeLeaving(Map<TopicPartition, OffsetAndMetadata> offsets) {
-		this.open.putAll(offsets);
-		commit(this.open, true);
-		this.open.clear();
+		this.pendingOffsets.putAll(offsets);
+		commit(this.pendingOffsets, true);
+		this.pendingOffsets.clear();
 	}
 
 	/** Commits inside a poll, before the partitions move to another member. */
@@ -75,7 +75,7 @@ public final class LastCommit {
 	 * pending.
 	 */
 	public void revoked(Collection<TopicPartition> partitions) {
-		Map<TopicPartition, OffsetAndMetadata> revoked = new HashMap<>(this.open);
+		Map<TopicPartition, OffsetAndMetadata> revoked = new HashMap<>(this.pendingOffsets);
 		revoked.keySet().retainAll(partitions);
 		commit(revoked, false);
 		lost(partitions);
@@ -86,7 +86,7 @@ public final class LastCommit {
 	 * them.
 	 */
 	public void lost(Collection<TopicPartition> partitions) {
-		this.open.keySet().removeAll(partitions);
+		this.pendingOffsets.keySet().removeAll(partitions);
 	}
 
 	/** Returns whether a wakeup was caught. */
@@ -96,7 +96,7 @@ public final class LastCommit {
 		int attempts = 0;
 		while (!offsets.isEmpty()) {
 			try {
-				this.consumer.commitSync(offsets, LIMIT);
+				this.consumer.commitSync(offsets, TIMEOUT);
 				return woken;
 			}
 			catch (WakeupException ex) {
@@ -104,7 +104,8 @@ public final class LastCommit {
 			}
 			catch (RetriableException | RebalanceInProgressException ex) {
 				attempts++;
-				if (this.time.nanoTime() - start > LIMIT.toNanos() || (!leaving && attempts == ATTEMPTS_WITHIN_POLL)) {
+				if (this.time.nanoTime() - start > TIMEOUT.toNanos()
+						|| (!leaving && attempts == ATTEMPTS_WITHIN_POLL)) {
 					failed(offsets, ex);
 					return woken;
 				}
@@ -137,7 +138,7 @@ public final class LastCommit {
 	private void poll() {
 		try {
 			this.consumer.pause(this.consumer.assignment());
-			this.consumer.poll(POLL);
+			this.consumer.poll(POLL_TIMEOUT);
 		}
 		catch (KafkaException ex) {
 			LOGGER.debug("Poll of queue '{}' failed while it leaves its group; it leaves anyway", this.queue, ex);
