@@ -376,8 +376,8 @@ public final class QueueConsumer {
 	 * @return whether {@code fresh-first} has jumped to the new records of a partition
 	 */
 	private boolean choosePositions() {
-		boolean hasJumped = this.freshFirst.lookIfDue(this.pauses.byContainer());
-		this.gapReader.look(this.pauses.byContainer());
+		boolean hasJumped = this.freshFirst.jumpIfDue(this.pauses.byContainer());
+		this.gapReader.pollGaps(this.pauses.byContainer());
 		this.starter.place();
 		return hasJumped;
 	}
@@ -466,7 +466,7 @@ public final class QueueConsumer {
 			waitNanos = Math.min(waitNanos, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
 		waitNanos = Math.min(waitNanos,
-				Math.min(this.unblocker.refetcher().nanosUntilLook(), this.freshFirst.nanosUntilLook()));
+				Math.min(this.unblocker.refetcher().nanosUntilLook(), this.freshFirst.nanosUntilCheck()));
 		if (this.crashSearch.isWaitedFor()) {
 			waitNanos = Math.min(waitNanos, PAUSED_POLL_NANOS);
 		}

@@ -34,18 +34,18 @@ final class BacklogTracker {
 	 * Used share of the retention from which the backlog goes first. It is well below 1,
 	 * because the backlog takes time even with all slots.
 	 */
-	private static final double THREAT = 0.5;
+	private static final double THREATENED_SHARE = 0.5;
 
 	/** Used share of the retention below which new records go first again. */
-	private static final double SAFE = 0.4;
+	private static final double SAFE_SHARE = 0.4;
 
 	/** Time in which older samples of the throughput lose most of their weight. */
-	private static final double PACE_SECONDS = 10;
+	private static final double DECAY_SECONDS = 10;
 
 	private final OwnedPartition partition;
 
 	/** Time of the last jump. */
-	private Instant jumped = Instant.EPOCH;
+	private Instant jumpedAt = Instant.EPOCH;
 
 	/** Offset at which the partition continued after the last jump, or -1. */
 	private long jumpedTo = -1;
@@ -55,9 +55,9 @@ final class BacklogTracker {
 	/** Moving average of the record size, over about 20 samples. */
 	private double recordBytes;
 
-	private long left;
+	private long remaining;
 
-	private long lookedNanos;
+	private long sampledNanos;
 
 	/** Number of finished old records, in which earlier samples count less. */
 	private double finished;
@@ -71,16 +71,16 @@ final class BacklogTracker {
 
 	void jumped(long offset, Instant now) {
 		this.jumpedTo = offset;
-		this.jumped = now;
-		this.left = left();
+		this.jumpedAt = now;
+		this.remaining = countRemaining();
 	}
 
 	/**
 	 * Whether a record has started since the last jump. If not, another jump would only
 	 * use up one of the limited number of gaps.
 	 */
-	boolean hasMovedOn(RangeSplit cut) {
-		return cut.from() > this.jumpedTo;
+	boolean hasMovedOn(RangeSplit split) {
+		return split.from() > this.jumpedTo;
 	}
 
 	/**
@@ -88,9 +88,9 @@ final class BacklogTracker {
 	 * doubles with each gap, up to {@code maxAge}. Otherwise records that arrive with old
 	 * timestamps would use up the allowed gaps at once.
 	 */
-	boolean hasRested(Duration after, Instant now) {
-		Duration rest = Duration.ofMillis(500L << this.partition.ranges().gaps().size());
-		return !now.isBefore(this.jumped.plus((rest.compareTo(after) < 0) ? rest : after));
+	boolean isCooldownOver(Duration maxAge, Instant now) {
+		Duration cooldown = Duration.ofMillis(500L << this.partition.ranges().gaps().size());
+		return !now.isBefore(this.jumpedAt.plus((cooldown.compareTo(maxAge) < 0) ? cooldown : maxAge));
 	}
 
 	/**
@@ -98,11 +98,11 @@ final class BacklogTracker {
 	 * was in the log before, so it counts from the time of the jump.
 	 */
 	@Nullable Instant newSince() {
-		Next next = Next.of(this.partition.reading());
+		WaitingRecord next = WaitingRecord.of(this.partition.reading());
 		if (next == null) {
 			return null;
 		}
-		return (next.offset() > this.jumpedTo) ? next.time() : this.jumped;
+		return (next.offset() > this.jumpedTo) ? next.time() : this.jumpedAt;
 	}
 
 	boolean isThreatened() {
@@ -113,16 +113,16 @@ final class BacklogTracker {
 	 * Updates the throughput, and whether retention threatens the backlog.
 	 * @param log bounds of the log, or {@code null} while {@code fresh-first} is off
 	 */
-	void look(@Nullable LogBounds log, Instant now, long nowNanos) {
-		boolean wasBehind = this.left > 0;
-		lookAtPace(nowNanos);
-		if (wasBehind && this.left == 0) {
+	void sample(@Nullable LogBounds log, Instant now, long nowNanos) {
+		boolean wasBehind = this.remaining > 0;
+		sampleThroughput(nowNanos);
+		if (wasBehind && this.remaining == 0) {
 			LOGGER.info("The backlog of '{}' is finished", this.partition.id());
 		}
 		List<PartitionRange> gaps = this.partition.ranges().gaps();
-		RangeReader reading = gaps.isEmpty() ? this.partition.reading() : this.partition.gap();
-		boolean isOldest = reading != null && (gaps.isEmpty() || reading.range() == gaps.get(0));
-		Next oldest = (reading != null && isOldest) ? Next.of(reading) : null;
+		RangeReader reader = gaps.isEmpty() ? this.partition.reading() : this.partition.gap();
+		boolean isOldest = reader != null && (gaps.isEmpty() || reader.range() == gaps.get(0));
+		WaitingRecord oldest = (reader != null && isOldest) ? WaitingRecord.of(reader) : null;
 		if (log == null || (oldest == null && gaps.isEmpty() && this.partition.reading().ledger().tracked() == 0)) {
 			this.threatenedSince = null;
 		}
@@ -131,22 +131,22 @@ final class BacklogTracker {
 			// result stays.
 			this.recordBytes += (oldest.bytes() - this.recordBytes) / ((this.recordBytes > 0) ? 20 : 1);
 			double used = log.retentionUsed(Duration.between(oldest.time(), now), oldest.offset(), this.recordBytes);
-			boolean isThreatened = used >= (isThreatened() ? SAFE : THREAT);
+			boolean isThreatened = used >= (isThreatened() ? SAFE_SHARE : THREATENED_SHARE);
 			this.threatenedSince = isThreatened ? Objects.requireNonNullElse(this.threatenedSince, now) : null;
 		}
 	}
 
-	private void lookAtPace(long nowNanos) {
-		long before = this.left;
-		this.left = left();
-		double passed = (nowNanos - this.lookedNanos) / 1e9;
-		double kept = (before > 0) ? Math.exp(-passed / PACE_SECONDS) : 0;
-		this.finished = (before > 0) ? this.finished * kept + Math.max(0, before - this.left) : 0;
-		this.seconds = (before > 0) ? this.seconds * kept + passed : 0;
-		this.lookedNanos = nowNanos;
+	private void sampleThroughput(long nowNanos) {
+		long before = this.remaining;
+		this.remaining = countRemaining();
+		double elapsedSeconds = (nowNanos - this.sampledNanos) / 1e9;
+		double weight = (before > 0) ? Math.exp(-elapsedSeconds / DECAY_SECONDS) : 0;
+		this.finished = (before > 0) ? this.finished * weight + Math.max(0, before - this.remaining) : 0;
+		this.seconds = (before > 0) ? this.seconds * weight + elapsedSeconds : 0;
+		this.sampledNanos = nowNanos;
 	}
 
-	private long left() {
+	private long countRemaining() {
 		PartitionRanges ranges = this.partition.ranges();
 		return ranges.isSplit()
 				? ranges.unread().count() + ranges.sum((range) -> range.isBacklog() ? range.outstanding() : 0) : 0;
@@ -165,7 +165,7 @@ final class BacklogTracker {
 	}
 
 	Backlog view() {
-		return new Backlog(left(), this.partition.ranges().unread(),
+		return new Backlog(countRemaining(), this.partition.ranges().unread(),
 				(this.seconds >= 1) ? this.finished / this.seconds : 0, withParked(this.partition, newSince()),
 				this.threatenedSince);
 	}
@@ -174,12 +174,12 @@ final class BacklogTracker {
 	 * The oldest record that waits for a slot or to enter the ledger, among the new
 	 * records or in a gap.
 	 */
-	private record Next(long offset, Instant time, int bytes) {
+	private record WaitingRecord(long offset, Instant time, int bytes) {
 
 		/** Returns null if there is none, or if it has no timestamp. */
-		static @Nullable Next of(RangeReader reading) {
-			Delivery queued = reading.range().queues().first();
-			ConsumerRecord<byte[], byte[]> pending = reading.nextPending();
+		static @Nullable WaitingRecord of(RangeReader reader) {
+			Delivery queued = reader.range().queues().first();
+			ConsumerRecord<byte[], byte[]> pending = reader.nextPending();
 			if (queued != null) {
 				return of(queued.offset(), queued.timestamp(), queued.size());
 			}
@@ -189,8 +189,8 @@ final class BacklogTracker {
 					: null;
 		}
 
-		private static @Nullable Next of(long offset, long millis, int bytes) {
-			return (millis > 0) ? new Next(offset, Instant.ofEpochMilli(millis), bytes) : null;
+		private static @Nullable WaitingRecord of(long offset, long millis, int bytes) {
+			return (millis > 0) ? new WaitingRecord(offset, Instant.ofEpochMilli(millis), bytes) : null;
 		}
 
 	}

@@ -45,29 +45,29 @@ public final class FreshFirst {
 	 * Maximum number of ranges of a partition. That includes ranges that are read
 	 * completely, and only wait for their last records.
 	 */
-	private static final int MOST_STRETCHES = 16;
+	private static final int MAX_RANGES = 16;
 
 	private final ConsumerHost queue;
 
 	private final Intake intake;
 
-	private final GapReader reader;
+	private final GapReader gapReader;
 
 	private final Positions positions;
 
 	private final TimeSource time;
 
-	private final Map<OwnedPartition, BacklogTracker> watched = new LinkedHashMap<>();
+	private final Map<OwnedPartition, BacklogTracker> trackers = new LinkedHashMap<>();
 
 	/** Partitions whose next record was too old at the last regular check. */
 	private Set<OwnedPartition> late = Set.of();
 
-	private long lookedNanos;
+	private long checkedNanos;
 
-	public FreshFirst(ConsumerHost queue, Intake intake, GapReader reader, Positions positions, TimeSource time) {
+	public FreshFirst(ConsumerHost queue, Intake intake, GapReader gapReader, Positions positions, TimeSource time) {
 		this.queue = queue;
 		this.intake = intake;
-		this.reader = reader;
+		this.gapReader = gapReader;
 		this.positions = positions;
 		this.time = time;
 	}
@@ -76,11 +76,11 @@ public final class FreshFirst {
 	 * Checks the partitions if a check is due. Returns whether one has jumped.
 	 * @param paused partitions that the container has paused
 	 */
-	public boolean lookIfDue(Set<TopicPartition> paused) {
-		Duration after = this.queue.freshFirst();
-		boolean isIdle = after == null && this.watched.isEmpty() && this.intake.split().isEmpty();
+	public boolean jumpIfDue(Set<TopicPartition> paused) {
+		Duration maxAge = this.queue.freshFirst();
+		boolean isIdle = maxAge == null && this.trackers.isEmpty() && this.intake.split().isEmpty();
 		long nowNanos = this.time.nanoTime();
-		boolean isDue = nowNanos - this.lookedNanos >= INTERVAL_NANOS;
+		boolean isDue = nowNanos - this.checkedNanos >= INTERVAL_NANOS;
 		// The first records after an assignment wait for the commit of a crash mark.
 		// Check early in that time, so that the partition can jump before old records
 		// start.
@@ -88,46 +88,46 @@ public final class FreshFirst {
 				|| !(isDue || this.intake.feed().busy().stream().anyMatch(RangeReader::isHeldBack))) {
 			return false;
 		}
-		this.lookedNanos = isDue ? nowNanos : this.lookedNanos;
+		this.checkedNanos = isDue ? nowNanos : this.checkedNanos;
 		Instant now = this.time.now();
-		watch(after != null, now, nowNanos);
+		updateTrackers(maxAge != null, now, nowNanos);
 		Set<OwnedPartition> before = this.late;
 		Set<OwnedPartition> current = new LinkedHashSet<>();
-		Map<TopicPartition, RangeSplit> cuts = new LinkedHashMap<>();
-		this.watched.forEach((partition, catchUp) -> {
-			boolean isFreshFirst = after != null && !catchUp.isThreatened();
-			order(partition, isFreshFirst);
-			Instant since = catchUp.newSince();
-			if (after != null && isFreshFirst && since != null && since.plus(after).isBefore(now)
-					&& catchUp.hasRested(after, now) && mayJump(partition, paused)) {
+		Map<TopicPartition, RangeSplit> splits = new LinkedHashMap<>();
+		this.trackers.forEach((partition, tracker) -> {
+			boolean isFreshFirst = maxAge != null && !tracker.isThreatened();
+			setOrder(partition, isFreshFirst);
+			Instant since = tracker.newSince();
+			if (maxAge != null && isFreshFirst && since != null && since.plus(maxAge).isBefore(now)
+					&& tracker.isCooldownOver(maxAge, now) && mayJump(partition, paused)) {
 				current.add(partition);
-				if ((isDue && before.contains(partition)) || isLong(partition.reading())) {
-					prepare(partition, catchUp, cuts);
+				if ((isDue && before.contains(partition)) || hasLongBacklog(partition.reading())) {
+					prepareSplit(partition, tracker, splits);
 				}
 			}
 		});
 		this.late = isDue ? current : before;
-		return !cuts.isEmpty() && jump(cuts);
+		return !splits.isEmpty() && jump(splits);
 	}
 
 	/** Updates which partitions have a tracker, and samples the backlog of each. */
-	private void watch(boolean isOn, Instant now, long nowNanos) {
-		this.watched.keySet()
+	private void updateTrackers(boolean isOn, Instant now, long nowNanos) {
+		this.trackers.keySet()
 			.removeIf((partition) -> this.intake.partition(partition.id()) != partition
 					|| !(isOn || partition.ranges().isFreshFirst() || partition.ranges().isSplit()
 							|| partition.reading().isHeld()));
 
 		for (OwnedPartition partition : isOn ? this.intake.partitions() : this.intake.split()) {
 			if (this.queue.mayHaveGaps(partition.id().topic())) {
-				this.watched.computeIfAbsent(partition, BacklogTracker::new);
+				this.trackers.computeIfAbsent(partition, BacklogTracker::new);
 			}
 		}
-		this.watched
-			.forEach((partition, catchUp) -> catchUp.look(isOn ? this.queue.log(partition.id()) : null, now, nowNanos));
+		this.trackers.forEach(
+				(partition, tracker) -> tracker.sample(isOn ? this.queue.log(partition.id()) : null, now, nowNanos));
 	}
 
 	/** Sets whether the new records or the gaps of a partition go first. */
-	private void order(OwnedPartition partition, boolean isFreshFirst) {
+	private void setOrder(OwnedPartition partition, boolean isFreshFirst) {
 		partition.ranges().freshFirst(isFreshFirst, false);
 		partition.reading().hold(!isFreshFirst && !partition.ranges().gaps().isEmpty());
 		partition.ranges()
@@ -142,7 +142,7 @@ public final class FreshFirst {
 	 */
 	private boolean mayJump(OwnedPartition partition, Set<TopicPartition> paused) {
 		PartitionRanges ranges = partition.ranges();
-		return ranges.all().size() < MOST_STRETCHES && partition.reading().isPlaced() && !ranges.suspects().exist()
+		return ranges.all().size() < MAX_RANGES && partition.reading().isPlaced() && !ranges.suspects().exist()
 				&& !ranges.last().queues().isPaused() && !paused.contains(partition.id()) && !this.queue.isHalted();
 	}
 
@@ -150,22 +150,23 @@ public final class FreshFirst {
 	 * Whether more records wait than there are slots, so that the partition jumps at
 	 * once. Fewer records may all start together, so they get time until the next check.
 	 */
-	private boolean isLong(RangeReader reading) {
-		return reading.pending().size() + this.positions.lag(reading.id()) > this.queue.slots();
+	private boolean hasLongBacklog(RangeReader rangeReader) {
+		return rangeReader.pending().size() + this.positions.lag(rangeReader.id()) > this.queue.slots();
 	}
 
-	private void prepare(OwnedPartition partition, BacklogTracker catchUp, Map<TopicPartition, RangeSplit> cuts) {
-		RangeReader reading = partition.reading();
-		RangeSplit cut = new RangeSplit(reading.range());
-		if (!cut.fits()) {
+	private void prepareSplit(OwnedPartition partition, BacklogTracker tracker,
+			Map<TopicPartition, RangeSplit> splits) {
+		RangeReader rangeReader = partition.reading();
+		RangeSplit split = new RangeSplit(rangeReader.range());
+		if (!split.fits()) {
 			// The commit metadata cannot describe the split before the waiting records
 			// have run. So admit no further records meanwhile.
-			reading.hold(reading.range().queues().isMoving());
-			partition.ranges().freshFirst(true, reading.isHeld());
+			rangeReader.hold(rangeReader.range().queues().isMoving());
+			partition.ranges().freshFirst(true, rangeReader.isHeld());
 		}
-		else if (catchUp.hasMovedOn(cut)
-				&& (reading.nextPending() != null || cut.from() < reading.ledger().next() - 1)) {
-			cuts.put(partition.id(), cut);
+		else if (tracker.hasMovedOn(split)
+				&& (rangeReader.nextPending() != null || split.from() < rangeReader.ledger().next() - 1)) {
+			splits.put(partition.id(), split);
 		}
 	}
 
@@ -174,23 +175,23 @@ public final class FreshFirst {
 	 * jumped. That record counts as new, because only a settled offset can mark the end
 	 * of a gap in the commit metadata.
 	 */
-	private boolean jump(Map<TopicPartition, RangeSplit> cuts) {
+	private boolean jump(Map<TopicPartition, RangeSplit> splits) {
 		boolean hasJumped = false;
-		for (Map.Entry<TopicPartition, Long> end : this.reader.ends(cuts.keySet()).entrySet()) {
+		for (Map.Entry<TopicPartition, Long> end : this.gapReader.endOffsets(splits.keySet()).entrySet()) {
 			OwnedPartition partition = this.intake.present(end.getKey());
-			RangeSplit cut = Objects.requireNonNull(cuts.get(end.getKey()));
+			RangeSplit split = Objects.requireNonNull(splits.get(end.getKey()));
 			long offset = end.getValue() - 1;
 			// Do not jump if the log was truncated, because the next poll must notice
 			// that.
 			long position = this.positions.of(partition.id());
 			long expected = partition.reading().expected();
-			if (offset > cut.from() && end.getValue() >= expected && (position < 0 || position >= expected)) {
+			if (offset > split.from() && end.getValue() >= expected && (position < 0 || position >= expected)) {
 				LOGGER.info(
 						"Queue '{}' is behind in '{}': it continues at offset {}, and catches up from {} beside that",
-						this.queue.id(), partition.id(), offset, cut.from());
-				this.intake.jump(partition, cut, offset);
-				Objects.requireNonNull(this.watched.get(partition)).jumped(offset, this.time.now());
-				order(partition, true);
+						this.queue.id(), partition.id(), offset, split.from());
+				this.intake.jump(partition, split, offset);
+				Objects.requireNonNull(this.trackers.get(partition)).jumped(offset, this.time.now());
+				setOrder(partition, true);
 				hasJumped = true;
 			}
 		}
@@ -202,9 +203,9 @@ public final class FreshFirst {
 	 * assigned, because these return no record before a seek, which follows only after
 	 * the poll.
 	 */
-	public long nanosUntilLook() {
+	public long nanosUntilCheck() {
 		boolean mayGetGaps = this.queue.freshFirst() != null || !this.queue.arePausesKnown();
-		return Math.min(this.reader.nanosUntilLook(), mayGetGaps ? 2 * INTERVAL_NANOS : Long.MAX_VALUE);
+		return Math.min(this.gapReader.nanosUntilPoll(), mayGetGaps ? 2 * INTERVAL_NANOS : Long.MAX_VALUE);
 	}
 
 	/**
@@ -212,11 +213,11 @@ public final class FreshFirst {
 	 * @param waitsSince timestamp of its oldest waiting record
 	 */
 	public Backlog view(OwnedPartition partition, @Nullable Instant waitsSince) {
-		BacklogTracker catchUp = this.watched.get(partition);
-		if (catchUp == null && !partition.ranges().isSplit()) {
+		BacklogTracker tracker = this.trackers.get(partition);
+		if (tracker == null && !partition.ranges().isSplit()) {
 			return new Backlog(0, OffsetRanges.EMPTY, 0, BacklogTracker.withParked(partition, waitsSince), null);
 		}
-		return ((catchUp != null) ? catchUp : new BacklogTracker(partition)).view();
+		return ((tracker != null) ? tracker : new BacklogTracker(partition)).view();
 	}
 
 }

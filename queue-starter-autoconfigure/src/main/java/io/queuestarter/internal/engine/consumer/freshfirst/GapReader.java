@@ -56,7 +56,7 @@ public final class GapReader {
 	 */
 	private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+	private static final long BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	/**
 	 * Time between two polls while a gap is fetched. One thread polls both consumers, so
@@ -73,7 +73,7 @@ public final class GapReader {
 
 	private final Intake intake;
 
-	private final FetchFlowControl feed;
+	private final FetchFlowControl flowControl;
 
 	private final TimeSource time;
 
@@ -81,39 +81,39 @@ public final class GapReader {
 
 	private boolean hasFailed;
 
-	private long restUntilNanos;
+	private long backoffUntilNanos;
 
 	private long askFromNanos;
 
 	private long askedNanos;
 
-	private long nanosUntilLook = Long.MAX_VALUE;
+	private long nanosUntilPoll = Long.MAX_VALUE;
 
 	public GapReader(ConsumerHost queue, Readers readers, Intake intake, TimeSource time) {
 		this.queue = queue;
 		this.readers = readers;
 		this.intake = intake;
-		this.feed = intake.gaps();
+		this.flowControl = intake.gaps();
 		this.time = time;
-		this.restUntilNanos = time.nanoTime();
-		this.askFromNanos = this.restUntilNanos;
+		this.backoffUntilNanos = time.nanoTime();
+		this.askFromNanos = this.backoffUntilNanos;
 	}
 
 	/**
 	 * Requests the end offsets of partitions before a jump. That also proves that this
 	 * reader works. Partitions without an answer are left out.
 	 */
-	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
-		if (isIdle() || this.time.nanoTime() - this.askFromNanos < 0) {
+	Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+		if (isBackingOff() || this.time.nanoTime() - this.askFromNanos < 0) {
 			return Map.of();
 		}
 		try {
 			this.askedNanos = this.time.nanoTime();
 			Consumer<?, ?> consumer = connect().consumer();
-			List<TopicPartition> led = partitions.stream()
+			List<TopicPartition> withLeader = partitions.stream()
 				.filter((partition) -> hasLeader(consumer, partition))
 				.toList();
-			return led.isEmpty() ? Map.of() : consumer.endOffsets(led, TIMEOUT);
+			return withLeader.isEmpty() ? Map.of() : consumer.endOffsets(withLeader, TIMEOUT);
 		}
 		catch (TimeoutException ex) {
 			LOGGER.warn("Queue '{}' could not read the ends of {}, so new records still wait; next attempt in {} s: {}",
@@ -137,20 +137,20 @@ public final class GapReader {
 	 * Polls once, without waiting.
 	 * @param paused partitions that the container has paused
 	 */
-	public void look(Set<TopicPartition> paused) {
-		this.intake.split().forEach(this::choose);
-		this.nanosUntilLook = this.feed.readings().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
-		if (this.feed.readings().isEmpty()) {
+	public void pollGaps(Set<TopicPartition> paused) {
+		this.intake.split().forEach(this::chooseGap);
+		this.nanosUntilPoll = this.flowControl.readings().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
+		if (this.flowControl.readings().isEmpty()) {
 			// The consumer stays open briefly, so that a partition that cannot jump yet
 			// does not open a connection for each try.
-			if ((this.connection != null && this.time.nanoTime() - this.askedNanos > LINGER_NANOS) || hasRested()) {
+			if ((this.connection != null && this.time.nanoTime() - this.askedNanos > LINGER_NANOS) || expireFailure()) {
 				close();
 				this.queue.gapsRead(null);
 			}
 			return;
 		}
 		try {
-			if (!isIdle()) {
+			if (!isBackingOff()) {
 				poll(connect(), paused);
 			}
 		}
@@ -164,7 +164,7 @@ public final class GapReader {
 	 * its first records show whether the log was truncated. Next comes a gap with settled
 	 * offsets ahead, because these take up commit metadata until they are passed.
 	 */
-	private void choose(OwnedPartition partition) {
+	private void chooseGap(OwnedPartition partition) {
 		RangeReader current = partition.gap();
 		if (current != null && current.isAtEnd() && !current.hasPending()) {
 			current.range().endHere();
@@ -182,18 +182,21 @@ public final class GapReader {
 
 	private void poll(Connection current, Set<TopicPartition> pausedByContainer) {
 		Consumer<byte[], byte[]> consumer = current.consumer();
-		Set<TopicPartition> wanted = this.feed.readings().stream().map(RangeReader::id).collect(Collectors.toSet());
+		Set<TopicPartition> wanted = this.flowControl.readings()
+			.stream()
+			.map(RangeReader::id)
+			.collect(Collectors.toSet());
 		if (!wanted.equals(consumer.assignment())) {
 			consumer.assign(wanted);
 		}
-		this.feed.readings()
+		this.flowControl.readings()
 			.stream()
-			.filter((reading) -> !reading.isPlaced())
-			.forEach((reading) -> reading.place(consumer));
+			.filter((reader) -> !reader.isPlaced())
+			.forEach((reader) -> reader.place(consumer));
 		long now = this.time.nanoTime();
 		current.losses().lookIfDue(now);
-		current.overflow().look(now);
-		Set<TopicPartition> paused = new HashSet<>(this.feed.paused());
+		current.evictor().look(now);
+		Set<TopicPartition> paused = new HashSet<>(this.flowControl.paused());
 		paused.addAll(pausedByContainer);
 		current.pauses().apply(paused);
 		ConsumerRecords<byte[], byte[]> records = Positions.withoutEmptyLists(consumer.poll(Duration.ZERO));
@@ -201,11 +204,11 @@ public final class GapReader {
 		for (TopicPartition partition : records.partitions()) {
 			accept(this.intake.present(partition), records.records(partition));
 		}
-		this.feed.reached(new Positions(consumer).after(records));
+		this.flowControl.reached(new Positions(consumer).after(records));
 		if (!records.isEmpty()) {
 			this.queue.gapsRead(null);
 		}
-		this.nanosUntilLook = !records.isEmpty() ? 0 : paused.containsAll(wanted) ? PAUSED_NANOS : FETCHING_NANOS;
+		this.nanosUntilPoll = !records.isEmpty() ? 0 : paused.containsAll(wanted) ? PAUSED_NANOS : FETCHING_NANOS;
 	}
 
 	/**
@@ -214,8 +217,8 @@ public final class GapReader {
 	 * were read after the gap.
 	 */
 	private void accept(OwnedPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
-		RangeReader reading = Objects.requireNonNull(partition.gap());
-		long end = reading.range().end();
+		RangeReader reader = Objects.requireNonNull(partition.gap());
+		long end = reader.range().end();
 		int laterEpoch = partition.ranges()
 			.all()
 			.stream()
@@ -224,7 +227,7 @@ public final class GapReader {
 			.min()
 			.orElse(Integer.MAX_VALUE);
 		for (ConsumerRecord<byte[], byte[]> record : records) {
-			if (record.offset() < reading.next()
+			if (record.offset() < reader.next()
 					|| (record.offset() < end && record.leaderEpoch().orElse(-1) > laterEpoch)) {
 				LOGGER.warn("The log of '{}' went back; queue '{}' processes all records from offset {} on",
 						partition.id(), this.queue.id(), record.offset());
@@ -232,7 +235,7 @@ public final class GapReader {
 				return;
 			}
 		}
-		this.feed.add(reading, records);
+		this.flowControl.add(reader, records);
 	}
 
 	private Connection connect() {
@@ -240,8 +243,9 @@ public final class GapReader {
 			Consumer<byte[], byte[]> consumer = this.readers.open(Readers.Purpose.BACKLOG);
 			long now = this.time.nanoTime();
 			this.connection = new Connection(consumer, new FetchPauses(this.queue.id(), consumer),
-					new PendingRecordEvictor(consumer, this.feed, now), new RetentionLoss(this.queue.id(),
-							(partition) -> consumer, new Positions(consumer), this.feed, this.intake.counts(), now));
+					new PendingRecordEvictor(consumer, this.flowControl, now),
+					new RetentionLoss(this.queue.id(), (partition) -> consumer, new Positions(consumer),
+							this.flowControl, this.intake.counts(), now));
 		}
 		return this.connection;
 	}
@@ -249,27 +253,27 @@ public final class GapReader {
 	private void failed(KafkaException error) {
 		close();
 		this.hasFailed = true;
-		this.restUntilNanos = this.time.nanoTime() + PAUSE_NANOS;
+		this.backoffUntilNanos = this.time.nanoTime() + BACKOFF_NANOS;
 		this.queue.gapsRead(error);
 	}
 
-	private boolean isIdle() {
-		return this.time.nanoTime() - this.restUntilNanos < 0;
+	private boolean isBackingOff() {
+		return this.time.nanoTime() - this.backoffUntilNanos < 0;
 	}
 
 	/**
 	 * Forgets a failure if no further failure has followed in the five seconds after its
 	 * back-off. Returns whether it did.
 	 */
-	private boolean hasRested() {
-		boolean isOver = this.hasFailed && this.time.nanoTime() - this.restUntilNanos > PAUSE_NANOS;
+	private boolean expireFailure() {
+		boolean isOver = this.hasFailed && this.time.nanoTime() - this.backoffUntilNanos > BACKOFF_NANOS;
 		this.hasFailed &= !isOver;
 		return isOver;
 	}
 
-	/** Time after which {@link #look} should be called again. */
-	long nanosUntilLook() {
-		return this.nanosUntilLook;
+	/** Time after which {@link #pollGaps} should be called again. */
+	long nanosUntilPoll() {
+		return this.nanosUntilPoll;
 	}
 
 	public void close() {
@@ -277,10 +281,10 @@ public final class GapReader {
 			Readers.close(this.connection.consumer());
 			this.connection = null;
 		}
-		this.feed.readings().forEach(RangeReader::displace);
+		this.flowControl.readings().forEach(RangeReader::displace);
 	}
 
-	private record Connection(Consumer<byte[], byte[]> consumer, FetchPauses pauses, PendingRecordEvictor overflow,
+	private record Connection(Consumer<byte[], byte[]> consumer, FetchPauses pauses, PendingRecordEvictor evictor,
 			RetentionLoss losses) {
 	}
 
