@@ -174,7 +174,7 @@ public final class QueueConsumer {
 		this.views = new PartitionViews(consumer, intake, this.committer.schedule(), this.freshFirst, queue, time);
 		this.retentionLoss = new RetentionLoss(queue.id(), combined::consumerOf, this.positions, this.flowControl,
 				intake.counts(), time.nanoTime());
-		this.crashSearch = new CrashSearch(queue.crashes());
+		this.crashSearch = new CrashSearch(queue.crashHost());
 		this.starter = new PartitionStarter(queue, consumer, time, intake, this.recreatedTopics, this.crashSearch,
 				reset);
 		this.revoker = new PartitionRevoker(queue, consumer, time, signal, this.recreatedTopics, this.crashSearch);
@@ -422,7 +422,7 @@ public final class QueueConsumer {
 	private void admit() {
 		boolean isHeld = !this.queue.arePausesKnown() || this.starter.awaitsFirstCommit();
 		// Higher priorities may wait for a suspect, so it must not wait for them.
-		boolean isRanked = this.queue.isRanked() && !this.crashSearch.hasSuspectToRunAlone();
+		boolean isRanked = this.queue.appliesPriorities() && !this.crashSearch.hasSuspectToRunAlone();
 		int minRank = isRanked ? this.priorityTracker.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
 		this.intake.proceed(isHeld, minRank);
 	}

@@ -349,7 +349,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public boolean isRanked() {
+	public boolean appliesPriorities() {
 		return this.settings.properties().priority().applies() && !this.turns.isSuspended();
 	}
 
@@ -400,7 +400,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public @Nullable CrashHost crashes() {
+	public @Nullable CrashHost crashHost() {
 		return this.settings.properties().retry().crashSearch() ? this.crashes : null;
 	}
 
@@ -418,7 +418,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public synchronized void regrouped() {
+	public synchronized void assignmentChanged() {
 		double share = share();
 		if (share > 0 && share != this.pacedShare) {
 			this.pacedShare = share;
@@ -493,8 +493,9 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public LogBounds log(TopicPartition partition) {
-		return this.logs.getOrDefault(partition, LogBounds.UNKNOWN).reaching(this.ends.getOrDefault(partition, -1L));
+	public LogBounds logBounds(TopicPartition partition) {
+		return this.logs.getOrDefault(partition, LogBounds.UNKNOWN)
+			.withEndAtLeast(this.ends.getOrDefault(partition, -1L));
 	}
 
 	@Override

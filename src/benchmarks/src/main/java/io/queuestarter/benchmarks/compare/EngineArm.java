@@ -167,7 +167,7 @@ final class EngineArm implements Arm {
 		}
 
 		@Override
-		public LogBounds log(TopicPartition partition) {
+		public LogBounds logBounds(TopicPartition partition) {
 			return LogBounds.UNKNOWN;
 		}
 

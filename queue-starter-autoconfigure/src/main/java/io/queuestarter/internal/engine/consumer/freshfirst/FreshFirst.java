@@ -122,8 +122,8 @@ public final class FreshFirst {
 				this.trackers.computeIfAbsent(partition, BacklogTracker::new);
 			}
 		}
-		this.trackers.forEach(
-				(partition, tracker) -> tracker.sample(isOn ? this.queue.log(partition.id()) : null, now, nowNanos));
+		this.trackers.forEach((partition, tracker) -> tracker.sample(isOn ? this.queue.logBounds(partition.id()) : null,
+				now, nowNanos));
 	}
 
 	/** Sets whether the new records or the gaps of a partition go first. */

@@ -60,7 +60,7 @@ public interface ConsumerHost {
 	 * Waits while the workers of push queues, which deliver to an endpoint, are waiting
 	 * for a processor.
 	 */
-	default void waitBehindWorkers(long mostNanos) {
+	default void waitBehindWorkers(long maxNanos) {
 	}
 
 	/** Whether partitions may move before their calls have ended. */
@@ -90,7 +90,7 @@ public interface ConsumerHost {
 	 * Whether topics of a higher priority go first now.
 	 * @return {@code false} without priorities, and while they are suspended
 	 */
-	default boolean isRanked() {
+	default boolean appliesPriorities() {
 		return false;
 	}
 
@@ -140,7 +140,7 @@ public interface ConsumerHost {
 	 * What the search for a record that crashes the process needs, or null if the search
 	 * is off.
 	 */
-	default @Nullable CrashHost crashes() {
+	default @Nullable CrashHost crashHost() {
 		return null;
 	}
 
@@ -155,7 +155,7 @@ public interface ConsumerHost {
 	 * Reports that partitions were started or ended. The consumer's snapshots already
 	 * show the change.
 	 */
-	default void regrouped() {
+	default void assignmentChanged() {
 	}
 
 	/** Whether a partition is paused, so that none of its records may start. */
@@ -218,7 +218,7 @@ public interface ConsumerHost {
 	void committed(@Nullable String problem);
 
 	/** Last known start and end of a partition's log. */
-	LogBounds log(TopicPartition partition);
+	LogBounds logBounds(TopicPartition partition);
 
 	/**
 	 * Reports that a consumer is being replaced because of a problem. The problem is

@@ -24,7 +24,7 @@ public record LogBounds(long start, long end, long transaction, @Nullable Durati
 	/**
 	 * Returns these bounds with the given offset as their end, if that offset is higher.
 	 */
-	public LogBounds reaching(long offset) {
+	public LogBounds withEndAtLeast(long offset) {
 		return (offset > this.end)
 				? new LogBounds(this.start, offset, this.transaction, this.retention, this.retentionBytes) : this;
 	}

@@ -35,14 +35,14 @@ public final class PartitionMemory {
 
 	/**
 	 * Saves the progress of a lost partition.
-	 * @param topic id of its topic; if the partition has no commit yet, this id later
+	 * @param topicId id of its topic; if the partition has no commit yet, this id later
 	 * shows whether the progress still applies
 	 */
-	public void rememberLost(OwnedPartition partition, String topic) {
+	public void rememberLost(OwnedPartition partition, String topicId) {
 		remember(partition, true);
 		if (partition.committedOffset() < 0 && partition.ranges().watermark() >= 0) {
 			this.uncommitted.put(partition.id(),
-					new Uncommitted(partition.ranges().progress(), topic, partition.life()));
+					new Uncommitted(partition.ranges().progress(), topicId, partition.life()));
 		}
 	}
 
@@ -59,9 +59,9 @@ public final class PartitionMemory {
 	 * holds the last commit of this instance. Otherwise another member processed records,
 	 * or the offset was reset.
 	 */
-	public @Nullable Progress recall(TopicPartition partition, OffsetAndMetadata committed, int life) {
+	public @Nullable Progress recall(TopicPartition partition, OffsetAndMetadata committed, int incarnation) {
 		Memory memory = this.memories.get(partition);
-		if (memory == null || memory.life != life
+		if (memory == null || memory.incarnation != incarnation
 				|| !memory.commits.contains(OwnedPartition.fingerprintOf(committed))) {
 			return null;
 		}
@@ -80,10 +80,10 @@ public final class PartitionMemory {
 	 * A partition that was lost before its first commit.
 	 *
 	 * @param progress its progress at that time
-	 * @param topic id of its topic
-	 * @param life how often the topic had been recreated
+	 * @param topicId id of its topic
+	 * @param incarnation how often the topic had been recreated
 	 */
-	public record Uncommitted(Progress progress, String topic, int life) {
+	public record Uncommitted(Progress progress, String topicId, int incarnation) {
 	}
 
 	/**
@@ -91,10 +91,10 @@ public final class PartitionMemory {
 	 *
 	 * @param commits fingerprints of the commits that the broker may hold
 	 * @param progress progress when the partition was revoked or lost
-	 * @param life how often the topic had been recreated
+	 * @param incarnation how often the topic had been recreated
 	 * @param isLost whether no last commit was possible
 	 */
-	private record Memory(Set<Long> commits, Progress progress, int life, boolean isLost) {
+	private record Memory(Set<Long> commits, Progress progress, int incarnation, boolean isLost) {
 
 	}
 

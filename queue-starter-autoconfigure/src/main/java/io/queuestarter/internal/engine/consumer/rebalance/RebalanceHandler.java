@@ -90,7 +90,7 @@ public final class RebalanceHandler {
 
 	private void regrouped() {
 		this.snapshot.run();
-		this.queue.regrouped();
+		this.queue.assignmentChanged();
 	}
 
 	/**

@@ -114,8 +114,8 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 */
 	Progress recallUncommitted(TopicPartition partition) {
 		PartitionMemory.Uncommitted known = this.queue.memory().takeUncommitted(partition);
-		return (known != null && this.topics.isStill(partition, known.topic(), known.life())) ? known.progress()
-				: Progress.UNKNOWN;
+		return (known != null && this.topics.isStill(partition, known.topicId(), known.incarnation()))
+				? known.progress() : Progress.UNKNOWN;
 	}
 
 }

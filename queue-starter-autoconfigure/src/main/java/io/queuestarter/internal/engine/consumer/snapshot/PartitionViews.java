@@ -118,7 +118,7 @@ public final class PartitionViews {
 	private PartitionView view(OwnedPartition partition) {
 		PartitionRanges ranges = partition.ranges();
 		RangeReader reading = partition.reading();
-		LogBounds log = this.queue.log(partition.id()).reaching(fetchedEnd(partition.id()));
+		LogBounds log = this.queue.logBounds(partition.id()).withEndAtLeast(fetchedEnd(partition.id()));
 		// Without a record so far, the ledger has no watermark.
 		long next = (ranges.watermark() >= 0) ? ranges.watermark() : position(partition.id());
 		long delay = reading.nanosUntilDue(this.time);
