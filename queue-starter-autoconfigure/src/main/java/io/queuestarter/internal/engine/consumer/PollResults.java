@@ -56,7 +56,7 @@ final class PollResults {
 
 	void polled(ConsumerRecords<byte[], byte[]> records) {
 		if (records.isEmpty()) {
-			this.intake.feed().reached(this.positions.after(records));
+			this.intake.flowControl().reached(this.positions.after(records));
 		}
 		else {
 			this.awaitingListener = records;
@@ -89,23 +89,23 @@ final class PollResults {
 		for (TopicPartition partition : records.partitions()) {
 			OwnedPartition owned = this.intake.partition(partition);
 			long first = records.records(partition).get(0).offset();
-			if (owned != null && first < owned.reading().next()) {
+			if (owned != null && first < owned.reader().next()) {
 				LOGGER.warn(
 						"The log of '{}' no longer reaches offset {}: it was truncated or recreated, or the commit was wrong. Its records run from offset {} on, perhaps again",
-						partition, owned.reading().next(), first);
+						partition, owned.reader().next(), first);
 			}
-			if (first == 0 && owned != null && owned.reading().expected() > 0) {
+			if (first == 0 && owned != null && owned.reader().expectedPosition() > 0) {
 				startedOver.add(partition);
 			}
 		}
 		this.intake.accept(records);
 		records.partitions().forEach(this::noteEnd);
-		this.intake.feed().reached(this.positions.after(records));
+		this.intake.flowControl().reached(this.positions.after(records));
 		if (!startedOver.isEmpty()) {
-			this.recreatedTopics.startedOver(startedOver.stream().map(this.intake::present).toList());
+			this.recreatedTopics.startedOver(startedOver.stream().map(this.intake::requirePartition).toList());
 		}
 		for (TopicPartition partition : records.partitions()) {
-			this.intake.present(partition).ranges().noteTopicId(this.recreatedTopics.identityOf(partition));
+			this.intake.requirePartition(partition).ranges().noteTopicId(this.recreatedTopics.identityOf(partition));
 		}
 		this.awaitingListener = null;
 	}
@@ -120,10 +120,10 @@ final class PollResults {
 		for (TopicPartition partition : records.partitions()) {
 			OwnedPartition owned = this.intake.partition(partition);
 			long first = records.records(partition).get(0).offset();
-			if (owned != null && !owned.reading().isPlaced()) {
+			if (owned != null && !owned.reader().isPositioned()) {
 				rewound.add(partition);
 			}
-			else if (owned != null && first < owned.reading().next() && first > owned.ranges().watermark()
+			else if (owned != null && first < owned.reader().next() && first > owned.ranges().watermark()
 					&& (owned.hasDropped() || owned.ranges().isSplit())) {
 				this.intake.rewind(owned, first);
 				rewound.add(partition);
@@ -139,7 +139,7 @@ final class PollResults {
 	private void noteEnd(TopicPartition partition) {
 		OwnedPartition owned = this.intake.partition(partition);
 		if (owned != null && !owned.role().delay().isZero()) {
-			owned.reading().pending().sawEnd(owned.reading().next() + this.positions.lag(partition));
+			owned.reader().pending().noteLogEnd(owned.reader().next() + this.positions.lag(partition));
 		}
 	}
 

@@ -162,7 +162,7 @@ public final class QueueConsumer {
 		this.time = time;
 		this.signal = signal;
 		this.intake = intake;
-		this.flowControl = intake.feed();
+		this.flowControl = intake.flowControl();
 		this.unblocker = unblocker;
 		this.deniedTopics = new DeniedTopics(consumer);
 		this.evictor = new PendingRecordEvictor(consumer, this.flowControl, time.nanoTime());
@@ -365,7 +365,7 @@ public final class QueueConsumer {
 		this.starter.beginAnew(this.recreatedTopics.outlived(this.intake.partitions()));
 		this.rebalances.askAgainIfDue();
 		this.deniedTopics.askIfDue(now);
-		this.retentionLoss.lookIfDue(now);
+		this.retentionLoss.checkPositionsIfDue(now);
 		this.starter.notePositions(this.positions);
 	}
 
@@ -397,7 +397,7 @@ public final class QueueConsumer {
 	 * admission, which shows what still does not fit.
 	 */
 	private void unblockPartitions(long now) {
-		this.evictor.look(now);
+		this.evictor.evictIfNeeded(now);
 		this.unblocker.unblockIfDue(this.intake.ranges(), now);
 		this.unblocker.refetcher().look(this.intake.ranges(), now);
 	}
@@ -423,7 +423,8 @@ public final class QueueConsumer {
 		boolean isHeld = !this.queue.arePausesKnown() || this.starter.awaitsFirstCommit();
 		// Higher priorities may wait for a suspect, so it must not wait for them.
 		boolean isRanked = this.queue.appliesPriorities() && !this.crashSearch.hasSuspectToRunAlone();
-		int minRank = isRanked ? this.priorityTracker.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
+		int minRank = isRanked ? this.priorityTracker.highestRankWithBacklog(this.pauses.byContainer())
+				: Integer.MIN_VALUE;
 		this.intake.proceed(isHeld, minRank);
 	}
 
@@ -432,7 +433,8 @@ public final class QueueConsumer {
 	 * them costs more than fast handlers take.
 	 */
 	private void awaitCapacity() {
-		if (this.flowControl.isAllPaused() && this.flowControl.isShortOfRoom() && this.intake.split().isEmpty()) {
+		if (this.flowControl.isAllPaused() && this.flowControl.awaitsCapacity()
+				&& this.intake.splitPartitions().isEmpty()) {
 			this.signal.await(PAUSED_POLL_NANOS);
 			admit();
 		}
@@ -457,7 +459,7 @@ public final class QueueConsumer {
 		long waitNanos = this.starter.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, PartitionStarter.ASK_AGAIN_NANOS);
 		waitNanos = Math.min(waitNanos, this.session.nanosUntilLook(this.queue.longestSilence(), this.time.nanoTime()));
-		if (this.flowControl.readings().isEmpty()) {
+		if (this.flowControl.readers().isEmpty()) {
 			waitNanos = Math.min(waitNanos, UNASSIGNED_NANOS);
 		}
 		if (this.committer.hasUncommitted()) {
@@ -477,12 +479,13 @@ public final class QueueConsumer {
 			waitNanos = Math.min(waitNanos,
 					Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		if (this.flowControl.isAllPaused() && !this.flowControl.isCrowded() && !this.flowControl.isOverflowing()) {
+		if (this.flowControl.isAllPaused() && !this.flowControl.isMetadataFull()
+				&& !this.flowControl.isBlockedByPending()) {
 			// Nothing wakes this thread when a lower priority may start, so it checks
 			// often.
-			return Math.min(waitNanos, this.flowControl.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
+			return Math.min(waitNanos, this.flowControl.hasLowerPriority() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
 		}
-		return this.flowControl.isShortOfRoom() ? Math.min(waitNanos, PAUSED_POLL_NANOS) : waitNanos;
+		return this.flowControl.awaitsCapacity() ? Math.min(waitNanos, PAUSED_POLL_NANOS) : waitNanos;
 	}
 
 	/** Adds records that the container passed to the listener. */

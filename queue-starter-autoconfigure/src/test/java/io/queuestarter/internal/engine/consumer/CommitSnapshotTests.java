@@ -75,7 +75,7 @@ class CommitSnapshotTests {
 		long watermark = 0;
 		while (watermark < RECORDS) {
 			range.ledger().advance();
-			OffsetAndMetadata commit = partition.change();
+			OffsetAndMetadata commit = partition.offsetToCommit();
 			if (commit != null) {
 				check(commit, watermark, ended);
 				watermark = commit.offset();

@@ -250,7 +250,7 @@ final class FailingService {
 	private void poll(TopicPartition partition, List<Written> log) {
 		int from = this.positions.getOrDefault(partition, 0);
 		int to = Math.min(log.size(), from + 500);
-		if (from < to && !this.intake.feed().isPaused(this.intake.present(partition).reading())) {
+		if (from < to && !this.intake.flowControl().isPaused(this.intake.requirePartition(partition).reader())) {
 			this.positions.put(partition, to);
 			this.intake.accept(Records.polled(
 					IntStream.range(from, to).mapToObj((offset) -> log.get(offset).read(partition, offset)).toList()));

@@ -49,7 +49,7 @@ class SetBackTests {
 		this.intake.accept(Records.polled(Records.range(P0, 0, 5, 0)));
 		this.intake.proceed(false, Integer.MIN_VALUE);
 
-		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.present(P0).ranges().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.requirePartition(P0).ranges().commit());
 
 		assertThat(commit.offset()).isZero();
 		assertThat(commit.leaderEpoch().orElse(0)).isZero();
@@ -59,14 +59,14 @@ class SetBackTests {
 	@Test
 	void offsetsSetBackByAnOperatorAreHonoured() {
 		OwnedPartition partition = this.intake.begin(P0, new Progress(0, AckedSet.EMPTY, 3), null, 0);
-		partition.sent(Objects.requireNonNull(partition.change()));
-		partition.acknowledged(Objects.requireNonNull(partition.change()));
+		partition.sent(Objects.requireNonNull(partition.offsetToCommit()));
+		partition.acknowledged(Objects.requireNonNull(partition.offsetToCommit()));
 		this.intake.accept(Records.polled(Records.range(P0, 0, 5, 3)));
 		this.intake.proceed(false, Integer.MIN_VALUE);
-		partition.reading().ledger().forEachOutstanding((delivery) -> delivery.settle(DeliveryState.QUEUED));
+		partition.reader().ledger().forEachOutstanding((delivery) -> delivery.settle(DeliveryState.QUEUED));
 		this.intake.proceed(false, Integer.MIN_VALUE);
 		PartitionMemory memory = new PartitionMemory();
-		OffsetAndMetadata last = Objects.requireNonNull(partition.change());
+		OffsetAndMetadata last = Objects.requireNonNull(partition.offsetToCommit());
 		assertThat(last.offset()).isEqualTo(5);
 		partition.sent(last);
 		memory.remember(partition, true);

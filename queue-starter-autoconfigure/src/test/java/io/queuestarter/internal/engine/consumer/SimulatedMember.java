@@ -119,7 +119,8 @@ final class SimulatedMember {
 		boolean unchanged = before.equals(List.copyOf(this.kafka.owned.values())) && begunBefore.equals(begun());
 		// Others go on also while the poll asks for committed offsets.
 		if (asleep && unchanged && this.signals == signalsBefore) {
-			assertThat(this.queue.intake().feed().isAllPaused()).as("%s goes on without a signal", this.kafka.name)
+			assertThat(this.queue.intake().flowControl().isAllPaused())
+				.as("%s goes on without a signal", this.kafka.name)
 				.isTrue();
 		}
 		this.simulation.note("%s polled %s records of %s", this.kafka.name, records.count(), records.partitions());
@@ -253,7 +254,8 @@ final class SimulatedMember {
 			}
 		}
 		if (outstanding == 0 && !isHeldBack()) {
-			assertThat(this.simulation.outstandingElsewhere(this) ? List.of() : this.queue.intake().feed().paused())
+			assertThat(
+					this.simulation.outstandingElsewhere(this) ? List.of() : this.queue.intake().flowControl().paused())
 				.as("%s is paused though nothing is outstanding", this.kafka.name)
 				.isEmpty();
 		}
@@ -263,14 +265,14 @@ final class SimulatedMember {
 	 * Such records wait for a commit. They are pending, so they may pause others, too.
 	 */
 	private boolean isHeldBack() {
-		return this.queue.intake().feed().readings().stream().anyMatch(RangeReader::isHeldBack);
+		return this.queue.intake().flowControl().readers().stream().anyMatch(RangeReader::isHeldByCrashSearch);
 	}
 
 	/** An assignment that is drained has left the intake, and still runs. */
 	@Nullable Ownership ownership(PartitionRange range) {
 		Ownership now = this.kafka.owned.get(range.partition());
 		OwnedPartition partition = this.queue.intake().partition(range.partition());
-		if (now != null && partition != null && partition.reading().range() == range) {
+		if (now != null && partition != null && partition.reader().range() == range) {
 			this.ownerships.put(range, now);
 		}
 		return this.ownerships.get(range);
@@ -284,7 +286,7 @@ final class SimulatedMember {
 		return this.queue.intake()
 			.partitions()
 			.stream()
-			.mapToInt((partition) -> partition.reading().range().outstanding())
+			.mapToInt((partition) -> partition.reader().range().outstanding())
 			.sum();
 	}
 
@@ -319,8 +321,8 @@ final class SimulatedMember {
 				member.simulation.elsewhere();
 			}
 			// An overflow ends after a time, a hold with a commit; neither by a signal.
-			member.waited = !before && !member.raised && member.queue.intake().feed().isAllPaused()
-					&& !member.queue.intake().feed().isOverflowing() && !member.isHeldBack();
+			member.waited = !before && !member.raised && member.queue.intake().flowControl().isAllPaused()
+					&& !member.queue.intake().flowControl().isBlockedByPending() && !member.isHeldBack();
 			member.raised = false;
 		}
 

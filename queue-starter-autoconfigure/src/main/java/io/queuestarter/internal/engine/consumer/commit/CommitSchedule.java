@@ -50,7 +50,7 @@ public final class CommitSchedule {
 	public static Map<OwnedPartition, OffsetAndMetadata> changes(Collection<OwnedPartition> partitions) {
 		Map<OwnedPartition, OffsetAndMetadata> changes = new LinkedHashMap<>();
 		for (OwnedPartition partition : partitions) {
-			OffsetAndMetadata change = partition.change();
+			OffsetAndMetadata change = partition.offsetToCommit();
 			if (change != null) {
 				changes.put(partition, change);
 			}

@@ -74,13 +74,13 @@ public final class Committer {
 	public boolean hasUncommitted() {
 		// The few partitions with records are checked first, which usually saves the
 		// loop over all.
-		for (RangeReader reader : this.intake.feed().busy()) {
+		for (RangeReader reader : this.intake.flowControl().busy()) {
 			if (reader.ledger().tracked() > 0) {
 				return true;
 			}
 		}
 		for (OwnedPartition partition : this.intake.partitions()) {
-			if (partition.ranges().isSplit() || partition.reading().ledger().tracked() > 0
+			if (partition.ranges().isSplit() || partition.reader().ledger().tracked() > 0
 					|| partition.ranges().watermark() > partition.committedOffset() || partition.hasOldMark()) {
 				return true;
 			}

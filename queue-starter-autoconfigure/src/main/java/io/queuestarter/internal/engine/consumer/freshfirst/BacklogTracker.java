@@ -98,7 +98,7 @@ final class BacklogTracker {
 	 * was in the log before, so it counts from the time of the jump.
 	 */
 	@Nullable Instant newSince() {
-		WaitingRecord next = WaitingRecord.of(this.partition.reading());
+		WaitingRecord next = WaitingRecord.of(this.partition.reader());
 		if (next == null) {
 			return null;
 		}
@@ -120,10 +120,10 @@ final class BacklogTracker {
 			LOGGER.info("The backlog of '{}' is finished", this.partition.id());
 		}
 		List<PartitionRange> gaps = this.partition.ranges().gaps();
-		RangeReader reader = gaps.isEmpty() ? this.partition.reading() : this.partition.gap();
+		RangeReader reader = gaps.isEmpty() ? this.partition.reader() : this.partition.gapReader();
 		boolean isOldest = reader != null && (gaps.isEmpty() || reader.range() == gaps.get(0));
 		WaitingRecord oldest = (reader != null && isOldest) ? WaitingRecord.of(reader) : null;
-		if (log == null || (oldest == null && gaps.isEmpty() && this.partition.reading().ledger().tracked() == 0)) {
+		if (log == null || (oldest == null && gaps.isEmpty() && this.partition.reader().ledger().tracked() == 0)) {
 			this.threatenedSince = null;
 		}
 		else if (oldest != null && log.start() >= 0) {
@@ -158,9 +158,9 @@ final class BacklogTracker {
 	 * missed.
 	 */
 	static @Nullable Instant withParked(OwnedPartition partition, @Nullable Instant since) {
-		Delivery head = partition.reading().ledger().head();
+		Delivery head = partition.reader().ledger().head();
 		boolean isParked = head != null && head.waitsFor() == WaitReason.OUTAGE && head.timestamp() > 0
-				&& partition.reading().isBuffered();
+				&& partition.reader().usesQueueBuffer();
 		return (head != null && isParked) ? Instant.ofEpochMilli(head.timestamp()) : since;
 	}
 

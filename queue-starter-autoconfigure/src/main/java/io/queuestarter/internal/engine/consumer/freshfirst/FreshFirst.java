@@ -78,14 +78,14 @@ public final class FreshFirst {
 	 */
 	public boolean jumpIfDue(Set<TopicPartition> paused) {
 		Duration maxAge = this.queue.freshFirst();
-		boolean isIdle = maxAge == null && this.trackers.isEmpty() && this.intake.split().isEmpty();
+		boolean isIdle = maxAge == null && this.trackers.isEmpty() && this.intake.splitPartitions().isEmpty();
 		long nowNanos = this.time.nanoTime();
 		boolean isDue = nowNanos - this.checkedNanos >= INTERVAL_NANOS;
 		// The first records after an assignment wait for the commit of a crash mark.
 		// Check early in that time, so that the partition can jump before old records
 		// start.
 		if (isIdle || !this.queue.arePausesKnown()
-				|| !(isDue || this.intake.feed().busy().stream().anyMatch(RangeReader::isHeldBack))) {
+				|| !(isDue || this.intake.flowControl().busy().stream().anyMatch(RangeReader::isHeldByCrashSearch))) {
 			return false;
 		}
 		this.checkedNanos = isDue ? nowNanos : this.checkedNanos;
@@ -101,7 +101,7 @@ public final class FreshFirst {
 			if (maxAge != null && isFreshFirst && since != null && since.plus(maxAge).isBefore(now)
 					&& tracker.isCooldownOver(maxAge, now) && mayJump(partition, paused)) {
 				current.add(partition);
-				if ((isDue && before.contains(partition)) || hasLongBacklog(partition.reading())) {
+				if ((isDue && before.contains(partition)) || hasLongBacklog(partition.reader())) {
 					prepareSplit(partition, tracker, splits);
 				}
 			}
@@ -115,9 +115,9 @@ public final class FreshFirst {
 		this.trackers.keySet()
 			.removeIf((partition) -> this.intake.partition(partition.id()) != partition
 					|| !(isOn || partition.ranges().isFreshFirst() || partition.ranges().isSplit()
-							|| partition.reading().isHeld()));
+							|| partition.reader().isHeld()));
 
-		for (OwnedPartition partition : isOn ? this.intake.partitions() : this.intake.split()) {
+		for (OwnedPartition partition : isOn ? this.intake.partitions() : this.intake.splitPartitions()) {
 			if (this.queue.mayHaveGaps(partition.id().topic())) {
 				this.trackers.computeIfAbsent(partition, BacklogTracker::new);
 			}
@@ -129,7 +129,7 @@ public final class FreshFirst {
 	/** Sets whether the new records or the gaps of a partition go first. */
 	private void setOrder(OwnedPartition partition, boolean isFreshFirst) {
 		partition.ranges().freshFirst(isFreshFirst, false);
-		partition.reading().hold(!isFreshFirst && !partition.ranges().gaps().isEmpty());
+		partition.reader().hold(!isFreshFirst && !partition.ranges().gaps().isEmpty());
 		partition.ranges()
 			.all()
 			.stream()
@@ -142,7 +142,7 @@ public final class FreshFirst {
 	 */
 	private boolean mayJump(OwnedPartition partition, Set<TopicPartition> paused) {
 		PartitionRanges ranges = partition.ranges();
-		return ranges.all().size() < MAX_RANGES && partition.reading().isPlaced() && !ranges.suspects().exist()
+		return ranges.all().size() < MAX_RANGES && partition.reader().isPositioned() && !ranges.suspects().exist()
 				&& !ranges.last().queues().isPaused() && !paused.contains(partition.id()) && !this.queue.isHalted();
 	}
 
@@ -156,7 +156,7 @@ public final class FreshFirst {
 
 	private void prepareSplit(OwnedPartition partition, BacklogTracker tracker,
 			Map<TopicPartition, RangeSplit> splits) {
-		RangeReader rangeReader = partition.reading();
+		RangeReader rangeReader = partition.reader();
 		RangeSplit split = new RangeSplit(rangeReader.range());
 		if (!split.fits()) {
 			// The commit metadata cannot describe the split before the waiting records
@@ -178,13 +178,13 @@ public final class FreshFirst {
 	private boolean jump(Map<TopicPartition, RangeSplit> splits) {
 		boolean hasJumped = false;
 		for (Map.Entry<TopicPartition, Long> end : this.gapReader.endOffsets(splits.keySet()).entrySet()) {
-			OwnedPartition partition = this.intake.present(end.getKey());
+			OwnedPartition partition = this.intake.requirePartition(end.getKey());
 			RangeSplit split = Objects.requireNonNull(splits.get(end.getKey()));
 			long offset = end.getValue() - 1;
 			// Do not jump if the log was truncated, because the next poll must notice
 			// that.
 			long position = this.positions.of(partition.id());
-			long expected = partition.reading().expected();
+			long expected = partition.reader().expectedPosition();
 			if (offset > split.from() && end.getValue() >= expected && (position < 0 || position >= expected)) {
 				LOGGER.info(
 						"Queue '{}' is behind in '{}': it continues at offset {}, and catches up from {} beside that",

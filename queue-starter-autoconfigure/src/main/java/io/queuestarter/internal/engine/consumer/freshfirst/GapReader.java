@@ -93,7 +93,7 @@ public final class GapReader {
 		this.queue = queue;
 		this.readers = readers;
 		this.intake = intake;
-		this.flowControl = intake.gaps();
+		this.flowControl = intake.gapFlowControl();
 		this.time = time;
 		this.backoffUntilNanos = time.nanoTime();
 		this.askFromNanos = this.backoffUntilNanos;
@@ -138,9 +138,9 @@ public final class GapReader {
 	 * @param paused partitions that the container has paused
 	 */
 	public void pollGaps(Set<TopicPartition> paused) {
-		this.intake.split().forEach(this::chooseGap);
-		this.nanosUntilPoll = this.flowControl.readings().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
-		if (this.flowControl.readings().isEmpty()) {
+		this.intake.splitPartitions().forEach(this::chooseGap);
+		this.nanosUntilPoll = this.flowControl.readers().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
+		if (this.flowControl.readers().isEmpty()) {
 			// The consumer stays open briefly, so that a partition that cannot jump yet
 			// does not open a connection for each try.
 			if ((this.connection != null && this.time.nanoTime() - this.askedNanos > LINGER_NANOS) || expireFailure()) {
@@ -165,7 +165,7 @@ public final class GapReader {
 	 * offsets ahead, because these take up commit metadata until they are passed.
 	 */
 	private void chooseGap(OwnedPartition partition) {
-		RangeReader current = partition.gap();
+		RangeReader current = partition.gapReader();
 		if (current != null && current.isAtEnd() && !current.hasPending()) {
 			current.range().endHere();
 		}
@@ -182,27 +182,27 @@ public final class GapReader {
 
 	private void poll(Connection current, Set<TopicPartition> pausedByContainer) {
 		Consumer<byte[], byte[]> consumer = current.consumer();
-		Set<TopicPartition> wanted = this.flowControl.readings()
+		Set<TopicPartition> wanted = this.flowControl.readers()
 			.stream()
 			.map(RangeReader::id)
 			.collect(Collectors.toSet());
 		if (!wanted.equals(consumer.assignment())) {
 			consumer.assign(wanted);
 		}
-		this.flowControl.readings()
+		this.flowControl.readers()
 			.stream()
-			.filter((reader) -> !reader.isPlaced())
-			.forEach((reader) -> reader.place(consumer));
+			.filter((reader) -> !reader.isPositioned())
+			.forEach((reader) -> reader.seekToNext(consumer));
 		long now = this.time.nanoTime();
-		current.losses().lookIfDue(now);
-		current.evictor().look(now);
+		current.losses().checkPositionsIfDue(now);
+		current.evictor().evictIfNeeded(now);
 		Set<TopicPartition> paused = new HashSet<>(this.flowControl.paused());
 		paused.addAll(pausedByContainer);
 		current.pauses().apply(paused);
 		ConsumerRecords<byte[], byte[]> records = Positions.withoutEmptyLists(consumer.poll(Duration.ZERO));
 		current.losses().polled(records);
 		for (TopicPartition partition : records.partitions()) {
-			accept(this.intake.present(partition), records.records(partition));
+			accept(this.intake.requirePartition(partition), records.records(partition));
 		}
 		this.flowControl.reached(new Positions(consumer).after(records));
 		if (!records.isEmpty()) {
@@ -217,7 +217,7 @@ public final class GapReader {
 	 * were read after the gap.
 	 */
 	private void accept(OwnedPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
-		RangeReader reader = Objects.requireNonNull(partition.gap());
+		RangeReader reader = Objects.requireNonNull(partition.gapReader());
 		long end = reader.range().end();
 		int laterEpoch = partition.ranges()
 			.all()
@@ -281,7 +281,7 @@ public final class GapReader {
 			Readers.close(this.connection.consumer());
 			this.connection = null;
 		}
-		this.flowControl.readings().forEach(RangeReader::displace);
+		this.flowControl.readers().forEach(RangeReader::requireSeek);
 	}
 
 	private record Connection(Consumer<byte[], byte[]> consumer, FetchPauses pauses, PendingRecordEvictor evictor,

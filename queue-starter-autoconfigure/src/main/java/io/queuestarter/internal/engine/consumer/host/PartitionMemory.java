@@ -29,8 +29,8 @@ public final class PartitionMemory {
 	/** Saves the progress. A record that is still in flight counts as unsettled. */
 	public void remember(OwnedPartition partition, boolean isLost) {
 		this.uncommitted.remove(partition.id());
-		this.memories.put(partition.id(),
-				new Memory(partition.commits(), partition.ranges().progress(), partition.life(), isLost));
+		this.memories.put(partition.id(), new Memory(partition.commitFingerprints(), partition.ranges().progress(),
+				partition.incarnation(), isLost));
 	}
 
 	/**
@@ -42,7 +42,7 @@ public final class PartitionMemory {
 		remember(partition, true);
 		if (partition.committedOffset() < 0 && partition.ranges().watermark() >= 0) {
 			this.uncommitted.put(partition.id(),
-					new Uncommitted(partition.ranges().progress(), topicId, partition.life()));
+					new Uncommitted(partition.ranges().progress(), topicId, partition.incarnation()));
 		}
 	}
 

@@ -45,7 +45,7 @@ public final class FetchFlowControl {
 
 	private final TimeSource time;
 
-	private final Map<TopicPartition, RangeReader> readings = new LinkedHashMap<>();
+	private final Map<TopicPartition, RangeReader> readers = new LinkedHashMap<>();
 
 	/** Partitions with records, or paused by their own limits. */
 	private final Set<RangeReader> busy = new LinkedHashSet<>();
@@ -53,9 +53,9 @@ public final class FetchFlowControl {
 	/** Rotates the partitions, so that each is served first in turn. */
 	private int turn;
 
-	private final PriorityGate ranks;
+	private final PriorityCheck priorityCheck;
 
-	private final ReadAhead ahead;
+	private final ReadAhead readAhead;
 
 	/** Whether all polled records stay pending. */
 	private boolean isHeld;
@@ -64,7 +64,7 @@ public final class FetchFlowControl {
 	 * Whether all source partitions are paused because too many records are buffered.
 	 * Ends at half the limit.
 	 */
-	private boolean full;
+	private boolean isBufferFull;
 
 	/** Bytes of the pending records of all partitions. */
 	private long pendingBytes;
@@ -76,8 +76,8 @@ public final class FetchFlowControl {
 	 */
 	FetchFlowControl(IntakeLimits limits, LaneSorter lanes, IntSupplier buffered, ByteBudget bytes, TimeSource time) {
 		this.limits = limits;
-		this.ranks = new PriorityGate(limits.records());
-		this.ahead = new ReadAhead(limits, time.nanoTime());
+		this.priorityCheck = new PriorityCheck(limits.records());
+		this.readAhead = new ReadAhead(limits, time.nanoTime());
 		this.lanes = lanes;
 		this.buffered = buffered;
 		this.bytes = bytes;
@@ -88,20 +88,20 @@ public final class FetchFlowControl {
 	 * Begins to read a partition, or replaces its reader with that of another span of
 	 * offsets.
 	 */
-	void put(RangeReader reading) {
-		this.busy.remove(this.readings.put(reading.id(), reading));
+	void put(RangeReader reader) {
+		this.busy.remove(this.readers.put(reader.id(), reader));
 	}
 
 	void remove(TopicPartition partition) {
-		this.busy.remove(this.readings.remove(partition));
+		this.busy.remove(this.readers.remove(partition));
 	}
 
-	public Collection<RangeReader> readings() {
-		return this.readings.values();
+	public Collection<RangeReader> readers() {
+		return this.readers.values();
 	}
 
-	@Nullable RangeReader reading(TopicPartition partition) {
-		return this.readings.get(partition);
+	@Nullable RangeReader reader(TopicPartition partition) {
+		return this.readers.get(partition);
 	}
 
 	/** Partitions that have records, or that are paused by their own limits. */
@@ -113,9 +113,9 @@ public final class FetchFlowControl {
 		return this.bytes;
 	}
 
-	public void add(RangeReader reading, List<ConsumerRecord<byte[], byte[]>> records) {
-		reading.add(records, this.time);
-		this.busy.add(reading);
+	public void add(RangeReader reader, List<ConsumerRecord<byte[], byte[]>> records) {
+		reader.add(records, this.time);
+		this.busy.add(reader);
 	}
 
 	/**
@@ -125,7 +125,7 @@ public final class FetchFlowControl {
 	 */
 	public void reached(Map<TopicPartition, OffsetAndMetadata> positions) {
 		positions.forEach((partition, position) -> {
-			RangeReader owned = this.readings.get(partition);
+			RangeReader owned = this.readers.get(partition);
 			if (owned != null) {
 				reached(owned, position.offset());
 			}
@@ -149,19 +149,19 @@ public final class FetchFlowControl {
 			admit();
 		}
 		int waiting = this.buffered.getAsInt();
-		this.full = this.full ? waiting > this.limits.records() / 2 : waiting >= this.limits.records();
+		this.isBufferFull = this.isBufferFull ? waiting > this.limits.records() / 2 : waiting >= this.limits.records();
 		this.pendingBytes = 0;
 		for (RangeReader partition : this.busy) {
 			this.pendingBytes += partition.pending().bytes();
-			partition.setPaused(partition.isPaused() ? !hasRoom(partition) : isFull(partition));
+			partition.setPaused(partition.isPaused() ? !mayResume(partition) : mustPause(partition));
 		}
-		this.ahead.choose(this.busy, this.pendingBytes);
+		this.readAhead.choose(this.busy, this.pendingBytes);
 		this.busy.removeIf(RangeReader::isIdle);
 	}
 
 	/** Lets full partitions be fetched while others are at their end. */
 	public void readAhead(Positions positions, long nowNanos) {
-		this.ahead.lookIfDue(readings(), positions::isAtEnd, nowNanos);
+		this.readAhead.measureIfDue(readers(), positions::isAtEnd, nowNanos);
 	}
 
 	private void admit() {
@@ -172,7 +172,7 @@ public final class FetchFlowControl {
 			}
 		}
 		Collections.rotate(waiting, this.turn++);
-		this.ranks.count(this.busy);
+		this.priorityCheck.recount(this.busy);
 		boolean progress = true;
 		while (progress && !waiting.isEmpty()) {
 			progress = false;
@@ -188,9 +188,9 @@ public final class FetchFlowControl {
 	 * Whether any partition below the highest priority has records, or is paused by its
 	 * own limits.
 	 */
-	public boolean hasLower() {
+	public boolean hasLowerPriority() {
 		for (RangeReader partition : this.busy) {
-			if (PriorityGate.isLow(partition)) {
+			if (PriorityCheck.isLowerPriority(partition)) {
 				return true;
 			}
 		}
@@ -200,11 +200,11 @@ public final class FetchFlowControl {
 	/**
 	 * Sets which records may enter the ledger from now on.
 	 * @param held whether all polled records stay pending
-	 * @param floor lowest priority whose records may enter
+	 * @param minRank lowest priority whose records may enter
 	 */
-	void admit(boolean held, int floor) {
+	void admit(boolean held, int minRank) {
 		this.isHeld = held;
-		this.ranks.floor(floor);
+		this.priorityCheck.setMinRank(minRank);
 	}
 
 	/**
@@ -212,31 +212,33 @@ public final class FetchFlowControl {
 	 * entered the ledger.
 	 */
 	private boolean admit(RangeReader partition, int share) {
-		int room = partition.isBuffered() ? Math.min(Math.min(share, this.ranks.room(partition)), Math
-			.min(this.limits.records() - this.buffered.getAsInt(), this.limits.partitionRecords() - waiting(partition)))
+		int maxRecords = partition.usesQueueBuffer()
+				? Math.min(Math.min(share, this.priorityCheck.remainingFor(partition)),
+						Math.min(this.limits.records() - this.buffered.getAsInt(),
+								this.limits.partitionRecords() - waiting(partition)))
 				: Integer.MAX_VALUE;
-		if (room <= 0) {
+		if (maxRecords <= 0) {
 			return false;
 		}
 		long before = partition.ledger().next();
-		List<Delivery> admitted = partition.admit(room, this.lanes, this.time);
-		this.ranks.buffered(partition, admitted.size());
+		List<Delivery> admitted = partition.admit(maxRecords, this.lanes, this.time);
+		this.priorityCheck.buffered(partition, admitted.size());
 		this.lanes.submit(partition.range(), admitted);
 		return partition.ledger().next() != before;
 	}
 
 	/** Records that count towards the partition's limit. */
 	private static int waiting(RangeReader partition) {
-		return partition.isBuffered() ? partition.range().queues().buffered() : 0;
+		return partition.usesQueueBuffer() ? partition.range().queues().buffered() : 0;
 	}
 
-	private boolean isFull(RangeReader partition) {
+	private boolean mustPause(RangeReader partition) {
 		PartitionRange range = partition.range();
 		return isWaiting(partition) || range.window().isFull() || partition.isOverBytes()
 				|| waiting(partition) >= this.limits.partitionRecords();
 	}
 
-	private boolean hasRoom(RangeReader partition) {
+	private boolean mayResume(RangeReader partition) {
 		PartitionRange range = partition.range();
 		return !isWaiting(partition) && !range.window().isFull() && !partition.isOverBytes()
 				&& waiting(partition) <= this.limits.partitionRecords() / 2;
@@ -248,24 +250,25 @@ public final class FetchFlowControl {
 	 * before they can be dispatched.
 	 */
 	private boolean isWaiting(RangeReader partition) {
-		return partition.hasPending() || partition.isAtEnd() || (partition.nextPending() != null
-				&& (partition.isHeld() || partition.nanosUntilDue(this.time) > 0 || this.ranks.room(partition) <= 0));
+		return partition.hasPending() || partition.isAtEnd() || (partition.nextPending() != null && (partition.isHeld()
+				|| partition.nanosUntilDue(this.time) > 0 || this.priorityCheck.remainingFor(partition) <= 0));
 	}
 
 	/**
 	 * Whether a limit of the whole consumer stops the fetching of all source partitions.
 	 */
-	private boolean isClosed() {
-		return this.full || this.ahead.isAtLimit() || isOverPending();
+	private boolean isFetchingStopped() {
+		return this.isBufferFull || this.readAhead.isAtLimit() || exceedsPendingLimit();
 	}
 
-	private boolean isOverPending() {
+	private boolean exceedsPendingLimit() {
 		return this.pendingBytes > this.limits.pendingBytes();
 	}
 
 	/** Whether a partition waits only because of the pending records of others. */
-	public boolean isOverflowing() {
-		return isOverPending() && !this.full && !this.isHeld && !readings().stream().allMatch(RangeReader::isPaused);
+	public boolean isBlockedByPending() {
+		return exceedsPendingLimit() && !this.isBufferFull && !this.isHeld
+				&& !readers().stream().allMatch(RangeReader::isPaused);
 	}
 
 	/** Whether unsettled records leave more than a quarter of the byte budget free. */
@@ -283,8 +286,8 @@ public final class FetchFlowControl {
 
 	/** Partitions that must not be fetched now. */
 	public List<TopicPartition> paused() {
-		if (isClosed()) {
-			return readings().stream().filter(this::isPaused).map(RangeReader::id).toList();
+		if (isFetchingStopped()) {
+			return readers().stream().filter(this::isPaused).map(RangeReader::id).toList();
 		}
 		List<TopicPartition> paused = new ArrayList<>();
 		for (RangeReader partition : this.busy) {
@@ -297,16 +300,16 @@ public final class FetchFlowControl {
 
 	/** Whether a partition must not be fetched now. */
 	public boolean isPaused(RangeReader partition) {
-		return (partition.isBuffered() ? isClosed() : isOverPending()) || !partition.wantsRecords();
+		return (partition.usesQueueBuffer() ? isFetchingStopped() : exceedsPendingLimit()) || !partition.wantsRecords();
 	}
 
 	/** Whether a paused partition may resume as soon as records are settled. */
-	public boolean isShortOfRoom() {
-		if (isClosed() && this.busy.size() < this.readings.size()) {
+	public boolean awaitsCapacity() {
+		if (isFetchingStopped() && this.busy.size() < this.readers.size()) {
 			return true;
 		}
 		for (RangeReader partition : this.busy) {
-			if (isClosed() || (partition.isPaused() && partition.nanosUntilDue(this.time) == 0)) {
+			if (isFetchingStopped() || (partition.isPaused() && partition.nanosUntilDue(this.time) == 0)) {
 				return true;
 			}
 		}
@@ -318,12 +321,12 @@ public final class FetchFlowControl {
 	 * no record waits for its time.
 	 */
 	public long nanosUntilDue() {
-		long least = Long.MAX_VALUE;
+		long shortest = Long.MAX_VALUE;
 		for (RangeReader partition : this.busy) {
 			long left = partition.nanosUntilDue(this.time);
-			least = (left > 0) ? Math.min(least, left) : least;
+			shortest = (left > 0) ? Math.min(shortest, left) : shortest;
 		}
-		return least;
+		return shortest;
 	}
 
 	/**
@@ -331,7 +334,7 @@ public final class FetchFlowControl {
 	 * records. No signal wakes the consumer when that ends, because it does not depend on
 	 * one particular record.
 	 */
-	public boolean isCrowded() {
+	public boolean isMetadataFull() {
 		for (RangeReader partition : this.busy) {
 			if (partition.isPaused() && !partition.ledger().isFull() && partition.range().window().isFull()) {
 				return true;
@@ -342,15 +345,15 @@ public final class FetchFlowControl {
 
 	/** Whether all assigned partitions are paused, and there is at least one. */
 	public boolean isAllPaused() {
-		if (this.readings.isEmpty() || isClosed()) {
-			return !this.readings.isEmpty() && readings().stream().allMatch(this::isPaused);
+		if (this.readers.isEmpty() || isFetchingStopped()) {
+			return !this.readers.isEmpty() && readers().stream().allMatch(this::isPaused);
 		}
 		for (RangeReader partition : this.busy) {
 			if (partition.wantsRecords()) {
 				return false;
 			}
 		}
-		return this.busy.size() == this.readings.size();
+		return this.busy.size() == this.readers.size();
 	}
 
 }

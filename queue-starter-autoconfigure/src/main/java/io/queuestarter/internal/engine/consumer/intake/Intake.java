@@ -40,24 +40,24 @@ public final class Intake {
 
 	private final IntakeLimits limits;
 
-	private final Function<String, TopicRole> stages;
+	private final Function<String, TopicRole> roles;
 
 	private final LaneSorter lanes;
 
 	/**
 	 * Bytes of records from side topics; half the limit of the queue, in addition to it.
 	 */
-	private final ByteBudget aside;
+	private final ByteBudget sideBytes;
 
 	/**
 	 * Bytes of records from schedule topics; also half the limit of the queue, in
 	 * addition to it.
 	 */
-	private final ByteBudget scheduled;
+	private final ByteBudget scheduledBytes;
 
 	private final IntakeCounts counts;
 
-	private final Runnable roomListener;
+	private final Runnable capacityListener;
 
 	/** Encodes the commit metadata. */
 	private final AckedSetCodec codec = new AckedSetCodec();
@@ -65,60 +65,61 @@ public final class Intake {
 	private final Map<TopicPartition, OwnedPartition> partitions = new LinkedHashMap<>();
 
 	/** The partitions that have several ranges. */
-	private final Set<OwnedPartition> split = new LinkedHashSet<>();
+	private final Set<OwnedPartition> splitPartitions = new LinkedHashSet<>();
 
-	private final Set<TopicPartition> displaced = new HashSet<>();
+	private final Set<TopicPartition> awaitingSeek = new HashSet<>();
 
-	private final FetchFlowControl feed;
+	private final FetchFlowControl flowControl;
 
 	/**
 	 * Gaps have a buffer of their own, as large as that of the queue unless the heap is
 	 * small.
 	 */
-	private final FetchFlowControl gaps;
+	private final FetchFlowControl gapFlowControl;
 
 	/**
 	 * Creates the intake of one consumer.
 	 * @param common bytes held by all consumers of the queue
 	 * @param counts counters shared by all consumers of the queue
-	 * @param roomListener called by any thread when a paused partition may be able to
+	 * @param capacityListener called by any thread when a paused partition may be able to
 	 * take records again; must be quick
 	 */
-	public Intake(IntakeLimits limits, Function<String, TopicRole> stages, LaneSorter lanes, ByteBudget common,
-			IntakeCounts counts, TimeSource time, Runnable roomListener) {
+	public Intake(IntakeLimits limits, Function<String, TopicRole> roles, LaneSorter lanes, ByteBudget common,
+			IntakeCounts counts, TimeSource time, Runnable capacityListener) {
 		this.limits = limits;
 
-		this.stages = stages;
+		this.roles = roles;
 		this.lanes = lanes;
-		this.feed = new FetchFlowControl(limits, lanes, () -> lanes.fewest(Dispatcher::buffered), common, time);
-		this.gaps = new FetchFlowControl(limits.within(new HeapShare(limits.share()::gaps)), lanes,
-				() -> lanes.fewest(Dispatcher::backlog),
-				new ByteBudget(limits.bytes(), limits.share()::gaps, roomListener), time);
-		this.aside = new ByteBudget(limits.bytes() / 2, limits.share()::copies, roomListener);
-		this.scheduled = new ByteBudget(limits.bytes() / 2, limits.share()::copies, roomListener);
+		this.flowControl = new FetchFlowControl(limits, lanes, () -> lanes.minOverLanes(Dispatcher::buffered), common,
+				time);
+		this.gapFlowControl = new FetchFlowControl(limits.within(new HeapShare(limits.share()::gaps)), lanes,
+				() -> lanes.minOverLanes(Dispatcher::backlog),
+				new ByteBudget(limits.bytes(), limits.share()::gaps, capacityListener), time);
+		this.sideBytes = new ByteBudget(limits.bytes() / 2, limits.share()::copies, capacityListener);
+		this.scheduledBytes = new ByteBudget(limits.bytes() / 2, limits.share()::copies, capacityListener);
 		this.counts = counts;
 
-		this.roomListener = roomListener;
+		this.capacityListener = capacityListener;
 	}
 
 	/**
 	 * Starts reading a partition, for the first time or from another position.
 	 * @param committed commit that the broker is known to hold, or {@code null} to commit
 	 * again
-	 * @param life how often the topic was recreated
+	 * @param incarnation how often the topic was recreated
 	 */
 	public OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed,
-			int life) {
+			int incarnation) {
 		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
-		open(partition, progress, ranges);
-		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, life, this.counts);
+		openRanges(partition, progress, ranges);
+		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, incarnation, this.counts);
 		this.partitions.put(partition, owned);
-		this.feed.put(owned.reading());
+		this.flowControl.put(owned.reader());
 		if (progress.watermark() != ranges.last().ledger().watermark()) {
-			displace(owned);
+			requireSeek(owned);
 		}
 		if (ranges.isSplit()) {
-			this.split.add(owned);
+			this.splitPartitions.add(owned);
 		}
 		return owned;
 	}
@@ -127,19 +128,19 @@ public final class Intake {
 	 * Creates a range for each part of the progress. Each range adds itself to {@code
 	 * ranges}.
 	 */
-	private void open(TopicPartition partition, Progress progress, PartitionRanges ranges) {
-		TopicRole role = this.stages.apply(partition.topic()).at(partition.partition());
+	private void openRanges(TopicPartition partition, Progress progress, PartitionRanges ranges) {
+		TopicRole role = this.roles.apply(partition.topic()).at(partition.partition());
 		ByteBudget budget = switch (role.buffer()) {
-			case COMMON -> this.feed.bytes();
-			case ASIDE -> this.aside;
-			case NOT_DUE -> this.scheduled;
+			case COMMON -> this.flowControl.bytes();
+			case ASIDE -> this.sideBytes;
+			case NOT_DUE -> this.scheduledBytes;
 		};
 		for (Progress.Part part : progress.parts()) {
 			new PartitionRange(partition, role, part, this.limits.capacity(), ranges,
 					this.lanes.open(this.limits.partitionRecords() / 2, role, part.isGap()),
-					part.isGap() ? this.gaps.bytes() : budget,
-					new ByteBudget(this.limits.partitionBytes(), this.limits.share()::partition, this.roomListener),
-					this.roomListener);
+					part.isGap() ? this.gapFlowControl.bytes() : budget,
+					new ByteBudget(this.limits.partitionBytes(), this.limits.share()::partition, this.capacityListener),
+					this.capacityListener);
 		}
 	}
 
@@ -147,28 +148,28 @@ public final class Intake {
 	 * Continues a partition at a later offset, and leaves a gap. The consumer must seek
 	 * before its next poll.
 	 */
-	public void jump(OwnedPartition partition, RangeSplit cut, long offset) {
+	public void jump(OwnedPartition partition, RangeSplit rangeSplit, long offset) {
 		PartitionRanges ranges = partition.ranges();
 		boolean isPaused = ranges.last().queues().isPaused();
-		open(partition.id(), cut.make(offset), ranges);
+		openRanges(partition.id(), rangeSplit.make(offset), ranges);
 		ranges.all().forEach((range) -> range.queues().pause(isPaused));
-		partition.read(new RangeReader(ranges.last(), this.counts));
-		displace(partition);
-		this.feed.put(partition.reading());
-		this.split.add(partition);
+		partition.setReader(new RangeReader(ranges.last(), this.counts));
+		requireSeek(partition);
+		this.flowControl.put(partition.reader());
+		this.splitPartitions.add(partition);
 		ranges.advance();
 	}
 
 	/** Chooses the gap that is read. The reader must seek before its next poll. */
 	public void readGap(OwnedPartition partition, @Nullable PartitionRange gap) {
-		RangeReader reading = (gap != null) ? new RangeReader(gap, this.counts) : null;
-		partition.readGap(reading);
-		if (reading != null) {
-			reading.displace();
-			this.gaps.put(reading);
+		RangeReader reader = (gap != null) ? new RangeReader(gap, this.counts) : null;
+		partition.setGapReader(reader);
+		if (reader != null) {
+			reader.requireSeek();
+			this.gapFlowControl.put(reader);
 		}
 		else {
-			this.gaps.remove(partition.id());
+			this.gapFlowControl.remove(partition.id());
 		}
 	}
 
@@ -180,10 +181,10 @@ public final class Intake {
 	public @Nullable OwnedPartition close(TopicPartition partition) {
 		OwnedPartition owned = this.partitions.remove(partition);
 		if (owned != null) {
-			this.split.remove(owned);
-			this.displaced.remove(partition);
-			this.feed.remove(partition);
-			this.gaps.remove(partition);
+			this.splitPartitions.remove(owned);
+			this.awaitingSeek.remove(partition);
+			this.flowControl.remove(partition);
+			this.gapFlowControl.remove(partition);
 			owned.ranges().all().forEach(PartitionRange::close);
 		}
 		return owned;
@@ -201,12 +202,12 @@ public final class Intake {
 			}
 		}
 		for (TopicPartition partition : records.partitions()) {
-			OwnedPartition owned = present(partition);
+			OwnedPartition owned = requirePartition(partition);
 			List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
-			if (polled.get(0).offset() < owned.reading().next()) {
+			if (polled.get(0).offset() < owned.reader().next()) {
 				owned = goBack(owned, polled.get(0).offset());
 			}
-			this.feed.add(owned.reading(), polled);
+			this.flowControl.add(owned.reader(), polled);
 		}
 	}
 
@@ -217,9 +218,9 @@ public final class Intake {
 	 */
 	private OwnedPartition goBack(OwnedPartition old, long offset) {
 		close(old.id());
-		List<ConsumerRecord<byte[], byte[]>> below = old.letGo(offset);
+		List<ConsumerRecord<byte[], byte[]>> below = old.releaseUnsettled(offset);
 		OwnedPartition owned = beginBelow(old, offset);
-		this.feed.add(owned.reading(), below);
+		this.flowControl.add(owned.reader(), below);
 		return owned;
 	}
 
@@ -230,13 +231,13 @@ public final class Intake {
 	 */
 	public void rewind(OwnedPartition old, long offset) {
 		close(old.id());
-		old.letGo(offset);
-		displace(beginBelow(old, offset));
+		old.releaseUnsettled(offset);
+		requireSeek(beginBelow(old, offset));
 	}
 
 	private OwnedPartition beginBelow(OwnedPartition old, long offset) {
 		old.ranges().advance();
-		OwnedPartition owned = begin(old.id(), old.ranges().progress().below(offset), null, old.life());
+		OwnedPartition owned = begin(old.id(), old.ranges().progress().below(offset), null, old.incarnation());
 		boolean isPaused = old.ranges().last().queues().isPaused();
 		owned.ranges().all().forEach((range) -> range.queues().pause(isPaused));
 		return owned;
@@ -246,41 +247,42 @@ public final class Intake {
 	 * Advances the watermarks, dispatches pending records within the limits, and decides
 	 * which partitions are paused.
 	 * @param isHeld whether all polled records stay pending
-	 * @param floor lowest priority whose records may be dispatched
+	 * @param minRank lowest priority whose records may be dispatched
 	 */
-	public void proceed(boolean isHeld, int floor) {
-		this.feed.admit(isHeld, floor);
-		this.gaps.admit(isHeld, floor);
-		this.split.forEach((partition) -> partition.ranges().advance());
-		this.feed.proceed();
-		if (!this.split.isEmpty()) {
-			this.gaps.proceed();
-			this.split.removeIf((partition) -> !partition.ranges().isSplit() && partition.gap() == null);
+	public void proceed(boolean isHeld, int minRank) {
+		this.flowControl.admit(isHeld, minRank);
+		this.gapFlowControl.admit(isHeld, minRank);
+		this.splitPartitions.forEach((partition) -> partition.ranges().advance());
+		this.flowControl.proceed();
+		if (!this.splitPartitions.isEmpty()) {
+			this.gapFlowControl.proceed();
+			this.splitPartitions
+				.removeIf((partition) -> !partition.ranges().isSplit() && partition.gapReader() == null);
 		}
 	}
 
 	/** Partitions that must not be fetched before a seek. */
-	public Set<TopicPartition> displaced() {
-		return this.displaced;
+	public Set<TopicPartition> awaitingSeek() {
+		return this.awaitingSeek;
 	}
 
 	/** The consumer must seek before its next poll of the partition. */
-	public void displace(OwnedPartition partition) {
-		partition.reading().displace();
-		this.displaced.add(partition.id());
+	public void requireSeek(OwnedPartition partition) {
+		partition.reader().requireSeek();
+		this.awaitingSeek.add(partition.id());
 	}
 
-	public FetchFlowControl feed() {
-		return this.feed;
+	public FetchFlowControl flowControl() {
+		return this.flowControl;
 	}
 
-	public FetchFlowControl gaps() {
-		return this.gaps;
+	public FetchFlowControl gapFlowControl() {
+		return this.gapFlowControl;
 	}
 
 	/** Partitions with several ranges. */
-	public Collection<OwnedPartition> split() {
-		return this.split;
+	public Collection<OwnedPartition> splitPartitions() {
+		return this.splitPartitions;
 	}
 
 	/** A live view of the partitions that this consumer reads. */
@@ -293,7 +295,7 @@ public final class Intake {
 		return () -> this.partitions.values().stream().flatMap((owned) -> owned.ranges().all().stream()).iterator();
 	}
 
-	public OwnedPartition present(TopicPartition partition) {
+	public OwnedPartition requirePartition(TopicPartition partition) {
 		return Objects.requireNonNull(this.partitions.get(partition));
 	}
 

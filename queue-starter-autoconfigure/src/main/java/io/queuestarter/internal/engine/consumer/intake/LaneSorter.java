@@ -139,7 +139,7 @@ public final class LaneSorter {
 	}
 
 	/** Number of buffered records in the lane with the fewest. */
-	int fewest(ToIntFunction<Dispatcher<Delivery>> buffered) {
+	int minOverLanes(ToIntFunction<Dispatcher<Delivery>> buffered) {
 		int fewest = Integer.MAX_VALUE;
 		for (Dispatcher<Delivery> dispatcher : this.dispatchers) {
 			fewest = Math.min(fewest, buffered.applyAsInt(dispatcher));

@@ -36,10 +36,10 @@ public final class OwnedPartition {
 	 * Receives the records that the main consumer polls, which are the newest of the
 	 * partition.
 	 */
-	private RangeReader reading;
+	private RangeReader reader;
 
 	/** Receives the records of the gap that is being read, or null. */
-	private @Nullable RangeReader gap;
+	private @Nullable RangeReader gapReader;
 
 	/** Last commit that the broker acknowledged. */
 	private @Nullable OffsetAndMetadata committed;
@@ -50,11 +50,11 @@ public final class OwnedPartition {
 	/** The crash mark of the last commit that was sent. */
 	private @Nullable CrashMark sentMark;
 
-	/** The value of {@link #admitted()} at the last acknowledged commit. */
-	private long storedNext = -1;
+	/** The value of {@link #intakeProgress()} at the last acknowledged commit. */
+	private long storedIntakeProgress = -1;
 
-	/** The value of {@link #admitted()} at the last commit that was sent. */
-	private long sentNext = -1;
+	/** The value of {@link #intakeProgress()} at the last commit that was sent. */
+	private long sentIntakeProgress = -1;
 
 	/** Number of records that may enter each ledger, as last set. */
 	private long allowed = Long.MAX_VALUE;
@@ -66,70 +66,71 @@ public final class OwnedPartition {
 	private final Set<Long> unanswered = new HashSet<>();
 
 	/** How often the topic had been recreated when its records were read. */
-	private int life;
+	private int incarnation;
 
 	/**
 	 * How often the topic's id had been seen when Kafka's client jumped back to offset 0
 	 * by itself, or -1. It shows whether the jump came after the topic was recreated.
 	 */
-	private int startedAt = -1;
+	private int sightingsAtRestart = -1;
 
 	/** Time since which the watermark has not moved although there is work. */
-	private @Nullable Instant standsSince;
+	private @Nullable Instant unmovedSince;
 
-	private long standsAt;
+	private long unmovedWatermark;
 
 	/**
 	 * Begins to read a partition.
 	 * @param committed commit that the broker is known to hold, or {@code null} to commit
 	 * again
 	 */
-	public OwnedPartition(PartitionRange last, @Nullable OffsetAndMetadata committed, int life, IntakeCounts counts) {
+	public OwnedPartition(PartitionRange last, @Nullable OffsetAndMetadata committed, int incarnation,
+			IntakeCounts counts) {
 		this.ranges = last.ranges();
-		this.reading = new RangeReader(last, counts);
+		this.reader = new RangeReader(last, counts);
 		this.committed = committed;
-		this.life = life;
+		this.incarnation = incarnation;
 	}
 
 	public PartitionRanges ranges() {
 		return this.ranges;
 	}
 
-	public RangeReader reading() {
-		return this.reading;
+	public RangeReader reader() {
+		return this.reader;
 	}
 
-	public @Nullable RangeReader gap() {
-		return this.gap;
+	public @Nullable RangeReader gapReader() {
+		return this.gapReader;
 	}
 
 	/** The reader of the gap, if there is one, and the reader of the newest records. */
-	public List<RangeReader> readings() {
-		return (this.gap != null) ? List.of(this.gap, this.reading) : List.of(this.reading);
+	public List<RangeReader> readers() {
+		return (this.gapReader != null) ? List.of(this.gapReader, this.reader) : List.of(this.reader);
 	}
 
-	void read(RangeReader next) {
-		this.reading = next;
+	void setReader(RangeReader next) {
+		this.reader = next;
 		next.allow(this.allowed);
 	}
 
-	void readGap(@Nullable RangeReader next) {
-		this.gap = next;
+	void setGapReader(@Nullable RangeReader next) {
+		this.gapReader = next;
 		if (next != null) {
 			next.allow(this.allowed);
 		}
 	}
 
 	public TopicPartition id() {
-		return this.reading.id();
+		return this.reader.id();
 	}
 
 	public TopicRole role() {
-		return this.reading.range().role();
+		return this.reader.range().role();
 	}
 
 	/** A number that grows with each record that enters a ledger. */
-	private long admitted() {
+	private long intakeProgress() {
 		return this.ranges.sum((range) -> range.ledger().next());
 	}
 
@@ -137,7 +138,7 @@ public final class OwnedPartition {
 	 * Releases all unsettled records. Returns the released and the pending records below
 	 * an offset, in order.
 	 */
-	List<ConsumerRecord<byte[], byte[]>> letGo(long below) {
+	List<ConsumerRecord<byte[], byte[]>> releaseUnsettled(long below) {
 		List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
 		this.ranges.forEachOutstanding((delivery) -> {
 			ConsumerRecord<byte[], byte[]> record = delivery.record();
@@ -146,7 +147,7 @@ public final class OwnedPartition {
 				records.add(record);
 			}
 		});
-		records.addAll(this.reading.pending().all());
+		records.addAll(this.reader.pending().all());
 		records.removeIf((record) -> record.offset() >= below);
 		return records;
 	}
@@ -162,14 +163,14 @@ public final class OwnedPartition {
 	 * The offset to commit, or null if the broker is known to hold it and no renewal is
 	 * due.
 	 */
-	public @Nullable OffsetAndMetadata change() {
+	public @Nullable OffsetAndMetadata offsetToCommit() {
 		OffsetAndMetadata current = this.ranges.commit();
 		OffsetAndMetadata before = this.committed;
 		boolean isKnown = current != null && before != null && this.unanswered.isEmpty()
 				&& before.offset() == current.offset() && before.metadata().equals(current.metadata());
 		if (isKnown) {
 			this.storedMark = this.ranges.suspects().mark();
-			this.storedNext = admitted();
+			this.storedIntakeProgress = intakeProgress();
 		}
 		return (isKnown && !this.isRenewalDue) ? null : current;
 	}
@@ -189,26 +190,26 @@ public final class OwnedPartition {
 
 	/** Whether records have entered the ledger since the last acknowledged commit. */
 	public boolean isAheadOfCommit() {
-		return admitted() != this.storedNext;
+		return intakeProgress() != this.storedIntakeProgress;
 	}
 
 	/** Limits the number of further records that may enter each ledger. */
 	public void allow(long records) {
 		this.allowed = records;
-		readings().forEach((each) -> each.allow(records));
+		readers().forEach((each) -> each.allow(records));
 	}
 
 	public void sent(OffsetAndMetadata commit) {
 		this.unanswered.add(fingerprintOf(commit));
 		this.sentMark = this.ranges.suspects().mark();
-		this.sentNext = admitted();
+		this.sentIntakeProgress = intakeProgress();
 		this.storedMark = isStored(this.sentMark) ? this.sentMark : null;
 	}
 
 	public void acknowledged(OffsetAndMetadata commit) {
 		this.committed = commit;
 		this.storedMark = this.sentMark;
-		this.storedNext = this.sentNext;
+		this.storedIntakeProgress = this.sentIntakeProgress;
 		this.isRenewalDue = false;
 		this.unanswered.clear();
 	}
@@ -224,7 +225,7 @@ public final class OwnedPartition {
 	}
 
 	/** Fingerprints of all commits that the broker may hold. */
-	public Set<Long> commits() {
+	public Set<Long> commitFingerprints() {
 		Set<Long> commits = new HashSet<>(this.unanswered);
 		if (this.committed != null) {
 			commits.add(fingerprintOf(this.committed));
@@ -241,37 +242,37 @@ public final class OwnedPartition {
 				commit.leaderEpoch().orElse(-1)) << Integer.SIZE);
 	}
 
-	public int life() {
-		return this.life;
+	public int incarnation() {
+		return this.incarnation;
 	}
 
 	/**
 	 * Notes that the partition is already being read from the beginning of the recreated
 	 * topic.
 	 */
-	public void belongsTo(int current) {
-		this.life = current;
+	public void setIncarnation(int current) {
+		this.incarnation = current;
 	}
 
 	public void startedOver(int sightings) {
-		this.startedAt = sightings;
+		this.sightingsAtRestart = sightings;
 	}
 
-	public int startedAt() {
-		return this.startedAt;
+	public int sightingsAtRestart() {
+		return this.sightingsAtRestart;
 	}
 
 	/**
 	 * Time since which the watermark has not moved.
 	 * @param isBehind whether there are records to process
 	 */
-	public Instant standsSince(boolean isBehind, Instant now) {
+	public Instant unmovedSince(boolean isBehind, Instant now) {
 		long watermark = this.ranges.watermark();
-		Instant since = this.standsSince;
-		if (since == null || this.standsAt != watermark || !isBehind) {
+		Instant since = this.unmovedSince;
+		if (since == null || this.unmovedWatermark != watermark || !isBehind) {
 			since = now;
-			this.standsSince = since;
-			this.standsAt = watermark;
+			this.unmovedSince = since;
+			this.unmovedWatermark = watermark;
 		}
 		return since;
 	}

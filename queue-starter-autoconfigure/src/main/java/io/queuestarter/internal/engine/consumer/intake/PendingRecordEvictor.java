@@ -28,7 +28,7 @@ public final class PendingRecordEvictor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(PendingRecordEvictor.class);
 
-	private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+	private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
 	/**
 	 * If the pending bytes do not change for this long, records are dropped without
@@ -38,36 +38,37 @@ public final class PendingRecordEvictor {
 
 	private final Consumer<?, ?> consumer;
 
-	private final FetchFlowControl feed;
+	private final FetchFlowControl flowControl;
 
 	/** Last time at which no partition waited for the pending records of others. */
-	private long clearNanos;
+	private long unblockedNanos;
 
-	private long bytes;
+	private long pendingBytes;
 
 	/** Last time at which the pending bytes changed. */
 	private long changedNanos;
 
-	public PendingRecordEvictor(Consumer<?, ?> consumer, FetchFlowControl feed, long nowNanos) {
+	public PendingRecordEvictor(Consumer<?, ?> consumer, FetchFlowControl flowControl, long nowNanos) {
 		this.consumer = consumer;
-		this.feed = feed;
-		this.clearNanos = nowNanos;
+		this.flowControl = flowControl;
+		this.unblockedNanos = nowNanos;
 	}
 
 	/** Call it between polls, after the records of the last poll were accepted. */
-	public void look(long nowNanos) {
-		if (this.bytes != this.feed.pendingBytes()) {
-			this.bytes = this.feed.pendingBytes();
+	public void evictIfNeeded(long nowNanos) {
+		if (this.pendingBytes != this.flowControl.pendingBytes()) {
+			this.pendingBytes = this.flowControl.pendingBytes();
 			this.changedNanos = nowNanos;
 		}
-		if (!this.feed.isOverflowing()) {
-			this.clearNanos = nowNanos;
+		if (!this.flowControl.isBlockedByPending()) {
+			this.unblockedNanos = nowNanos;
 		}
-		else if (this.feed.hasSpareBytes() || this.feed.hasLower() || nowNanos - this.clearNanos >= PATIENCE_NANOS
+		else if (this.flowControl.hasSpareBytes() || this.flowControl.hasLowerPriority()
+				|| nowNanos - this.unblockedNanos >= MAX_WAIT_NANOS
 				|| nowNanos - this.changedNanos >= STANDSTILL_NANOS) {
 			drop();
-			this.clearNanos = nowNanos;
-			this.feed.proceed();
+			this.unblockedNanos = nowNanos;
+			this.flowControl.proceed();
 		}
 	}
 
@@ -76,19 +77,19 @@ public final class PendingRecordEvictor {
 	 * pending records take at most three quarters of their limit.
 	 */
 	private void drop() {
-		List<RangeReader> holders = this.feed.readings()
+		List<RangeReader> holders = this.flowControl.readers()
 			.stream()
 			.filter(RangeReader::hasPending)
 			.sorted(Comparator.comparingLong((partition) -> -partition.pending().bytes()))
 			.toList();
-		long allowed = this.feed.limits().pendingBytes() / 4 * 3;
-		long excess = this.bytes - allowed;
+		long allowed = this.flowControl.limits().pendingBytes() / 4 * 3;
+		long excess = this.pendingBytes - allowed;
 		for (RangeReader partition : holders) {
 			long before = partition.pending().bytes();
 			ConsumerRecord<byte[], byte[]> first = (excess > 0)
 					? partition.pending().firstBeyond(allowed / holders.size()) : null;
 			if (first != null && !wentBack(partition)) {
-				setBack(partition, first);
+				seekBackAndDrop(partition, first);
 				excess -= before - partition.pending().bytes();
 			}
 		}
@@ -104,7 +105,7 @@ public final class PendingRecordEvictor {
 	}
 
 	/** Seeks before it drops the records, because they must stay if the seek fails. */
-	private void setBack(RangeReader partition, ConsumerRecord<byte[], byte[]> first) {
+	private void seekBackAndDrop(RangeReader partition, ConsumerRecord<byte[], byte[]> first) {
 		try {
 			this.consumer.seek(partition.id(), new OffsetAndMetadata(first.offset(), first.leaderEpoch(), ""));
 		}
@@ -112,7 +113,7 @@ public final class PendingRecordEvictor {
 			LOGGER.debug("Could not seek in '{}', which is being revoked", partition.id(), ex);
 			return;
 		}
-		partition.setBack(first);
+		partition.dropFrom(first);
 	}
 
 }

@@ -34,7 +34,7 @@ public final class PendingRecords {
 	/** Heap that a record takes in addition to its content. */
 	private static final int RECORD_BYTES = 200;
 
-	private static final int MOST_ENDS = 64;
+	private static final int MAX_LOG_ENDS = 64;
 
 	private final ArrayDeque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>();
 
@@ -50,23 +50,23 @@ public final class PendingRecords {
 	private long pollBytes;
 
 	/** The last poll with records. */
-	private Poll polled = new Poll(0, 0, 0);
+	private Poll lastPoll = new Poll(0, 0, 0);
 
 	/** The first dropped record without its content, until it is polled again. */
-	private @Nullable ConsumerRecord<byte[], byte[]> dropped;
+	private @Nullable ConsumerRecord<byte[], byte[]> firstDropped;
 
 	/** Offset after the dropped records, which keep the time of their first poll. */
 	private long droppedEnd;
 
 	/** The poll that first returned the dropped records. */
-	private Poll firstPolled = this.polled;
+	private Poll firstPolled = this.lastPoll;
 
 	/** When each end of the log was first seen; only for a delayed topic. */
-	private final NavigableMap<Long, Poll> ends = new TreeMap<>();
+	private final NavigableMap<Long, Poll> logEnds = new TreeMap<>();
 
 	void add(List<ConsumerRecord<byte[], byte[]>> added, TimeSource time) {
-		this.polled = new Poll(time.now().toEpochMilli(), time.nanoTime(), time.skew().toMillis());
-		this.dropped = null;
+		this.lastPoll = new Poll(time.now().toEpochMilli(), time.nanoTime(), time.skew().toMillis());
+		this.firstDropped = null;
 		long before = this.bytes;
 		for (ConsumerRecord<byte[], byte[]> record : added) {
 			this.records.add(record);
@@ -76,15 +76,15 @@ public final class PendingRecords {
 	}
 
 	/** Notes that the log had records up to an offset at the last poll. */
-	public void sawEnd(long end) {
+	public void noteLogEnd(long end) {
 		if (!isEmpty()) {
-			this.ends.headMap(first().offset(), true).clear();
+			this.logEnds.headMap(first().offset(), true).clear();
 		}
-		if (this.ends.isEmpty() || end > this.ends.lastKey()) {
-			if (this.ends.size() == MOST_ENDS) {
-				this.ends.pollLastEntry();
+		if (this.logEnds.isEmpty() || end > this.logEnds.lastKey()) {
+			if (this.logEnds.size() == MAX_LOG_ENDS) {
+				this.logEnds.pollLastEntry();
 			}
-			this.ends.put(end, this.polled);
+			this.logEnds.put(end, this.lastPoll);
 		}
 	}
 
@@ -138,7 +138,7 @@ public final class PendingRecords {
 	 * The next record, for its times and size only: it has no content if it was dropped.
 	 */
 	@Nullable ConsumerRecord<byte[], byte[]> next() {
-		return isEmpty() ? this.dropped : first();
+		return isEmpty() ? this.firstDropped : first();
 	}
 
 	/**
@@ -153,8 +153,8 @@ public final class PendingRecords {
 		if (next == null || delay.isZero()) {
 			return 0;
 		}
-		Poll poll = (next.offset() < this.droppedEnd) ? this.firstPolled : this.polled;
-		Map.Entry<Long, Poll> seen = this.ends.higherEntry(next.offset());
+		Poll poll = (next.offset() < this.droppedEnd) ? this.firstPolled : this.lastPoll;
+		Map.Entry<Long, Poll> seen = this.logEnds.higherEntry(next.offset());
 		if (seen != null && seen.getValue().nanos() - poll.nanos() < 0) {
 			poll = seen.getValue();
 		}
@@ -169,11 +169,11 @@ public final class PendingRecords {
 	}
 
 	/** The first record that does not fit into a number of bytes, or null. */
-	@Nullable ConsumerRecord<byte[], byte[]> firstBeyond(long most) {
+	@Nullable ConsumerRecord<byte[], byte[]> firstBeyond(long maxBytes) {
 		long sum = 0;
 		for (ConsumerRecord<byte[], byte[]> record : this.records) {
 			sum += sizeOf(record);
-			if (sum > most) {
+			if (sum > maxBytes) {
 				return record;
 			}
 		}
@@ -184,14 +184,14 @@ public final class PendingRecords {
 	void dropFrom(ConsumerRecord<byte[], byte[]> record) {
 		if (first().offset() >= this.droppedEnd) {
 			this.droppedEnd = this.records.getLast().offset() + 1;
-			this.firstPolled = this.polled;
+			this.firstPolled = this.lastPoll;
 		}
 		while (!isEmpty() && this.records.getLast().offset() >= record.offset()) {
 			this.bytes -= sizeOf(this.records.removeLast());
 		}
 		byte[] none = {};
-		this.dropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-				record.timestampType(), 0, RangeMemory.sizeOf(record), none, none,
+		this.firstDropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(),
+				record.timestamp(), record.timestampType(), 0, RangeMemory.sizeOf(record), none, none,
 				new RecordHeaders(
 						Stream.ofNullable(LenientHeaders.last(record.headers(), QueueSchedule.HEADER)).toList()),
 				record.leaderEpoch());
@@ -201,8 +201,8 @@ public final class PendingRecords {
 	 * Notes the consumer's position. A dropped record below it is no longer in the log.
 	 */
 	void reached(long position) {
-		if (this.dropped != null && this.dropped.offset() < position) {
-			this.dropped = null;
+		if (this.firstDropped != null && this.firstDropped.offset() < position) {
+			this.firstDropped = null;
 		}
 	}
 

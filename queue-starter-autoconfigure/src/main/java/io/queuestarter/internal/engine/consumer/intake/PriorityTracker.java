@@ -19,7 +19,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 public final class PriorityTracker {
 
 	/** For this long after an assignment, an unknown lag counts as a backlog. */
-	private static final long UNKNOWN_NANOS = TimeUnit.SECONDS.toNanos(3);
+	private static final long UNKNOWN_LAG_NANOS = TimeUnit.SECONDS.toNanos(3);
 
 	private final Consumer<?, ?> consumer;
 
@@ -44,21 +44,22 @@ public final class PriorityTracker {
 	 * none.
 	 * @param paused partitions that the container has paused
 	 */
-	public int floor(Set<TopicPartition> paused) {
-		return Math.max(floor(this.intake.feed(), paused), floor(this.intake.gaps(), paused));
+	public int highestRankWithBacklog(Set<TopicPartition> paused) {
+		return Math.max(highestRankWithBacklog(this.intake.flowControl(), paused),
+				highestRankWithBacklog(this.intake.gapFlowControl(), paused));
 	}
 
-	private int floor(FetchFlowControl feed, Set<TopicPartition> paused) {
-		int floor = Integer.MIN_VALUE;
-		for (RangeReader partition : feed.readings()) {
+	private int highestRankWithBacklog(FetchFlowControl flowControl, Set<TopicPartition> paused) {
+		int highestRank = Integer.MIN_VALUE;
+		for (RangeReader partition : flowControl.readers()) {
 			TopicRole role = partition.range().role();
-			if (role.rank() > floor && partition.isBuffered() && !paused.contains(partition.id())
+			if (role.rank() > highestRank && partition.usesQueueBuffer() && !paused.contains(partition.id())
 					&& !isBlocked(partition)
 					&& (partition.hasPending() || partition.range().isBacklog() || hasMore(partition.id()))) {
-				floor = role.rank();
+				highestRank = role.rank();
 			}
 		}
-		return floor;
+		return highestRank;
 	}
 
 	/**
@@ -72,7 +73,7 @@ public final class PriorityTracker {
 
 	private boolean hasMore(TopicPartition partition) {
 		try {
-			long unknown = (this.time.nanoTime() - this.assignedNanos < UNKNOWN_NANOS) ? 1 : 0;
+			long unknown = (this.time.nanoTime() - this.assignedNanos < UNKNOWN_LAG_NANOS) ? 1 : 0;
 			return this.consumer.currentLag(partition).orElse(unknown) > 0;
 		}
 		catch (IllegalStateException ex) {

@@ -44,7 +44,7 @@ public final class RangeReader {
 	private boolean readsAhead;
 
 	/** Whether the consumer's position belongs to this range. */
-	private boolean isPlaced = true;
+	private boolean isPositioned = true;
 
 	/**
 	 * Whether the pending records must wait, because older records of the partition go
@@ -72,7 +72,7 @@ public final class RangeReader {
 	 * Whether the records count towards the limits and priorities of the queue's buffer.
 	 * Records of side and schedule topics do not.
 	 */
-	public boolean isBuffered() {
+	public boolean usesQueueBuffer() {
 		return this.range.role().buffer() == TopicRole.Buffer.COMMON;
 	}
 
@@ -80,28 +80,28 @@ public final class RangeReader {
 		return this.range.ledger();
 	}
 
-	public boolean isPlaced() {
-		return this.isPlaced;
+	public boolean isPositioned() {
+		return this.isPositioned;
 	}
 
 	/**
 	 * Notes that the consumer's position is elsewhere, so nothing may be fetched before
-	 * {@link #place}.
+	 * {@link #seekToNext}.
 	 */
-	public void displace() {
-		this.isPlaced = false;
+	public void requireSeek() {
+		this.isPositioned = false;
 	}
 
 	/**
 	 * Seeks to the next record of the range. The seek includes the leader epoch, so that
 	 * the consumer notices if the log was truncated below that offset.
 	 */
-	public void place(Consumer<?, ?> consumer) {
+	public void seekToNext(Consumer<?, ?> consumer) {
 		ConsumerRecord<byte[], byte[]> last = this.pending.last();
 		int epoch = Math.max(this.range.leaderEpoch(), (last != null) ? last.leaderEpoch().orElse(-1) : -1);
 		consumer.seek(id(), new OffsetAndMetadata(next(), (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), ""));
 		this.reached = -1;
-		this.isPlaced = true;
+		this.isPositioned = true;
 	}
 
 	/**
@@ -152,7 +152,7 @@ public final class RangeReader {
 	 * Drops a pending record and all after it. Call it after the consumer has been moved
 	 * back to that record.
 	 */
-	void setBack(ConsumerRecord<byte[], byte[]> record) {
+	void dropFrom(ConsumerRecord<byte[], byte[]> record) {
 		this.pending.dropFrom(record);
 		this.reached = record.offset();
 	}
@@ -164,17 +164,17 @@ public final class RangeReader {
 	}
 
 	/** Expected position of the next poll, or -1 if unknown. */
-	public long expected() {
+	public long expectedPosition() {
 		return Math.max(next(), this.reached);
 	}
 
 	/** Whether all records of a gap were polled. */
 	public boolean isAtEnd() {
-		return expected() >= this.range.end();
+		return expectedPosition() >= this.range.end();
 	}
 
 	void reached(long position) {
-		if (this.isPlaced) {
+		if (this.isPositioned) {
 			this.reached = Math.min(position, this.range.end());
 			this.pending.reached(position);
 		}
@@ -226,7 +226,7 @@ public final class RangeReader {
 	 * Whether the search for a record that crashes the process keeps the pending records
 	 * out of the ledger.
 	 */
-	public boolean isHeldBack() {
+	public boolean isHeldByCrashSearch() {
 		return this.allowed <= 0;
 	}
 
@@ -242,13 +242,13 @@ public final class RangeReader {
 	 * Moves pending records to the ledger.
 	 * @return the records to dispatch, without those that wait, move or are settled
 	 */
-	List<Delivery> admit(int most, LaneSorter lanes, TimeSource time) {
+	List<Delivery> admit(int maxRecords, LaneSorter lanes, TimeSource time) {
 		long nowNanos = time.nanoTime();
 		PartitionLedger<Delivery> ledger = ledger();
 		int redelivered = 0;
 		int otherZone = 0;
-		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
-		while (admitted.size() < Math.min(most, this.allowed) && !this.isHeld && !this.pending.isEmpty()
+		List<Delivery> admitted = new ArrayList<>(Math.min(maxRecords, this.pending.size()));
+		while (admitted.size() < Math.min(maxRecords, this.allowed) && !this.isHeld && !this.pending.isEmpty()
 				&& !this.range.window().isFull() && !isOverBytes() && nanosUntilDue(time) == 0) {
 			ConsumerRecord<byte[], byte[]> record = this.pending.first();
 			if (this.range.isSettledBefore(record)) {

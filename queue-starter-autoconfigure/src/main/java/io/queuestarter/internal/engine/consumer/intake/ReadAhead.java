@@ -29,7 +29,7 @@ final class ReadAhead {
 
 	private final IntakeLimits limits;
 
-	private long lookedNanos;
+	private long measuredNanos;
 
 	/**
 	 * Whether records are flowing while a fetched partition is at its end, so that the
@@ -41,44 +41,47 @@ final class ReadAhead {
 
 	ReadAhead(IntakeLimits limits, long nowNanos) {
 		this.limits = limits;
-		this.lookedNanos = nowNanos;
+		this.measuredNanos = nowNanos;
 	}
 
 	/** Measures how fast the partitions are, and whether a fetch may wait. */
-	void lookIfDue(Collection<RangeReader> all, Predicate<TopicPartition> isAtEnd, long nowNanos) {
-		if (nowNanos - this.lookedNanos < WAIT_NANOS) {
+	void measureIfDue(Collection<RangeReader> all, Predicate<TopicPartition> isAtEnd, long nowNanos) {
+		if (nowNanos - this.measuredNanos < WAIT_NANOS) {
 			return;
 		}
-		this.lookedNanos = nowNanos;
+		this.measuredNanos = nowNanos;
 		all.forEach((partition) -> partition.pending().beginPeriod());
 		this.isNeeded = all.stream().anyMatch((partition) -> partition.pending().recentBytes() > 0) && all.stream()
-			.anyMatch((partition) -> partition.isBuffered() && !partition.isPaused() && isAtEnd.test(partition.id()));
+			.anyMatch((partition) -> partition.usesQueueBuffer() && !partition.isPaused()
+					&& isAtEnd.test(partition.id()));
 	}
 
 	/** Decides which of the full partitions are fetched. */
 	void choose(Collection<RangeReader> busy, long pendingBytes) {
-		long most = this.limits.pendingBytes() / 2;
+		long maxAheadBytes = this.limits.pendingBytes() / 2;
 		// Pending records are evicted at twice that size, so the next poll must stay
 		// well below.
-		long room = most + most / 2 - pendingBytes;
-		long ahead = 0;
+		long freeBytes = maxAheadBytes + maxAheadBytes / 2 - pendingBytes;
+		long aheadBytes = 0;
 		for (RangeReader partition : busy) {
-			partition.readAhead(this.isNeeded && partition.pending().pollBytes() <= room && isShort(partition));
+			partition.readAhead(
+					this.isNeeded && partition.pending().pollBytes() <= freeBytes && needsMoreRecords(partition));
 			// A lower priority must not delay the fetch of a higher one.
-			ahead += (partition.readsAhead() && !PriorityGate.isLow(partition)) ? partition.pending().bytes() : 0;
+			aheadBytes += (partition.readsAhead() && !PriorityCheck.isLowerPriority(partition))
+					? partition.pending().bytes() : 0;
 		}
-		this.isAtLimit = ahead > most;
+		this.isAtLimit = aheadBytes > maxAheadBytes;
 	}
 
 	/**
 	 * Whether a full partition makes progress, and has fewer bytes pending than it has
 	 * consumed recently.
 	 */
-	private static boolean isShort(RangeReader partition) {
+	private static boolean needsMoreRecords(RangeReader partition) {
 		PartitionRange range = partition.range();
-		boolean isFlowing = !partition.isHeld() && !partition.isHeldBack() && !range.window().isFull()
+		boolean isFlowing = !partition.isHeld() && !partition.isHeldByCrashSearch() && !range.window().isFull()
 				&& !range.queues().isPaused();
-		return partition.isPaused() && partition.isBuffered() && isFlowing && !partition.isAtEnd()
+		return partition.isPaused() && partition.usesQueueBuffer() && isFlowing && !partition.isAtEnd()
 				&& partition.pending().bytes() < partition.pending().recentBytes();
 	}
 

@@ -37,7 +37,7 @@ public final class RetentionLoss {
 	private static final Logger LOGGER = LoggerFactory.getLogger(RetentionLoss.class);
 
 	/** Time between two checks of partitions without polled records. */
-	private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+	private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private final String queue;
 
@@ -46,20 +46,20 @@ public final class RetentionLoss {
 
 	private final Positions positions;
 
-	private final FetchFlowControl feed;
+	private final FetchFlowControl flowControl;
 
 	private final IntakeCounts counts;
 
-	private long lookedNanos;
+	private long checkedNanos;
 
 	public RetentionLoss(String queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
-			FetchFlowControl feed, IntakeCounts counts, long now) {
+			FetchFlowControl flowControl, IntakeCounts counts, long now) {
 		this.queue = queue;
 		this.consumers = consumers;
 		this.positions = positions;
-		this.feed = feed;
+		this.flowControl = flowControl;
 		this.counts = counts;
-		this.lookedNanos = now;
+		this.checkedNanos = now;
 	}
 
 	/**
@@ -68,35 +68,35 @@ public final class RetentionLoss {
 	public void polled(ConsumerRecords<byte[], byte[]> records) {
 		Map<TopicPartition, OffsetAndMetadata> positions = this.positions.after(records);
 		for (TopicPartition id : records.partitions()) {
-			RangeReader partition = this.feed.reading(id);
-			long expected = (partition != null) ? partition.expected() : -1;
+			RangeReader partition = this.flowControl.reader(id);
+			long expected = (partition != null) ? partition.expectedPosition() : -1;
 			long first = records.records(id).get(0).offset();
 			OffsetAndMetadata position = positions.get(id);
 			if (partition != null && expected >= 0 && first > expected && position != null) {
-				lost(partition, expected,
+				countLost(partition, expected,
 						Math.min(first, LogStart.of(this.consumers.apply(id), id, position.offset()).orElse(0)));
 			}
 		}
 	}
 
 	/** Checks the positions of partitions without polled records. */
-	public void lookIfDue(long now) {
-		if (now - this.lookedNanos < LOOK_NANOS) {
+	public void checkPositionsIfDue(long now) {
+		if (now - this.checkedNanos < CHECK_INTERVAL_NANOS) {
 			return;
 		}
-		this.lookedNanos = now;
-		for (RangeReader partition : this.feed.readings()) {
-			long expected = partition.expected();
-			long position = (expected >= 0 && partition.isPlaced()) ? this.positions.of(partition.id()) : -1;
+		this.checkedNanos = now;
+		for (RangeReader partition : this.flowControl.readers()) {
+			long expected = partition.expectedPosition();
+			long position = (expected >= 0 && partition.isPositioned()) ? this.positions.of(partition.id()) : -1;
 			if (position > expected) {
-				lost(partition, expected, position);
-				this.feed.reached(partition, position);
+				countLost(partition, expected, position);
+				this.flowControl.reached(partition, position);
 			}
 		}
 	}
 
 	/** Counts the skipped offsets as lost, except those that were settled already. */
-	private void lost(RangeReader partition, long from, long position) {
+	private void countLost(RangeReader partition, long from, long position) {
 		long to = Math.min(position, partition.range().end());
 		OffsetRanges settled = partition.ledger().settledAboveWatermark();
 		long lost = to - from - (settled.below(to).count() - settled.below(from).count());

@@ -33,7 +33,7 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 
 	@Override
 	public boolean hasArrivals() {
-		return this.partition.readings()
+		return this.partition.readers()
 			.stream()
 			.anyMatch((reading) -> reading.hasPending() && !reading.isHeld() && reading.nanosUntilDue(this.time) == 0);
 	}
@@ -41,7 +41,7 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 	@Override
 	public boolean isCaughtUp() {
 		return !ranges().isSplit() && ranges().last().outstanding() == 0
-				&& this.partition.reading().nextPending() == null && this.positions.isAtEnd(this.partition.id());
+				&& this.partition.reader().nextPending() == null && this.positions.isAtEnd(this.partition.id());
 	}
 
 	@Override

@@ -166,7 +166,7 @@ public final class PartitionStarter {
 		if (this.reset == OffsetReset.EXPLICIT_LATEST && this.queue.sideTopics().exist()) {
 			this.sideReset.started(partitions.stream()
 				.filter((partition) -> committed.get(partition) == null
-						&& this.intake.present(partition).role().allowsSkipping())
+						&& this.intake.requirePartition(partition).role().allowsSkipping())
 				.toList(), fromBeginning);
 		}
 		return true;
@@ -185,7 +185,7 @@ public final class PartitionStarter {
 		else if ((commit != null) ? progress.watermark() < commit.offset() : progress.watermark() >= 0) {
 			// The commit lies beyond the end of the log, or the progress comes from
 			// memory.
-			this.intake.displace(partition);
+			this.intake.requireSeek(partition);
 		}
 		else if (commit == null) {
 			// Regardless of auto.offset.reset, no record may be skipped in new partitions
@@ -215,12 +215,12 @@ public final class PartitionStarter {
 	public void notePositions(Positions positions) {
 		this.unplaced.removeIf((id) -> {
 			OwnedPartition partition = this.intake.partition(id);
-			if (partition == null || partition.reading().expected() >= 0) {
+			if (partition == null || partition.reader().expectedPosition() >= 0) {
 				return true;
 			}
 			long position = positions.of(id);
 			if (position >= 0) {
-				this.intake.feed().reached(partition.reading(), position);
+				this.intake.flowControl().reached(partition.reader(), position);
 			}
 			return position >= 0;
 		});
@@ -231,9 +231,9 @@ public final class PartitionStarter {
 	 * after a gap.
 	 */
 	public void place() {
-		this.intake.displaced().removeIf((partition) -> {
+		this.intake.awaitingSeek().removeIf((partition) -> {
 			try {
-				this.intake.present(partition).reading().place(this.consumer);
+				this.intake.requirePartition(partition).reader().seekToNext(this.consumer);
 				return true;
 			}
 			catch (IllegalStateException ex) {
@@ -275,7 +275,7 @@ public final class PartitionStarter {
 		this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
 				this.time.nanoTime());
 		owned.ranges().all().forEach((range) -> range.queues().pause(this.queue.isPaused(partition)));
-		if (!owned.reading().isPlaced()) {
+		if (!owned.reader().isPositioned()) {
 			pause(partition);
 		}
 		return owned;

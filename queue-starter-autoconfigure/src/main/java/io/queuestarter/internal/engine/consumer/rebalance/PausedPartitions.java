@@ -43,9 +43,9 @@ public final class PausedPartitions {
 
 	/** Partitions that must not be fetched now. */
 	public Set<TopicPartition> paused() {
-		Set<TopicPartition> paused = new HashSet<>(this.intake.feed().paused());
+		Set<TopicPartition> paused = new HashSet<>(this.intake.flowControl().paused());
 		paused.addAll(this.starter.waiting());
-		paused.addAll(this.intake.displaced());
+		paused.addAll(this.intake.awaitingSeek());
 		paused.addAll(this.side.pausedWith(this.pauses.byContainer()));
 		return paused;
 	}

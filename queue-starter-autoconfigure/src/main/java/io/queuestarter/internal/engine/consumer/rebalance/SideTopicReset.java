@@ -93,10 +93,11 @@ final class SideTopicReset {
 		if (this.uncommitted.isEmpty()) {
 			return false;
 		}
-		this.uncommitted.removeIf((id) -> intake.partition(id) == null || intake.present(id).committedOffset() >= 0);
+		this.uncommitted
+			.removeIf((id) -> intake.partition(id) == null || intake.requirePartition(id).committedOffset() >= 0);
 		return this.uncommitted.stream()
-			.map(intake::present)
-			.anyMatch((partition) -> partition.reading().hasPending() && canCommit.test(partition));
+			.map(intake::requirePartition)
+			.anyMatch((partition) -> partition.reader().hasPending() && canCommit.test(partition));
 	}
 
 }

@@ -49,7 +49,7 @@ public final class PartitionViews {
 
 	/** Source partitions first. */
 	private static final Comparator<OwnedPartition> ORDER = Comparator
-		.<OwnedPartition, Boolean>comparing((partition) -> !partition.reading().isBuffered())
+		.<OwnedPartition, Boolean>comparing((partition) -> !partition.reader().usesQueueBuffer())
 		.thenComparing((partition) -> partition.id().topic())
 		.thenComparingInt((partition) -> partition.id().partition());
 
@@ -117,7 +117,7 @@ public final class PartitionViews {
 
 	private PartitionView view(OwnedPartition partition) {
 		PartitionRanges ranges = partition.ranges();
-		RangeReader reading = partition.reading();
+		RangeReader reading = partition.reader();
 		LogBounds log = this.queue.logBounds(partition.id()).withEndAtLeast(fetchedEnd(partition.id()));
 		// Without a record so far, the ledger has no watermark.
 		long next = (ranges.watermark() >= 0) ? ranges.watermark() : position(partition.id());
@@ -129,15 +129,16 @@ public final class PartitionViews {
 		OpenRecord head = headOf(ranges.first());
 		boolean isPaused = isPaused(partition);
 		boolean isHeld = ranges.last().queues().isPaused();
-		boolean isNext = partition.gap() == null || partition.gap().range() == ranges.first();
+		boolean isNext = partition.gapReader() == null || partition.gapReader().range() == ranges.first();
 		// It is no fault either if the oldest gap waits while another gap is read.
 		if (!StallReason.of(head, isPaused || !isNext, isHeld).isFault()) {
 			this.excused.put(partition, this.time.now());
 		}
-		Instant waitsSince = (isHeld || !reading.isBuffered()) ? null : waitsSince(partition, isBehind && delay == 0);
+		Instant waitsSince = (isHeld || !reading.usesQueueBuffer()) ? null
+				: waitsSince(partition, isBehind && delay == 0);
 		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
 				(int) ranges.sum((range) -> range.scheduled().get()), isPaused, commit, ranges.watermark(),
-				partition.standsSince(isBehind, this.time.now()), reading.ledger().next(), log,
+				partition.unmovedSince(isBehind, this.time.now()), reading.ledger().next(), log,
 				(int) Math.min(ranges.sum((range) -> range.window().size()), Integer.MAX_VALUE), tracked,
 				(int) ranges.sum((range) -> range.ledger().settled()), (int) ranges.sum(PartitionRange::outstanding),
 				outstandingByLane(ranges), head, waitsSince, delayedUntil(reading, delay), isHeld,
@@ -146,8 +147,9 @@ public final class PartitionViews {
 	}
 
 	private boolean isPaused(OwnedPartition partition) {
-		RangeReader gap = partition.gap();
-		return this.intake.feed().isPaused(partition.reading()) || (gap != null && this.intake.gaps().isPaused(gap));
+		RangeReader gap = partition.gapReader();
+		return this.intake.flowControl().isPaused(partition.reader())
+				|| (gap != null && this.intake.gapFlowControl().isPaused(gap));
 	}
 
 	/**
@@ -168,7 +170,7 @@ public final class PartitionViews {
 	 * waits.
 	 */
 	private @Nullable Instant waitsSince(OwnedPartition partition, boolean isBehind) {
-		Stream<Long> pending = partition.readings()
+		Stream<Long> pending = partition.readers()
 			.stream()
 			.filter((reading) -> isBehind)
 			.map(RangeReader::nextPending)
@@ -187,7 +189,7 @@ public final class PartitionViews {
 		// For records that have no timestamp or are not fetched yet, use the time at
 		// which the watermark last moved.
 		boolean waits = oldest != null || (isBehind && partition.ranges().first().ledger().tracked() == 0);
-		return waits ? partition.standsSince(true, this.time.now()) : null;
+		return waits ? partition.unmovedSince(true, this.time.now()) : null;
 	}
 
 	private static List<Integer> outstandingByLane(PartitionRanges ranges) {

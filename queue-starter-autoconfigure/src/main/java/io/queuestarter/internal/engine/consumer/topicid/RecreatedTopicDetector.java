@@ -176,11 +176,11 @@ public final class RecreatedTopicDetector {
 		List<TopicPartition> outlived = new ArrayList<>();
 		for (OwnedPartition partition : partitions) {
 			int life = lifeOf(partition.id());
-			if (partition.life() != life) {
+			if (partition.incarnation() != life) {
 				// If the client has gone back to offset 0 since the old topic was last
 				// seen, it already reads the new topic from its beginning.
-				if (this.topics.hadEnded(partition.id().topic(), partition.startedAt())) {
-					partition.belongsTo(life);
+				if (this.topics.hadEnded(partition.id().topic(), partition.sightingsAtRestart())) {
+					partition.setIncarnation(life);
 				}
 				else {
 					outlived.add(partition.id());
@@ -192,7 +192,7 @@ public final class RecreatedTopicDetector {
 
 	/** Whether the partition may be committed: its topic exists and was not recreated. */
 	public boolean isPresent(OwnedPartition partition) {
-		return !this.topics.isMissing(partition.id().topic()) && lifeOf(partition.id()) == partition.life();
+		return !this.topics.isMissing(partition.id().topic()) && lifeOf(partition.id()) == partition.incarnation();
 	}
 
 	/**

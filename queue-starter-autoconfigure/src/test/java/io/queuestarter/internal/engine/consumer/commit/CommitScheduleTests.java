@@ -114,10 +114,10 @@ class CommitScheduleTests {
 		OwnedPartition partition = owned(5, new OffsetAndMetadata(5));
 		assertThat(changes(partition)).isEmpty();
 
-		partition.reading().ledger().appendSettled(5);
+		partition.reader().ledger().appendSettled(5);
 		admit(partition, 6);
-		partition.reading().ledger().appendSettled(7);
-		partition.reading().ledger().advance();
+		partition.reader().ledger().appendSettled(7);
+		partition.reader().ledger().advance();
 
 		OffsetAndMetadata change = changes(partition).get(partition);
 		assertThat(change).isNotNull();
@@ -131,7 +131,7 @@ class CommitScheduleTests {
 		admit(partition, 5);
 		assertThat(changes(partition)).isEmpty();
 
-		partition.reading().ledger().appendSettled(6);
+		partition.reader().ledger().appendSettled(6);
 
 		assertThat(changes(partition)).containsOnlyKeys(partition);
 	}
@@ -154,8 +154,8 @@ class CommitScheduleTests {
 	void commitCarriesTheLeaderEpoch() {
 		OwnedPartition partition = owned(5, null);
 
-		Records.range(partition.id(), 5, 6, 7).forEach(partition.reading().range()::isSettledBefore);
-		Records.range(partition.id(), 6, 7, 6).forEach(partition.reading().range()::isSettledBefore);
+		Records.range(partition.id(), 5, 6, 7).forEach(partition.reader().range()::isSettledBefore);
+		Records.range(partition.id(), 6, 7, 6).forEach(partition.reader().range()::isSettledBefore);
 
 		assertThat(changes(partition)).containsEntry(partition, new OffsetAndMetadata(5, Optional.of(7), ""));
 	}
@@ -229,7 +229,7 @@ class CommitScheduleTests {
 	}
 
 	private static Delivery admit(OwnedPartition partition, long offset) {
-		return partition.reading().range().admit(Records.record(partition.id(), offset, 10), RecordContext.DEFAULT, 0);
+		return partition.reader().range().admit(Records.record(partition.id(), offset, 10), RecordContext.DEFAULT, 0);
 	}
 
 	private static OwnedPartition owned(long watermark, @Nullable OffsetAndMetadata committed) {

@@ -114,7 +114,7 @@ class CommitsModelTests {
 				}
 				case 1, 2, 3, 4 -> {
 					if (owned != null) {
-						progress(partition, owned.reading().range());
+						progress(partition, owned.reader().range());
 					}
 				}
 				case 5, 6 -> commit();
@@ -202,7 +202,7 @@ class CommitsModelTests {
 				TopicPartition partition = entry.getKey();
 				OffsetAndMetadata committed = this.known.get(partition);
 				assertThat(entry.getValue().committedOffset()).isEqualTo((committed != null) ? committed.offset() : -1);
-				long watermark = entry.getValue().reading().ledger().watermark();
+				long watermark = entry.getValue().reader().ledger().watermark();
 				OffsetAndMetadata change = changes.get(entry.getValue());
 				if (change != null) {
 					assertThat(change.offset()).isEqualTo(watermark);

@@ -56,7 +56,7 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 5, 25));
 
-		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isFalse();
+		assertThat(intake.flowControl().isPaused(intake.requirePartition(P0).reader())).isFalse();
 		assertThat(fixture.handleAll(intake)).containsExactlyElementsOf(offsets(5, 25));
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(25);
 	}
@@ -71,8 +71,8 @@ class IntakeTests {
 		poll(intake, Records.range(P0, 0, 30));
 
 		assertThat(fixture.dispatcher.waiting()).isEqualTo(10);
-		assertThat(intake.feed().paused()).containsExactly(P0, P1);
-		assertThat(intake.feed().isAllPaused()).isTrue();
+		assertThat(intake.flowControl().paused()).containsExactly(P0, P1);
+		assertThat(intake.flowControl().isAllPaused()).isTrue();
 		assertThat(ledger(intake, P0).tracked()).isEqualTo(10);
 	}
 
@@ -82,17 +82,17 @@ class IntakeTests {
 		Intake intake = fixture.intake();
 		begin(intake, P0, 0, AckedSet.EMPTY, -1);
 		poll(intake, Records.range(P0, 0, 10));
-		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isTrue();
+		assertThat(intake.flowControl().isPaused(intake.requirePartition(P0).reader())).isTrue();
 
 		fixture.handle(4);
 		intake.proceed(false, Integer.MIN_VALUE);
-		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isTrue();
+		assertThat(intake.flowControl().isPaused(intake.requirePartition(P0).reader())).isTrue();
 		int before = fixture.told;
 		fixture.handle(1);
 		intake.proceed(false, Integer.MIN_VALUE);
 
 		assertThat(fixture.told).isGreaterThan(before);
-		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isFalse();
+		assertThat(intake.flowControl().isPaused(intake.requirePartition(P0).reader())).isFalse();
 	}
 
 	@Test
@@ -104,15 +104,15 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 0, 30), Records.range(P1, 0, 9));
 
-		assertThat(intake.feed().paused()).containsExactly(P0);
-		assertThat(intake.feed().isAllPaused()).isFalse();
+		assertThat(intake.flowControl().paused()).containsExactly(P0);
+		assertThat(intake.flowControl().isAllPaused()).isFalse();
 		assertThat(ledger(intake, P0).tracked()).isEqualTo(10);
 		assertThat(ledger(intake, P1).tracked()).isEqualTo(9);
 		fixture.handle(39 - 20);
 		intake.proceed(false, Integer.MIN_VALUE);
-		assertThat(intake.feed().paused()).containsExactly(P0);
+		assertThat(intake.flowControl().paused()).containsExactly(P0);
 		fixture.handleAll(intake);
-		assertThat(intake.feed().paused()).isEmpty();
+		assertThat(intake.flowControl().paused()).isEmpty();
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(30);
 	}
 
@@ -144,7 +144,7 @@ class IntakeTests {
 		poll(intake, List.of(record));
 
 		assertThat(fixture.common.held()).isGreaterThan(1_000_000);
-		assertThat(intake.feed().paused()).containsExactly(P0);
+		assertThat(intake.flowControl().paused()).containsExactly(P0);
 	}
 
 	@Test
@@ -157,14 +157,14 @@ class IntakeTests {
 		poll(intake, Records.range(P0, 0, 30));
 
 		assertThat(fixture.common.held()).isEqualTo(100);
-		assertThat(intake.feed().readings()).filteredOn(RangeReader::isPaused)
+		assertThat(intake.flowControl().readers()).filteredOn(RangeReader::isPaused)
 			.extracting(RangeReader::id)
 			.containsExactly(P0);
 		fixture.handle(5);
 		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(fixture.common.held()).isEqualTo(100);
 		assertThat(fixture.handleAll(intake)).hasSize(25);
-		assertThat(intake.feed().paused()).isEmpty();
+		assertThat(intake.flowControl().paused()).isEmpty();
 	}
 
 	@Test
@@ -176,10 +176,10 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 0, 10), Records.range(P1, 0, 9));
 
-		assertThat(intake.feed().paused()).containsExactly(P0);
+		assertThat(intake.flowControl().paused()).containsExactly(P0);
 		fixture.handle(2);
 		intake.proceed(false, Integer.MIN_VALUE);
-		assertThat(intake.feed().paused()).isEmpty();
+		assertThat(intake.flowControl().paused()).isEmpty();
 	}
 
 	@Test
@@ -194,7 +194,7 @@ class IntakeTests {
 		poll(intake, Records.range(P1, 0, 20));
 
 		assertThat(fixture.handleAll(intake)).hasSize(20);
-		assertThat(intake.feed().paused()).containsExactly(P0);
+		assertThat(intake.flowControl().paused()).containsExactly(P0);
 		assertThat(ledger(intake, P1).watermark()).isEqualTo(20);
 		assertThat(stuck.isEnded()).isFalse();
 	}
@@ -210,13 +210,13 @@ class IntakeTests {
 
 		fixture.handle(9);
 		intake.proceed(false, Integer.MIN_VALUE);
-		assertThat(intake.feed().paused()).containsExactly(P0);
+		assertThat(intake.flowControl().paused()).containsExactly(P0);
 		int before = fixture.told;
 		fixture.settle(first);
 		assertThat(fixture.told).isGreaterThan(before);
 		intake.proceed(false, Integer.MIN_VALUE);
 
-		assertThat(intake.feed().paused()).isEmpty();
+		assertThat(intake.flowControl().paused()).isEmpty();
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(10);
 	}
 
@@ -245,7 +245,7 @@ class IntakeTests {
 
 		assertThat(fixture.handleAll(intake)).containsExactlyElementsOf(offsets(0, 1000));
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(1000);
-		assertThat(intake.feed().paused()).isEmpty();
+		assertThat(intake.flowControl().paused()).isEmpty();
 	}
 
 	@Test
@@ -334,7 +334,7 @@ class IntakeTests {
 		begin(intake, P0, 10, settled(11, 100), 3);
 		poll(intake, Records.range(P0, 10, 50, 3));
 		poll(intake, Records.range(P0, 50, 101, 4));
-		OffsetAndMetadata commit = Objects.requireNonNull(intake.present(P0).change());
+		OffsetAndMetadata commit = Objects.requireNonNull(intake.requirePartition(P0).offsetToCommit());
 
 		Fixture other = new Fixture();
 		Intake next = other.intake();
@@ -372,7 +372,7 @@ class IntakeTests {
 		for (int poll = 0; poll < 100; poll++) {
 			poll(intake, Records.range(P0, 1 + poll * 1_000, 1 + (poll + 1) * 1_000));
 			assertThat(fixture.handleAll(intake)).hasSize(1_000);
-			assertThat(intake.feed().paused()).isEmpty();
+			assertThat(intake.flowControl().paused()).isEmpty();
 		}
 
 		assertThat(ledger(intake, P0).watermark()).isZero();
@@ -401,13 +401,13 @@ class IntakeTests {
 			intake.proceed(false, Integer.MIN_VALUE);
 		}
 
-		assertThat(intake.feed().isCrowded()).isTrue();
-		assertThat(intake.feed().paused()).containsExactly(P0);
+		assertThat(intake.flowControl().isMetadataFull()).isTrue();
+		assertThat(intake.flowControl().paused()).containsExactly(P0);
 		assertThat(ledger(intake, P0).span()).isBetween(24_000L, 24_400L);
 		open.forEach(fixture::settle);
 		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(fixture.handleAll(intake)).hasSize(30_000 - handled - open.size());
-		assertThat(intake.feed().paused()).isEmpty();
+		assertThat(intake.flowControl().paused()).isEmpty();
 	}
 
 	@Test
@@ -443,7 +443,7 @@ class IntakeTests {
 		begin(intake, P0, 0, AckedSet.EMPTY, -1);
 		poll(intake, Records.records(P0, 0, 2));
 
-		intake.feed().reached(Map.of(P0, new OffsetAndMetadata(7), P1, new OffsetAndMetadata(9)));
+		intake.flowControl().reached(Map.of(P0, new OffsetAndMetadata(7), P1, new OffsetAndMetadata(9)));
 		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(ledger(intake, P0).watermark()).isZero();
 		fixture.handleAll(intake);
@@ -579,7 +579,7 @@ class IntakeTests {
 
 		assertThat(ledger(intake, P0).tracked()).isOne();
 		assertThat(fixture.handleAll(intake)).containsExactly(0L, 1L);
-		assertThat(intake.feed().paused()).isEmpty();
+		assertThat(intake.flowControl().paused()).isEmpty();
 		assertThat(fixture.common.held()).isZero();
 	}
 
@@ -592,10 +592,10 @@ class IntakeTests {
 
 		OwnedPartition closed = Objects.requireNonNull(intake.close(P0));
 
-		assertThat(closed.reading().ledger().tracked()).isEqualTo(5);
+		assertThat(closed.reader().ledger().tracked()).isEqualTo(5);
 		assertThat(fixture.dispatcher.waiting()).isZero();
 		assertThat(intake.partitions()).isEmpty();
-		assertThat(intake.feed().isAllPaused()).isFalse();
+		assertThat(intake.flowControl().isAllPaused()).isFalse();
 		assertThat(intake.close(P0)).isNull();
 		assertThat(fixture.handleAll(intake)).isEmpty();
 	}
@@ -637,7 +637,7 @@ class IntakeTests {
 	}
 
 	private static PartitionRange range(Intake intake, TopicPartition partition) {
-		return intake.present(partition).reading().range();
+		return intake.requirePartition(partition).reader().range();
 	}
 
 	private static List<Long> offsets(long from, long to) {
@@ -816,7 +816,7 @@ class IntakeTests {
 				check();
 			}
 			assertThat(this.handled).isEqualTo(this.sent);
-			assertThat(this.intake.feed().paused()).isEmpty();
+			assertThat(this.intake.flowControl().paused()).isEmpty();
 			assertThat(this.fixture.common.held()).isZero();
 			this.polled.forEach(
 					(partition, end) -> assertThat(ledger(this.intake, partition).watermark()).isEqualTo((long) end));
@@ -824,7 +824,7 @@ class IntakeTests {
 
 		private void poll() {
 			for (TopicPartition partition : List.of(P0, P1, P2)) {
-				if (this.intake.feed().isPaused(this.intake.present(partition).reading())
+				if (this.intake.flowControl().isPaused(this.intake.requirePartition(partition).reader())
 						|| this.random.nextBoolean()) {
 					continue;
 				}

@@ -64,7 +64,7 @@ class PendingRecordEvictorTests {
 					PendingRecordEvictorTests.this.positions.put(partition, position.offset());
 				}
 
-			}, this.intake.feed(), this.clock.nanoTime());
+			}, this.intake.flowControl(), this.clock.nanoTime());
 
 	private int polls;
 
@@ -77,9 +77,9 @@ class PendingRecordEvictorTests {
 		run(200, 0);
 
 		assertThat(this.intake.partitions()).allSatisfy((partition) -> {
-			assertThat(partition.reading().range().outstanding()).isPositive();
-			assertThat(partition.reading().ledger().watermark()).isZero();
-			assertThat(partition.reading().expected()).isEqualTo(this.positions.get(partition.id()));
+			assertThat(partition.reader().range().outstanding()).isPositive();
+			assertThat(partition.reader().ledger().watermark()).isZero();
+			assertThat(partition.reader().expectedPosition()).isEqualTo(this.positions.get(partition.id()));
 		});
 		assertThat(this.polls).isEqualTo(50);
 	}
@@ -94,11 +94,11 @@ class PendingRecordEvictorTests {
 		run(999, timestamp);
 		assertThat(this.polls).isEqualTo(50);
 		assertThat(this.intake.partitions())
-			.allSatisfy((partition) -> assertThat(partition.reading().ledger().next()).isZero());
+			.allSatisfy((partition) -> assertThat(partition.reader().ledger().next()).isZero());
 		run(300, timestamp);
 
 		assertThat(this.intake.partitions())
-			.allSatisfy((partition) -> assertThat(partition.reading().range().outstanding()).isPositive());
+			.allSatisfy((partition) -> assertThat(partition.reader().range().outstanding()).isPositive());
 	}
 
 	@Test
@@ -110,9 +110,9 @@ class PendingRecordEvictorTests {
 
 		assertThat(this.intake.partitions()
 			.stream()
-			.mapToLong((partition) -> partition.reading().range().memory().bytes().held())
+			.mapToLong((partition) -> partition.reader().range().memory().bytes().held())
 			.sum()).isBetween(32_000_000L, 36_000_000L);
-		assertThat(this.intake.present(Records.partition(49)).reading().range().outstanding()).isOne();
+		assertThat(this.intake.requirePartition(Records.partition(49)).reader().range().outstanding()).isOne();
 		assertThat(this.polls).isEqualTo(50);
 	}
 
@@ -127,15 +127,15 @@ class PendingRecordEvictorTests {
 	private void run(int seconds, long timestamp) {
 		for (int second = 0; second < seconds; second++) {
 			this.intake.proceed(false, Integer.MIN_VALUE);
-			this.overflow.look(this.clock.nanoTime());
+			this.overflow.evictIfNeeded(this.clock.nanoTime());
 			this.intake.partitions()
 				.stream()
-				.filter((partition) -> !this.intake.feed().isPaused(partition.reading()))
+				.filter((partition) -> !this.intake.flowControl().isPaused(partition.reader()))
 				.findFirst()
 				.ifPresent((partition) -> poll(partition.id(), timestamp));
 			assertThat(this.intake.partitions()
 				.stream()
-				.mapToLong((partition) -> partition.reading().pending().bytes())
+				.mapToLong((partition) -> partition.reader().pending().bytes())
 				.sum()).isLessThan(2 * BUFFER + RECORDS * (this.sizes.applyAsInt(Records.partition(0)) + 1_000L));
 			this.clock.advance(Duration.ofSeconds(1));
 		}
@@ -150,7 +150,7 @@ class PendingRecordEvictorTests {
 					new RecordHeaders(), Optional.empty()))
 			.toList()));
 		this.positions.put(partition, first + RECORDS);
-		this.intake.feed().reached(Map.of(partition, new OffsetAndMetadata(first + RECORDS)));
+		this.intake.flowControl().reached(Map.of(partition, new OffsetAndMetadata(first + RECORDS)));
 	}
 
 }

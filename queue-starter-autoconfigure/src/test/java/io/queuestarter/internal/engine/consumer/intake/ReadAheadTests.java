@@ -61,7 +61,7 @@ class ReadAheadTests {
 			}), new IntakeCounts(), this.clock, () -> {
 			});
 
-	private final FetchFlowControl feed = this.intake.feed();
+	private final FetchFlowControl flowControl = this.intake.flowControl();
 
 	private long otherLag;
 
@@ -141,10 +141,10 @@ class ReadAheadTests {
 		begin(40);
 		run(4000);
 
-		this.intake.present(HOT).reading().range().queues().pause(true);
+		this.intake.requirePartition(HOT).reader().range().queues().pause(true);
 		run(1);
 
-		assertThat(this.feed.paused()).containsExactly(HOT);
+		assertThat(this.flowControl.paused()).containsExactly(HOT);
 	}
 
 	private void begin(int slots) {
@@ -161,10 +161,10 @@ class ReadAheadTests {
 			this.occupied.clear();
 			finished.forEach(this.dispatcher::release);
 			processed += finished.size();
-			this.feed.readAhead(this.positions, this.clock.nanoTime());
+			this.flowControl.readAhead(this.positions, this.clock.nanoTime());
 			this.intake.proceed(false, Integer.MIN_VALUE);
-			this.mostPending = Math.max(this.mostPending, this.feed.pendingBytes());
-			poll(this.feed.paused());
+			this.mostPending = Math.max(this.mostPending, this.flowControl.pendingBytes());
+			poll(this.flowControl.paused());
 			this.clock.advance(Duration.ofMillis(1));
 		}
 		return processed;

@@ -15,43 +15,44 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * finds space. With a buffer of 1,000 records, one or two lower ranks get 250 each, and
  * five get 100 each. <em>Consumer thread only.</em>
  */
-final class PriorityGate {
+final class PriorityCheck {
 
-	private final int buffer;
+	private final int bufferSize;
 
 	/**
 	 * Number of records that may still be buffered, for each rank below 0 that has
 	 * records.
 	 */
-	private final Map<Integer, Integer> rooms = new HashMap<>();
+	private final Map<Integer, Integer> remainingByRank = new HashMap<>();
 
 	/** Ranks below this one must wait. */
-	private int floor = Integer.MIN_VALUE;
+	private int minRank = Integer.MIN_VALUE;
 
-	PriorityGate(int buffer) {
-		this.buffer = buffer;
+	PriorityCheck(int bufferSize) {
+		this.bufferSize = bufferSize;
 	}
 
 	/** Sets the highest rank that has records to fetch. All lower ranks wait for it. */
-	void floor(int rank) {
-		this.floor = rank;
+	void setMinRank(int rank) {
+		this.minRank = rank;
 	}
 
 	/**
 	 * Computes how many records each rank may add: its share, minus what its unpaused
 	 * partitions have buffered.
 	 */
-	void count(Collection<RangeReader> busy) {
-		this.rooms.clear();
+	void recount(Collection<RangeReader> busy) {
+		this.remainingByRank.clear();
 		for (RangeReader partition : busy) {
 			PartitionRange range = partition.range();
-			if (isLow(partition)) {
-				this.rooms.merge(range.role().rank(), range.queues().isPaused() ? 0 : -range.queues().waiting(),
-						Integer::sum);
+			if (isLowerPriority(partition)) {
+				this.remainingByRank.merge(range.role().rank(),
+						range.queues().isPaused() ? 0 : -range.queues().waiting(), Integer::sum);
 			}
 		}
-		int each = Math.max(1, this.buffer / 2 / Math.max(2, this.rooms.size()));
-		this.rooms.replaceAll((rank, room) -> (rank < this.floor) ? 0 : each + room);
+		int sharePerRank = Math.max(1, this.bufferSize / 2 / Math.max(2, this.remainingByRank.size()));
+		this.remainingByRank
+			.replaceAll((rank, minusBuffered) -> (rank < this.minRank) ? 0 : sharePerRank + minusBuffered);
 	}
 
 	/**
@@ -59,18 +60,19 @@ final class PriorityGate {
 	 * partitions, because they have buffers of their own; only the dispatcher applies
 	 * their priority.
 	 */
-	static boolean isLow(RangeReader partition) {
-		return partition.range().role().rank() < 0 && partition.isBuffered();
+	static boolean isLowerPriority(RangeReader partition) {
+		return partition.range().role().rank() < 0 && partition.usesQueueBuffer();
 	}
 
 	/** Number of records that a partition may still buffer. */
-	int room(RangeReader partition) {
-		return isLow(partition) ? this.rooms.getOrDefault(partition.range().role().rank(), 0) : Integer.MAX_VALUE;
+	int remainingFor(RangeReader partition) {
+		return isLowerPriority(partition) ? this.remainingByRank.getOrDefault(partition.range().role().rank(), 0)
+				: Integer.MAX_VALUE;
 	}
 
 	void buffered(RangeReader partition, int records) {
-		if (isLow(partition)) {
-			this.rooms.merge(partition.range().role().rank(), -records, Integer::sum);
+		if (isLowerPriority(partition)) {
+			this.remainingByRank.merge(partition.range().role().rank(), -records, Integer::sum);
 		}
 	}
 
