@@ -302,7 +302,7 @@ public final class QueueConsumer {
 		}
 		this.queue.polled(this.time.now());
 		this.recovery.pollSucceeded(this.time.nanoTime());
-		this.pollProblem = this.recovery.trouble();
+		this.pollProblem = this.recovery.problem();
 		this.results.polled(records);
 		return records;
 	}
@@ -313,12 +313,12 @@ public final class QueueConsumer {
 	 */
 	boolean pollFailed(RuntimeException error) {
 		try {
-			this.session.look(this.queue.longestSilence(), this.time.nanoTime());
+			this.session.refresh(this.queue.longestSilence(), this.time.nanoTime());
 		}
 		finally {
 			// A client that cannot even be asked must be replaced, too.
 			this.recovery.pollFailed(error, this.time.nanoTime());
-			this.pollProblem = this.recovery.trouble();
+			this.pollProblem = this.recovery.problem();
 		}
 		Set<String> names = (error instanceof TopicAuthorizationException denial) ? denial.unauthorizedTopics()
 				: Set.of();
@@ -350,7 +350,7 @@ public final class QueueConsumer {
 	 * own by now.
 	 */
 	private void checkOwnership() {
-		this.session.look(this.queue.longestSilence(), this.time.nanoTime());
+		this.session.refresh(this.queue.longestSilence(), this.time.nanoTime());
 		this.pauses.cutOff(this.session.isLapsed() ? this.consumer.assignment() : Set.of());
 		this.rebalances.followPlacement(this.time.nanoTime());
 	}
@@ -458,7 +458,8 @@ public final class QueueConsumer {
 	private long pollNanos(long timeoutNanos) {
 		long waitNanos = this.starter.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, PartitionStarter.ASK_AGAIN_NANOS);
-		waitNanos = Math.min(waitNanos, this.session.nanosUntilLook(this.queue.longestSilence(), this.time.nanoTime()));
+		waitNanos = Math.min(waitNanos,
+				this.session.nanosUntilRefresh(this.queue.longestSilence(), this.time.nanoTime()));
 		if (this.flowControl.readers().isEmpty()) {
 			waitNanos = Math.min(waitNanos, UNASSIGNED_NANOS);
 		}

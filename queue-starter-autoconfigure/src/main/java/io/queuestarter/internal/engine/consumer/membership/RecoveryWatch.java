@@ -27,11 +27,11 @@ public final class RecoveryWatch {
 	private final SessionWatch session;
 
 	/** The latest symptom of the current problem, or null if the consumer is healthy. */
-	private @Nullable String trouble;
+	private @Nullable String problem;
 
-	private long sinceNanos;
+	private long failingSinceNanos;
 
-	private long failedNanos;
+	private long lastFailureNanos;
 
 	private int successfulPolls;
 
@@ -39,42 +39,42 @@ public final class RecoveryWatch {
 		this.session = session;
 	}
 
-	/** Notes a failed poll. Call {@link SessionWatch#look} first. */
+	/** Notes a failed poll. Call {@link SessionWatch#refresh} first. */
 	public void pollFailed(RuntimeException error, long nowNanos) {
 		// These errors concern a topic, so a new consumer would get them, too. While the
 		// group confirms the member, the duration of the problem therefore starts again.
 		boolean isOfTopic = error instanceof TopicAuthorizationException || error instanceof InvalidOffsetException;
-		if (isOfTopic && this.session.isConfirmedAfter(this.failedNanos)) {
-			this.trouble = null;
+		if (isOfTopic && this.session.isConfirmedAfter(this.lastFailureNanos)) {
+			this.problem = null;
 		}
 		note(error.toString(), nowNanos);
 	}
 
 	public void pollSucceeded(long nowNanos) {
-		if (this.trouble == null) {
+		if (this.problem == null) {
 			if (this.session.isLapsedWithoutCause()) {
 				note("the group answers other clients, but not this consumer", nowNanos);
 			}
 		}
-		else if (++this.successfulPolls >= POLLS_TO_RECOVER && this.session.isConfirmedAfter(this.failedNanos)) {
-			this.trouble = null;
+		else if (++this.successfulPolls >= POLLS_TO_RECOVER && this.session.isConfirmedAfter(this.lastFailureNanos)) {
+			this.problem = null;
 		}
 	}
 
-	private void note(String sign, long nowNanos) {
-		this.sinceNanos = (this.trouble != null) ? this.sinceNanos : nowNanos;
-		this.trouble = sign;
-		this.failedNanos = nowNanos;
+	private void note(String symptom, long nowNanos) {
+		this.failingSinceNanos = (this.problem != null) ? this.failingSinceNanos : nowNanos;
+		this.problem = symptom;
+		this.lastFailureNanos = nowNanos;
 		this.successfulPolls = 0;
 	}
 
 	/** The problem from which the consumer has not recovered yet, or null. */
-	public @Nullable String trouble() {
-		return this.trouble;
+	public @Nullable String problem() {
+		return this.problem;
 	}
 
 	public boolean hasFailedFor(Duration time, long nowNanos) {
-		return this.trouble != null && nowNanos - this.sinceNanos >= time.toNanos();
+		return this.problem != null && nowNanos - this.failingSinceNanos >= time.toNanos();
 	}
 
 }

@@ -31,9 +31,9 @@ public final class SessionWatch {
 	 */
 	private static final int ANSWERS_TO_RESUME = 2;
 
-	private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(2);
+	private static final long REQUEST_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-	private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+	private static final long MIN_REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	private final Consumer<?, ?> member;
 
@@ -44,11 +44,11 @@ public final class SessionWatch {
 
 	private boolean hasJoined;
 
-	private double seen;
+	private double heartbeatCount;
 
-	private long seenNanos;
+	private long confirmedNanos;
 
-	private @Nullable CompletableFuture<GroupDescription> question;
+	private @Nullable CompletableFuture<GroupDescription> pendingRequest;
 
 	private long askedNanos;
 
@@ -79,9 +79,9 @@ public final class SessionWatch {
 	}
 
 	private void answered(long nowNanos) {
-		this.seenNanos = nowNanos;
+		this.confirmedNanos = nowNanos;
 		this.askedNanos = nowNanos;
-		this.question = null;
+		this.pendingRequest = null;
 		this.group = null;
 		this.isLapsed = false;
 	}
@@ -90,37 +90,39 @@ public final class SessionWatch {
 	 * Reads the latest answers to heartbeats and from the coordinator, and decides
 	 * whether the session has lapsed. Call it before each poll.
 	 */
-	public void look(Duration longestSilence, long nowNanos) {
+	public void refresh(Duration longestSilence, long nowNanos) {
 		if (this.heartbeats == null || !(this.heartbeats.metricValue() instanceof Double total)) {
 			// A client without the heartbeat metric cannot be watched.
-			this.seenNanos = nowNanos;
+			this.confirmedNanos = nowNanos;
 			return;
 		}
-		if (total - this.seen >= (this.isLapsed ? ANSWERS_TO_RESUME : 1) || total < this.seen) {
-			this.seen = total;
+		if (total - this.heartbeatCount >= (this.isLapsed ? ANSWERS_TO_RESUME : 1) || total < this.heartbeatCount) {
+			this.heartbeatCount = total;
 			answered(nowNanos);
 		}
 		long limit = longestSilence.toNanos();
-		if (nowNanos - this.seenNanos >= limit / 2) {
+		if (nowNanos - this.confirmedNanos >= limit / 2) {
 			askCoordinator(limit / 2, nowNanos);
 		}
-		this.isLapsed = nowNanos - this.seenNanos >= limit && !waitsInRebalance();
+		this.isLapsed = nowNanos - this.confirmedNanos >= limit && !waitsInRebalance();
 	}
 
 	/** The longest poll after which the coordinator's answer is still read in time. */
-	public long nanosUntilLook(Duration longestSilence, long nowNanos) {
-		return Math.max(LOOK_NANOS, longestSilence.toNanos() / 2 - (nowNanos - this.seenNanos));
+	public long nanosUntilRefresh(Duration longestSilence, long nowNanos) {
+		return Math.max(MIN_REFRESH_NANOS, longestSilence.toNanos() / 2 - (nowNanos - this.confirmedNanos));
 	}
 
 	private void askCoordinator(long validNanos, long nowNanos) {
-		if (this.question == null && nowNanos - this.askedNanos >= Math.min(ASK_NANOS, validNanos / 4)) {
-			this.question = this.coordinator.get();
+		if (this.pendingRequest == null
+				&& nowNanos - this.askedNanos >= Math.min(REQUEST_INTERVAL_NANOS, validNanos / 4)) {
+			this.pendingRequest = this.coordinator.get();
 			this.askedNanos = nowNanos;
 		}
-		if (this.question != null && this.question.isDone()) {
+		if (this.pendingRequest != null && this.pendingRequest.isDone()) {
 			// A failed request confirms nothing, and the finding CUT_OFF follows.
-			GroupDescription answer = this.question.isCompletedExceptionally() ? null : this.question.join();
-			this.question = null;
+			GroupDescription answer = this.pendingRequest.isCompletedExceptionally() ? null
+					: this.pendingRequest.join();
+			this.pendingRequest = null;
 			// After a rebalance, the member needs a moment to learn of its end.
 			boolean hasJustEnded = answer != null && !answer.awaitsMembers() && waitsInRebalance()
 					&& isListedIn(answer);
@@ -161,7 +163,7 @@ public final class SessionWatch {
 	}
 
 	boolean isConfirmedAfter(long nanos) {
-		return (this.hasJoined && this.seenNanos - nanos > 0) || waitsInRebalance();
+		return (this.hasJoined && this.confirmedNanos - nanos > 0) || waitsInRebalance();
 	}
 
 }

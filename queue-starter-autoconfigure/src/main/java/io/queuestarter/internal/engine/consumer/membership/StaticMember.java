@@ -33,7 +33,7 @@ import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
  */
 final class StaticMember implements InvocationHandler {
 
-	private static final Duration PAUSE = Duration.ofSeconds(5);
+	private static final Duration REJOIN_DELAY = Duration.ofSeconds(5);
 
 	private final StaticMembers members;
 
@@ -81,7 +81,7 @@ final class StaticMember implements InvocationHandler {
 			}
 			case "subscribe" -> {
 				this.subscribe = method;
-				this.subscription = observed(args);
+				this.subscription = withJoinListener(args);
 				return pass(method, this.subscription);
 			}
 			case "wakeup" -> this.signal.raise();
@@ -103,7 +103,7 @@ final class StaticMember implements InvocationHandler {
 	}
 
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
-		if (this.refused && this.time.nanoTime() - this.refusedNanos >= PAUSE.toNanos()) {
+		if (this.refused && this.time.nanoTime() - this.refusedNanos >= REJOIN_DELAY.toNanos()) {
 			replace();
 		}
 		if (this.fenced || this.refused) {
@@ -136,7 +136,7 @@ final class StaticMember implements InvocationHandler {
 	}
 
 	/** Adds a listener that reports the first assignment, even an empty one. */
-	private @Nullable Object @Nullable [] observed(@Nullable Object @Nullable [] args) {
+	private @Nullable Object @Nullable [] withJoinListener(@Nullable Object @Nullable [] args) {
 		if (args == null) {
 			return null;
 		}

@@ -28,7 +28,7 @@ public final class StaticMembers {
 
 	private final String group;
 
-	private final java.util.function.Consumer<Throwable> stop;
+	private final java.util.function.Consumer<Throwable> stopQueue;
 
 	private final AtomicBoolean fenced = new AtomicBoolean();
 
@@ -37,11 +37,12 @@ public final class StaticMembers {
 
 	private final TimeSource time;
 
-	public StaticMembers(String queue, String group, java.util.function.Consumer<Throwable> stop, TimeSource time) {
+	public StaticMembers(String queue, String group, java.util.function.Consumer<Throwable> stopQueue,
+			TimeSource time) {
 		this.time = time;
 		this.queue = queue;
 		this.group = group;
-		this.stop = stop;
+		this.stopQueue = stopQueue;
 	}
 
 	/**
@@ -63,7 +64,7 @@ public final class StaticMembers {
 	/** Another instance replaced a member: stops the queue, once. */
 	void fenced(String instanceId, KafkaException error) {
 		if (this.fenced.compareAndSet(false, true)) {
-			this.stop
+			this.stopQueue
 				.accept(new QueueException("Another instance joined group '" + this.group + "' with group.instance.id '"
 						+ instanceId + "' of queue '" + this.queue + "'; give each instance its own id", error));
 		}
