@@ -295,7 +295,7 @@ public final class QueueConsumer {
 		this.pauses.apply();
 		long waitNanos = pollNanos(timeout.toNanos());
 		boolean waits = this.flowControl.isAllPaused();
-		ConsumerRecords<byte[], byte[]> records = this.revoker.owned(
+		ConsumerRecords<byte[], byte[]> records = this.revoker.withoutLostPartitions(
 				Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(waitNanos))));
 		if (waits && records.isEmpty()) {
 			awaitSignal(waitNanos);
@@ -352,7 +352,7 @@ public final class QueueConsumer {
 	private void checkOwnership() {
 		this.session.refresh(this.queue.longestSilence(), this.time.nanoTime());
 		this.pauses.cutOff(this.session.isLapsed() ? this.consumer.assignment() : Set.of());
-		this.rebalances.followPlacement(this.time.nanoTime());
+		this.rebalances.updateSidePartitions(this.time.nanoTime());
 	}
 
 	/**
@@ -362,7 +362,7 @@ public final class QueueConsumer {
 	 */
 	private void startAndCheckPartitions(long now) {
 		this.recreatedTopics.lookIfDue(this.intake.partitions(), now);
-		this.starter.beginAnew(this.recreatedTopics.outlived(this.intake.partitions()));
+		this.starter.restartFromBeginning(this.recreatedTopics.outlived(this.intake.partitions()));
 		this.rebalances.askAgainIfDue();
 		this.deniedTopics.askIfDue(now);
 		this.retentionLoss.checkPositionsIfDue(now);
@@ -378,7 +378,7 @@ public final class QueueConsumer {
 	private boolean choosePositions() {
 		boolean hasJumped = this.freshFirst.jumpIfDue(this.pauses.byContainer());
 		this.gapReader.pollGaps(this.pauses.byContainer());
-		this.starter.place();
+		this.starter.seekWhereRequired();
 		return hasJumped;
 	}
 

@@ -44,7 +44,7 @@ final class Drain {
 
 	private final List<OwnedPartition> partitions;
 
-	private final Duration limit;
+	private final Duration timeout;
 
 	private final TimeSource time;
 
@@ -52,18 +52,18 @@ final class Drain {
 
 	private final long startNanos;
 
-	Drain(String queue, List<OwnedPartition> partitions, Duration limit, TimeSource time, ConsumerSignal signal) {
+	Drain(String queue, List<OwnedPartition> partitions, Duration timeout, TimeSource time, ConsumerSignal signal) {
 		this.queue = queue;
 		this.partitions = partitions;
-		this.limit = limit;
+		this.timeout = timeout;
 		this.time = time;
 		this.signal = signal;
 		this.startNanos = time.nanoTime();
 		partitions.forEach((partition) -> partition.ranges().revoke());
-		int running = letGoIdle(true);
+		int running = releaseIdle(true);
 		if (running > 0) {
 			LOGGER.info("Draining {} of queue '{}': {} records in flight, timeout {}",
-					partitions.stream().map(OwnedPartition::id).toList(), queue, running, limit);
+					partitions.stream().map(OwnedPartition::id).toList(), queue, running, timeout);
 		}
 	}
 
@@ -76,7 +76,7 @@ final class Drain {
 	 * Returns true only in the last case.
 	 */
 	boolean awaitCallsOr(BooleanSupplier condition) {
-		while (letGoIdle(true) > 0 && elapsedNanos() < this.limit.toNanos()
+		while (releaseIdle(true) > 0 && elapsedNanos() < this.timeout.toNanos()
 				&& (elapsedNanos() < RESULT_NANOS || !calls().isEmpty())) {
 			if (condition.getAsBoolean()) {
 				return true;
@@ -95,7 +95,7 @@ final class Drain {
 		logCancelled(unfinished.size());
 		unfinished.forEach(Delivery::letGo);
 		afterCalls.run();
-		while (letGoIdle(false) > 0 && elapsedNanos() < this.limit.toNanos()) {
+		while (releaseIdle(false) > 0 && elapsedNanos() < this.timeout.toNanos()) {
 			this.signal.await(CHECK_NANOS);
 		}
 	}
@@ -105,7 +105,7 @@ final class Drain {
 	 * partitions moved, and cancels those that are left.
 	 */
 	void endKeptCalls(Handovers handovers) {
-		awaitResults(handovers, this.limit.toNanos());
+		awaitResults(handovers, this.timeout.toNanos());
 		if (handovers.owesResults()) {
 			logCancelled(handovers.cancel());
 			awaitResults(handovers, elapsedNanos() + LAST_NOTICE_NANOS);
@@ -121,7 +121,7 @@ final class Drain {
 	private void logCancelled(int records) {
 		if (records > 0) {
 			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", records,
-					this.queue, this.limit);
+					this.queue, this.timeout);
 		}
 	}
 
@@ -140,7 +140,7 @@ final class Drain {
 	 * Releases waiting records and returns the number in flight. A processed record
 	 * counts until the ledger has it, since the final commit is built from the ledger.
 	 */
-	private int letGoIdle(boolean awaitsResults) {
+	private int releaseIdle(boolean awaitsResults) {
 		int running = 0;
 		for (OwnedPartition partition : this.partitions) {
 			partition.ranges().forEachOutstanding((delivery) -> {

@@ -66,30 +66,30 @@ public final class PartitionRevoker {
 
 	private final ConsumerSignal signal;
 
-	private final RecreatedTopicDetector topics;
+	private final RecreatedTopicDetector recreatedTopics;
 
-	private final CrashSearch crashes;
+	private final CrashSearch crashSearch;
 
 	private final LastCommit lastCommit;
 
 	/** Revoked or lost, and not assigned since. */
-	private final Set<TopicPartition> givenUp = new HashSet<>();
+	private final Set<TopicPartition> noLongerOwned = new HashSet<>();
 
 	/** The drain with which the consumer has begun to leave its group, or null. */
 	private @Nullable Drain leaving;
 
 	public PartitionRevoker(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, ConsumerSignal signal,
-			RecreatedTopicDetector topics, CrashSearch crashes) {
+			RecreatedTopicDetector recreatedTopics, CrashSearch crashSearch) {
 		this.queue = queue;
 		this.time = time;
 		this.signal = signal;
-		this.topics = topics;
-		this.crashes = crashes;
+		this.recreatedTopics = recreatedTopics;
+		this.crashSearch = crashSearch;
 		this.lastCommit = new LastCommit(queue.id(), consumer, time);
 	}
 
-	void received(Collection<TopicPartition> partitions) {
-		partitions.forEach(this.givenUp::remove);
+	void assigned(Collection<TopicPartition> partitions) {
+		partitions.forEach(this.noLongerOwned::remove);
 	}
 
 	/**
@@ -97,14 +97,14 @@ public final class PartitionRevoker {
 	 * client reports a loss before it stops returning records of the partition. The next
 	 * owner fetches these records again.
 	 */
-	public ConsumerRecords<byte[], byte[]> owned(ConsumerRecords<byte[], byte[]> records) {
-		return Collections.disjoint(records.partitions(), this.givenUp) ? records
-				: Positions.without(this.givenUp, records);
+	public ConsumerRecords<byte[], byte[]> withoutLostPartitions(ConsumerRecords<byte[], byte[]> records) {
+		return Collections.disjoint(records.partitions(), this.noLongerOwned) ? records
+				: Positions.without(this.noLongerOwned, records);
 	}
 
 	/** Drains and commits all partitions before the consumer leaves its group. */
 	void leave(List<OwnedPartition> partitions, Runnable afterCalls) {
-		Drain drain = giveUp(partitions, true, afterCalls);
+		Drain drain = drainAndCommit(partitions, true, afterCalls);
 		// This is called twice, because the container unsubscribes and then closes. The
 		// timeout of the first drain still applies.
 		this.leaving = (this.leaving != null && partitions.isEmpty()) ? this.leaving : drain;
@@ -126,21 +126,21 @@ public final class PartitionRevoker {
 	 * @param all the revoked partitions, including those that were never started
 	 */
 	void revoked(List<OwnedPartition> partitions, Collection<TopicPartition> all, Runnable afterCalls) {
-		giveUp(partitions, false, afterCalls);
+		drainAndCommit(partitions, false, afterCalls);
 		this.lastCommit.revoked(all);
-		this.givenUp.addAll(all);
+		this.noLongerOwned.addAll(all);
 	}
 
 	/** Drops partitions that another member may already own. */
 	void lost(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
-		partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
+		partitions.forEach((partition) -> this.crashSearch.end(partition.ranges()));
 		awaitCopies(partitions);
 		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::letGo));
 		partitions.forEach((partition) -> partition.ranges().advance());
-		partitions.forEach(
-				(partition) -> this.queue.memory().rememberLost(partition, this.topics.identityOf(partition.id())));
+		partitions.forEach((partition) -> this.queue.memory()
+			.rememberLost(partition, this.recreatedTopics.identityOf(partition.id())));
 		this.lastCommit.lost(all);
-		this.givenUp.addAll(all);
+		this.noLongerOwned.addAll(all);
 		if (!partitions.isEmpty()) {
 			LOGGER.warn("Queue '{}' lost {}; their records in flight run again", this.queue.id(), all);
 		}
@@ -173,13 +173,13 @@ public final class PartitionRevoker {
 	 * otherwise awaited.
 	 * @param afterCalls runs before the commit, and may still acknowledge records
 	 */
-	private Drain giveUp(List<OwnedPartition> partitions, boolean isLeaving, Runnable afterCalls) {
+	private Drain drainAndCommit(List<OwnedPartition> partitions, boolean isLeaving, Runnable afterCalls) {
 		Drain drain = new Drain(this.queue.id(), partitions,
 				isLeaving ? this.queue.drainTimeout() : this.queue.rebalanceTimeout(), this.time, this.signal);
 		KeptCalls kept = drain.awaitCallsOr(() -> drain.elapsedNanos() >= QUICK_NANOS)
 				? announce(partitions, drain.calls(), isLeaving) : null;
 		boolean keepsCalls = drain.awaitCallsOr(() -> kept != null && kept.isAnnounced());
-		partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
+		partitions.forEach((partition) -> this.crashSearch.end(partition.ranges()));
 		if (keepsCalls) {
 			afterCalls.run();
 		}
@@ -213,29 +213,29 @@ public final class PartitionRevoker {
 		Handovers handovers = this.queue.handovers();
 		boolean isPossible = this.queue.mayKeepCalls()
 				&& unfinished.stream().anyMatch((delivery) -> delivery.state() == DeliveryState.IN_FLIGHT)
-				&& partitions.stream().allMatch(this::mayMoveEarly);
+				&& partitions.stream().allMatch(this::allowsHandover);
 		KeptCalls kept = (handovers != null && isPossible)
-				? handovers.announce(unfinished, this.topics::identityOf, isLeaving) : null;
+				? handovers.announce(unfinished, this.recreatedTopics::identityOf, isLeaving) : null;
 		if (kept != null) {
-			this.crashes.keepSuspectsFrom(kept);
+			this.crashSearch.keepSuspectsFrom(kept);
 		}
 		return kept;
 	}
 
-	private boolean mayMoveEarly(OwnedPartition partition) {
-		return partition.ranges().sum(PartitionRange::outstanding) == 0
-				|| (this.topics.isPresent(partition) && !this.topics.identityOf(partition.id()).isEmpty()
-						&& !partition.ranges().isTruncated() && this.crashes.mayEndEarly(partition.ranges()));
+	private boolean allowsHandover(OwnedPartition partition) {
+		return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.recreatedTopics.isPresent(partition)
+				&& !this.recreatedTopics.identityOf(partition.id()).isEmpty() && !partition.ranges().isTruncated()
+				&& this.crashSearch.mayEndEarly(partition.ranges()));
 	}
 
 	/** Returns whether the broker has accepted the commit. */
 	private boolean commit(List<OwnedPartition> partitions, @Nullable KeptCalls kept, boolean isLeaving) {
 		partitions.forEach((partition) -> partition.ranges().advance());
 		partitions.forEach((partition) -> markCalls(partition, kept));
-		this.topics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
-		this.topics.stamp(partitions);
+		this.recreatedTopics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
+		this.recreatedTopics.stamp(partitions);
 		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
-		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
+		changes.keySet().removeIf((partition) -> !this.recreatedTopics.isPresent(partition));
 		Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
 		// Remember the progress before the commit, because some partitions may be
 		// assigned again during it.

@@ -49,7 +49,7 @@ public final class PartitionStarter {
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
 	/** Maximum wait if no response is expected, as for a partition without a leader. */
-	private static final Duration BRIEF = Duration.ofMillis(20);
+	private static final Duration SHORT_TIMEOUT = Duration.ofMillis(20);
 
 	/** Time between two requests. */
 	public static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -62,9 +62,9 @@ public final class PartitionStarter {
 
 	private final Intake intake;
 
-	private final RecreatedTopicDetector topics;
+	private final RecreatedTopicDetector recreatedTopics;
 
-	private final CrashSearch crashes;
+	private final CrashSearch crashSearch;
 
 	private final OffsetReset reset;
 
@@ -75,20 +75,20 @@ public final class PartitionStarter {
 	private final Set<TopicPartition> waiting = new HashSet<>();
 
 	/** Partitions whose first position must be committed, even without a record. */
-	private final Set<TopicPartition> unplaced = new HashSet<>();
+	private final Set<TopicPartition> awaitingFirstPosition = new HashSet<>();
 
 	private long askedNanos;
 
 	public PartitionStarter(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
-			RecreatedTopicDetector topics, CrashSearch crashes, OffsetReset reset) {
+			RecreatedTopicDetector recreatedTopics, CrashSearch crashSearch, OffsetReset reset) {
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
 		this.intake = intake;
-		this.topics = topics;
-		this.crashes = crashes;
+		this.recreatedTopics = recreatedTopics;
+		this.crashSearch = crashSearch;
 		this.reset = reset;
-		this.stored = new StoredProgress(queue, consumer, topics, reset);
+		this.stored = new StoredProgress(queue, consumer, recreatedTopics, reset);
 		this.sideReset = new SideTopicReset(queue, consumer);
 	}
 
@@ -102,7 +102,7 @@ public final class PartitionStarter {
 	 * That happens only with an explicit {@code auto.offset.reset=latest}.
 	 */
 	public boolean awaitsFirstCommit() {
-		return this.sideReset.awaitsFirstCommit(this.intake, this.topics::isPresent);
+		return this.sideReset.awaitsFirstCommit(this.intake, this.recreatedTopics::isPresent);
 	}
 
 	/**
@@ -119,12 +119,12 @@ public final class PartitionStarter {
 			.toList();
 		boolean hasBegun = !others.isEmpty() && begin(others);
 		// The request also makes Kafka's client search for a leader.
-		return (!leaderless.isEmpty() && begin(leaderless, BRIEF)) || hasBegun;
+		return (!leaderless.isEmpty() && begin(leaderless, SHORT_TIMEOUT)) || hasBegun;
 	}
 
 	private boolean hasNoLeader(TopicPartition partition) {
 		try {
-			return this.consumer.partitionsFor(partition.topic(), BRIEF)
+			return this.consumer.partitionsFor(partition.topic(), SHORT_TIMEOUT)
 				.stream()
 				.anyMatch((info) -> info.partition() == partition.partition()
 						&& (info.leader() == null || info.leader().isEmpty()));
@@ -144,15 +144,15 @@ public final class PartitionStarter {
 	}
 
 	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
-		Map<TopicPartition, OffsetAndMetadata> committed = ask(partitions);
+		Map<TopicPartition, OffsetAndMetadata> committed = readCommits(partitions);
 		Map<TopicPartition, Progress> progress = (committed != null)
-				? answer(partitions, () -> this.stored.read(committed, leaderTimeout)) : null;
+				? requestOrPause(partitions, () -> this.stored.read(committed, leaderTimeout)) : null;
 		if (committed == null || progress == null) {
 			return false;
 		}
 		forget(partitions);
 		this.queue.startsFrom(partitions, committed);
-		Set<TopicPartition> fromBeginning = this.topics.assigned(partitions, committed);
+		Set<TopicPartition> fromBeginning = this.recreatedTopics.assigned(partitions, committed);
 		long restored = 0;
 		for (TopicPartition partition : partitions) {
 			OffsetAndMetadata commit = committed.get(partition);
@@ -176,8 +176,8 @@ public final class PartitionStarter {
 	private void setPosition(OwnedPartition partition, Progress progress, @Nullable OffsetAndMetadata commit,
 			boolean isNew) {
 		TopicPartition id = partition.id();
-		boolean isOwn = !partition.role().allowsSkipping();
-		if (commit != null && isOwn) {
+		boolean holdsCopies = !partition.role().allowsSkipping();
+		if (commit != null && holdsCopies) {
 			// The consumer of side and schedule partitions is no member of the group, so
 			// it does not start at the commit by itself.
 			this.consumer.seek(id, commit);
@@ -190,21 +190,21 @@ public final class PartitionStarter {
 		else if (commit == null) {
 			// Regardless of auto.offset.reset, no record may be skipped in new partitions
 			// or in topics that only the queue writes.
-			if (isNew || isOwn || this.reset.isLatest()) {
-				seek(id, isNew || isOwn);
+			if (isNew || holdsCopies || this.reset.isLatest()) {
+				seek(id, isNew || holdsCopies);
 			}
 			if (this.reset.isLatest()) {
-				this.unplaced.add(id);
+				this.awaitingFirstPosition.add(id);
 			}
 		}
 	}
 
 	/** Reads partitions of a recreated topic from their beginning. */
-	public void beginAnew(Collection<TopicPartition> partitions) {
+	public void restartFromBeginning(Collection<TopicPartition> partitions) {
 		for (TopicPartition partition : partitions) {
 			restart(partition);
 			seek(partition, true);
-			this.unplaced.add(partition);
+			this.awaitingFirstPosition.add(partition);
 		}
 	}
 
@@ -213,7 +213,7 @@ public final class PartitionStarter {
 	 * owner would start at the end again, and skip the records sent in between.
 	 */
 	public void notePositions(Positions positions) {
-		this.unplaced.removeIf((id) -> {
+		this.awaitingFirstPosition.removeIf((id) -> {
 			OwnedPartition partition = this.intake.partition(id);
 			if (partition == null || partition.reader().expectedPosition() >= 0) {
 				return true;
@@ -230,7 +230,7 @@ public final class PartitionStarter {
 	 * Carries out the seeks that partitions are waiting for, for example to continue
 	 * after a gap.
 	 */
-	public void place() {
+	public void seekWhereRequired() {
 		this.intake.awaitingSeek().removeIf((partition) -> {
 			try {
 				this.intake.requirePartition(partition).reader().seekToNext(this.consumer);
@@ -265,14 +265,15 @@ public final class PartitionStarter {
 		boolean mayHaveGaps = this.queue.mayHaveGaps(partition.topic());
 		OwnedPartition owned = this.intake.begin(partition,
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
-				this.topics.lifeOf(partition));
+				this.recreatedTopics.lifeOf(partition));
 		HandoverMark handover = HandoverMark.in(progress.mark());
 		Handovers handovers = this.queue.handovers();
 		if (handover != null && handovers != null) {
 			owned.ranges()
-				.setAwaitedCalls(handovers.await(handover, this.topics.identityOf(partition), partition.partition()));
+				.setAwaitedCalls(
+						handovers.await(handover, this.recreatedTopics.identityOf(partition), partition.partition()));
 		}
-		this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
+		this.crashSearch.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
 				this.time.nanoTime());
 		owned.ranges().all().forEach((range) -> range.queues().pause(this.queue.isPaused(partition)));
 		if (!owned.reader().isPositioned()) {
@@ -317,14 +318,14 @@ public final class PartitionStarter {
 	 * @return committed offsets, null for partitions without one; or null without a
 	 * response
 	 */
-	private @Nullable Map<TopicPartition, OffsetAndMetadata> ask(Collection<TopicPartition> partitions) {
-		return answer(partitions, () -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
+	private @Nullable Map<TopicPartition, OffsetAndMetadata> readCommits(Collection<TopicPartition> partitions) {
+		return requestOrPause(partitions, () -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
 	}
 
 	/** Stops waiting for partitions that were started, revoked or lost. */
 	void forget(Collection<TopicPartition> partitions) {
 		partitions.forEach(this.waiting::remove);
-		partitions.forEach(this.unplaced::remove);
+		partitions.forEach(this.awaitingFirstPosition::remove);
 	}
 
 	/**
@@ -332,12 +333,12 @@ public final class PartitionStarter {
 	 * next try, and the result is null. After a wakeup, the request is repeated, and the
 	 * wakeup is raised again for the enclosing poll.
 	 */
-	private <T> @Nullable T answer(Collection<TopicPartition> partitions, Supplier<T> question) {
+	private <T> @Nullable T requestOrPause(Collection<TopicPartition> partitions, Supplier<T> request) {
 		boolean woken = false;
 		try {
 			while (true) {
 				try {
-					return question.get();
+					return request.get();
 				}
 				catch (WakeupException ex) {
 					woken = true;

@@ -27,18 +27,18 @@ public final class PausedPartitions {
 
 	private final PartitionStarter starter;
 
-	private final SidePartitions side;
+	private final SidePartitions sidePartitions;
 
 	/** Partitions that another instance may own by now. */
 	private Set<TopicPartition> cutOff = Set.of();
 
 	public PausedPartitions(ConsumerHost queue, FetchPauses pauses, Intake intake, PartitionStarter starter,
-			SidePartitions side) {
+			SidePartitions sidePartitions) {
 		this.queue = queue;
 		this.pauses = pauses;
 		this.intake = intake;
 		this.starter = starter;
-		this.side = side;
+		this.sidePartitions = sidePartitions;
 	}
 
 	/** Partitions that must not be fetched now. */
@@ -46,21 +46,21 @@ public final class PausedPartitions {
 		Set<TopicPartition> paused = new HashSet<>(this.intake.flowControl().paused());
 		paused.addAll(this.starter.waiting());
 		paused.addAll(this.intake.awaitingSeek());
-		paused.addAll(this.side.pausedWith(this.pauses.byContainer()));
+		paused.addAll(this.sidePartitions.pausedWith(this.pauses.byContainer()));
 		return paused;
 	}
 
 	public void apply() {
 		this.pauses.apply(paused());
-		tellContainerPauses();
+		reportContainerPauses();
 	}
 
 	/**
 	 * Reports the container's pauses to the queue, because records that were polled
 	 * already must wait, too.
 	 */
-	private void tellContainerPauses() {
-		this.pauses.notifyIfChanged(this.side::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
+	private void reportContainerPauses() {
+		this.pauses.notifyIfChanged(this.sidePartitions::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
 	}
 
 	/**
@@ -97,7 +97,7 @@ public final class PausedPartitions {
 	/** Ends the container's pauses of partitions that are no longer assigned. */
 	public void forget(Collection<TopicPartition> partitions) {
 		this.pauses.remove(partitions);
-		tellContainerPauses();
+		reportContainerPauses();
 	}
 
 }

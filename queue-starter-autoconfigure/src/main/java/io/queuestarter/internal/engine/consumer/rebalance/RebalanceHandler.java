@@ -31,7 +31,7 @@ public final class RebalanceHandler {
 
 	private final Intake intake;
 
-	private final SidePartitions side;
+	private final SidePartitions sidePartitions;
 
 	private final PartitionStarter starter;
 
@@ -42,12 +42,12 @@ public final class RebalanceHandler {
 	/** Refreshes the snapshots that operators see. */
 	private final Runnable snapshot;
 
-	public RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake, SidePartitions side,
+	public RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake, SidePartitions sidePartitions,
 			PartitionStarter starter, PartitionRevoker revoker, PausedPartitions pauses, Runnable snapshot) {
 		this.queue = queue;
 		this.consumer = consumer;
 		this.intake = intake;
-		this.side = side;
+		this.sidePartitions = sidePartitions;
 		this.starter = starter;
 		this.revoker = revoker;
 		this.pauses = pauses;
@@ -58,37 +58,37 @@ public final class RebalanceHandler {
 	 * Starts and ends side and schedule partitions, if those that this consumer should
 	 * read have changed.
 	 */
-	public void followPlacement(long nowNanos) {
-		this.side.follow(this::revoked, this::begin, nowNanos);
+	public void updateSidePartitions(long nowNanos) {
+		this.sidePartitions.applyPlacement(this::revoked, this::begin, nowNanos);
 	}
 
 	/** Begins partitions whose committed offsets could not be read so far. */
 	public void askAgainIfDue() {
 		if (this.starter.askAgainIfDue()) {
-			regrouped();
+			assignmentChanged();
 		}
 	}
 
 	public void assigned(Collection<TopicPartition> partitions) {
-		List<TopicPartition> orphans = this.side.among(partitions);
+		List<TopicPartition> orphans = this.sidePartitions.sidePartitionsAmong(partitions);
 		// The group itself assigns side partitions whose source topic is missing. The
 		// second consumer must stop reading them first.
 		if (!orphans.isEmpty()) {
 			revoked(orphans);
 		}
 		this.queue.assigned(partitions, this.consumer.subscription(), this::partitionsOf);
-		this.side.assigned(partitions);
+		this.sidePartitions.assigned(partitions);
 		begin(partitions);
 	}
 
 	private void begin(Collection<TopicPartition> partitions) {
-		this.revoker.received(partitions);
+		this.revoker.assigned(partitions);
 		if (!partitions.isEmpty() && this.starter.begin(partitions)) {
-			regrouped();
+			assignmentChanged();
 		}
 	}
 
-	private void regrouped() {
+	private void assignmentChanged() {
 		this.snapshot.run();
 		this.queue.assignmentChanged();
 	}
@@ -136,7 +136,7 @@ public final class RebalanceHandler {
 	 * throw
 	 */
 	public void revoked(Collection<TopicPartition> revoked, Runnable afterCalls) {
-		List<TopicPartition> partitions = this.side.with(OrderedCopy.of(revoked));
+		List<TopicPartition> partitions = this.sidePartitions.withSidePartitions(OrderedCopy.of(revoked));
 		try {
 			this.revoker.revoked(close(partitions), partitions, afterCalls);
 		}
@@ -147,7 +147,7 @@ public final class RebalanceHandler {
 
 	/** Drops partitions that another member may already own. */
 	public void lost(Collection<TopicPartition> lost) {
-		List<TopicPartition> partitions = this.side.with(OrderedCopy.of(lost));
+		List<TopicPartition> partitions = this.sidePartitions.withSidePartitions(OrderedCopy.of(lost));
 		this.revoker.lost(close(partitions), partitions);
 		ended(partitions);
 	}
@@ -174,10 +174,10 @@ public final class RebalanceHandler {
 	}
 
 	private void ended(Collection<TopicPartition> partitions) {
-		this.side.ended(partitions);
+		this.sidePartitions.ended(partitions);
 		this.starter.forget(partitions);
 		this.pauses.forget(partitions);
-		regrouped();
+		assignmentChanged();
 	}
 
 }

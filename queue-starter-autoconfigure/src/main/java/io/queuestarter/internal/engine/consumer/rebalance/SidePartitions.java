@@ -27,7 +27,7 @@ import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
  */
 public final class SidePartitions {
 
-	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+	private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	private final ConsumerHost queue;
 
@@ -37,12 +37,12 @@ public final class SidePartitions {
 	private final Set<TopicPartition> sources = new HashSet<>();
 
 	/** For each side or schedule partition that is read, its source partition. */
-	private final Map<TopicPartition, TopicPartition> read = new HashMap<>();
+	private final Map<TopicPartition, TopicPartition> sourceByPartition = new HashMap<>();
 
 	/**
 	 * The placement that was applied last, or null if the assignment has changed since.
 	 */
-	private @Nullable Map<TopicPartition, TopicPartition> followed;
+	private @Nullable Map<TopicPartition, TopicPartition> appliedPlacement;
 
 	private boolean hasFailed;
 
@@ -55,18 +55,18 @@ public final class SidePartitions {
 
 	void assigned(Collection<TopicPartition> partitions) {
 		this.sources.addAll(partitions);
-		this.followed = null;
+		this.appliedPlacement = null;
 	}
 
 	/** Returns those of the given partitions that the second consumer reads. */
-	List<TopicPartition> among(Collection<TopicPartition> partitions) {
-		return partitions.stream().filter(this.read::containsKey).toList();
+	List<TopicPartition> sidePartitionsAmong(Collection<TopicPartition> partitions) {
+		return partitions.stream().filter(this.sourceByPartition::containsKey).toList();
 	}
 
 	/** Returns the given partitions together with their side and schedule partitions. */
-	List<TopicPartition> with(Collection<TopicPartition> partitions) {
+	List<TopicPartition> withSidePartitions(Collection<TopicPartition> partitions) {
 		List<TopicPartition> all = new ArrayList<>(partitions);
-		this.read.forEach((partition, source) -> {
+		this.sourceByPartition.forEach((partition, source) -> {
 			if (partitions.contains(source)) {
 				all.add(partition);
 			}
@@ -83,7 +83,7 @@ public final class SidePartitions {
 		if (paused.isEmpty()) {
 			return List.of();
 		}
-		List<TopicPartition> all = with(paused);
+		List<TopicPartition> all = withSidePartitions(paused);
 		if (!paused.containsAll(this.sources)) {
 			all.removeIf((partition) -> this.queue.sideTopics().keepsTime(partition.topic()));
 		}
@@ -93,16 +93,16 @@ public final class SidePartitions {
 	/** Forgets source, side or schedule partitions that were revoked or lost. */
 	void ended(Collection<TopicPartition> partitions) {
 		partitions.forEach(this.sources::remove);
-		this.followed = null;
-		if (this.read.keySet().removeAll(OrderedCopy.of(partitions))) {
-			this.consumer.assignToReader(this.read.keySet());
+		this.appliedPlacement = null;
+		if (this.sourceByPartition.keySet().removeAll(OrderedCopy.of(partitions))) {
+			this.consumer.assignToReader(this.sourceByPartition.keySet());
 		}
 	}
 
 	/** Forgets all partitions, because the consumer leaves its group. */
 	public void endAll() {
 		this.sources.clear();
-		ended(List.copyOf(this.read.keySet()));
+		ended(List.copyOf(this.sourceByPartition.keySet()));
 	}
 
 	/**
@@ -110,26 +110,32 @@ public final class SidePartitions {
 	 * @param stop drains and commits partitions, and calls {@link #ended}
 	 * @param start starts partitions from their commits
 	 */
-	void follow(Consumer<List<TopicPartition>> stop, Consumer<List<TopicPartition>> start, long nowNanos) {
-		Map<TopicPartition, TopicPartition> places = this.queue.sideTopics().places();
-		if (places.equals(this.followed)) {
+	void applyPlacement(Consumer<List<TopicPartition>> stop, Consumer<List<TopicPartition>> start, long nowNanos) {
+		Map<TopicPartition, TopicPartition> placement = this.queue.sideTopics().places();
+		if (placement.equals(this.appliedPlacement)) {
 			return;
 		}
-		Map<TopicPartition, TopicPartition> wanted = new HashMap<>(places);
+		Map<TopicPartition, TopicPartition> wanted = new HashMap<>(placement);
 		wanted.values().retainAll(this.sources);
 		// If a source topic is missing, the group assigns its side and schedule
 		// partitions, and the main consumer reads them.
 		wanted.keySet().removeAll(this.sources);
-		List<TopicPartition> gone = this.read.keySet().stream().filter((old) -> !wanted.containsKey(old)).toList();
+		List<TopicPartition> gone = this.sourceByPartition.keySet()
+			.stream()
+			.filter((old) -> !wanted.containsKey(old))
+			.toList();
 		if (!gone.isEmpty()) {
 			stop.accept(gone);
 		}
-		List<TopicPartition> added = wanted.keySet().stream().filter((next) -> !this.read.containsKey(next)).toList();
+		List<TopicPartition> added = wanted.keySet()
+			.stream()
+			.filter((next) -> !this.sourceByPartition.containsKey(next))
+			.toList();
 		if (!added.isEmpty() && !open(wanted.keySet(), nowNanos)) {
 			return;
 		}
-		this.read.putAll(wanted);
-		this.followed = places;
+		this.sourceByPartition.putAll(wanted);
+		this.appliedPlacement = placement;
 		if (!added.isEmpty()) {
 			start.accept(added);
 		}
@@ -140,7 +146,7 @@ public final class SidePartitions {
 	 * created, so that the source partitions continue without it.
 	 */
 	private boolean open(Set<TopicPartition> partitions, long nowNanos) {
-		if (this.hasFailed && nowNanos - this.failedNanos < PAUSE_NANOS) {
+		if (this.hasFailed && nowNanos - this.failedNanos < RETRY_NANOS) {
 			return false;
 		}
 		KafkaException failure = null;

@@ -29,10 +29,11 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  *
  * @param queue the queue
  * @param consumer asks for the ends of the logs
- * @param topics knows whether a commit belongs to its topic
+ * @param recreatedTopics knows whether a commit belongs to its topic
  * @param reset where a partition starts whose commit lies beyond its end
  */
-record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopicDetector topics, OffsetReset reset) {
+record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopicDetector recreatedTopics,
+		OffsetReset reset) {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(StoredProgress.class);
 
@@ -44,35 +45,36 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 * @throws KafkaException without a response
 	 */
 	Map<TopicPartition, Progress> read(Map<TopicPartition, OffsetAndMetadata> committed, Duration leaderTimeout) {
-		Set<TopicPartition> copied = this.topics.copied(committed);
+		Set<TopicPartition> copied = this.recreatedTopics.copied(committed);
 		Map<TopicPartition, Progress> progress = new HashMap<>();
-		Set<TopicPartition> ahead = new HashSet<>();
+		Set<TopicPartition> needingLogEnd = new HashSet<>();
 		Set<TopicPartition> mayStartAtEnd = new HashSet<>();
 		committed.forEach((partition, offset) -> {
-			Progress told = (offset != null) ? read(partition, offset, copied.contains(partition)) : Progress.UNKNOWN;
-			progress.put(partition, told);
+			Progress stored = (offset != null) ? read(partition, offset, copied.contains(partition)) : Progress.UNKNOWN;
+			progress.put(partition, stored);
 			if (offset != null && !copied.contains(partition) && mayStartAtEnd(partition, offset)) {
 				mayStartAtEnd.add(partition);
 			}
-			if (!told.above().settled().isEmpty() || mayStartAtEnd.contains(partition)) {
-				ahead.add(partition);
+			if (!stored.above().settled().isEmpty() || mayStartAtEnd.contains(partition)) {
+				needingLogEnd.add(partition);
 			}
 		});
-		Map<TopicPartition, Long> ends = ahead.isEmpty() ? Map.of() : this.consumer.endOffsets(ahead, leaderTimeout);
-		ends.forEach((partition, end) -> progress.computeIfPresent(partition, (key, told) -> {
-			if (end < told.watermark() && mayStartAtEnd.contains(partition)) {
+		Map<TopicPartition, Long> ends = needingLogEnd.isEmpty() ? Map.of()
+				: this.consumer.endOffsets(needingLogEnd, leaderTimeout);
+		ends.forEach((partition, end) -> progress.computeIfPresent(partition, (key, stored) -> {
+			if (end < stored.watermark() && mayStartAtEnd.contains(partition)) {
 				LOGGER.warn(
 						"The commit {} of '{}' lies beyond the end of its log. Queue '{}' continues at that end, {}, because auto.offset.reset is 'latest'; earlier records do not run",
-						told.watermark(), partition, this.queue.id(), end);
-				return told.below(end);
+						stored.watermark(), partition, this.queue.id(), end);
+				return stored.below(end);
 			}
-			AckedSet known = told.above().below(Math.max(end, told.watermark()));
-			if (!known.settled().equals(told.above().settled())) {
+			AckedSet known = stored.above().below(Math.max(end, stored.watermark()));
+			if (!known.settled().equals(stored.above().settled())) {
 				LOGGER.warn(
 						"Commit metadata of '{}' lists offsets beyond the log end {}; their records will be processed",
 						partition, end);
 			}
-			return new Progress(told.watermark(), known, told.leaderEpoch(), told.mark());
+			return new Progress(stored.watermark(), known, stored.leaderEpoch(), stored.mark());
 		}));
 		return progress;
 	}
@@ -83,7 +85,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 * point of a truncation itself.
 	 */
 	private boolean mayStartAtEnd(TopicPartition partition, OffsetAndMetadata commit) {
-		return this.reset.isLatest() && commit.leaderEpoch().isEmpty() && this.topics.lifeOf(partition) == 0
+		return this.reset.isLatest() && commit.leaderEpoch().isEmpty() && this.recreatedTopics.lifeOf(partition) == 0
 				&& this.queue.sideTopics().role(partition.topic()).allowsSkipping();
 	}
 
@@ -114,7 +116,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 */
 	Progress recallUncommitted(TopicPartition partition) {
 		PartitionMemory.Uncommitted known = this.queue.memory().takeUncommitted(partition);
-		return (known != null && this.topics.isStill(partition, known.topicId(), known.incarnation()))
+		return (known != null && this.recreatedTopics.isStill(partition, known.topicId(), known.incarnation()))
 				? known.progress() : Progress.UNKNOWN;
 	}
 
