@@ -30,10 +30,11 @@ public record BacklogFigures(long backlog, @Nullable Double secondsLeft, double 
 		double perSecond = 0;
 		Instant oldest = now;
 		for (PartitionView view : views) {
-			Backlog old = view.old();
-			records += old.records();
-			perSecond += old.perSecond();
-			oldest = (old.newSince() != null && old.newSince().isBefore(oldest)) ? old.newSince() : oldest;
+			Backlog partitionBacklog = view.old();
+			records += partitionBacklog.records();
+			perSecond += partitionBacklog.perSecond();
+			oldest = (partitionBacklog.newSince() != null && partitionBacklog.newSince().isBefore(oldest))
+					? partitionBacklog.newSince() : oldest;
 		}
 		Double left = (perSecond > 0) ? Double.valueOf(Math.ceil(records / perSecond)) : null;
 		return new BacklogFigures(records, (records > 0) ? left : NONE.secondsLeft,

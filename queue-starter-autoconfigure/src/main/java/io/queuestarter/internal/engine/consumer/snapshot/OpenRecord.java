@@ -49,7 +49,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 
 	/** Describes a record; null if it was just settled. */
 	static @Nullable OpenRecord of(Delivery delivery, TimeSource time) {
-		ConsumerRecord<byte[], byte[]> record = delivery.isDropped() ? outline(delivery) : delivery.record();
+		ConsumerRecord<byte[], byte[]> record = delivery.isDropped() ? withoutContent(delivery) : delivery.record();
 		if (record == null) {
 			return null;
 		}
@@ -66,7 +66,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 	}
 
 	/** Stands in for a waiting record whose content was dropped to save memory. */
-	private static ConsumerRecord<byte[], byte[]> outline(Delivery delivery) {
+	private static ConsumerRecord<byte[], byte[]> withoutContent(Delivery delivery) {
 		TopicPartition partition = delivery.range().partition();
 		return new ConsumerRecord<>(partition.topic(), partition.partition(), delivery.offset(), delivery.timestamp(),
 				TimestampType.CREATE_TIME, -1, -1, null, null, new RecordHeaders(), Optional.empty());

@@ -27,7 +27,7 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  */
 public final class OpenRecords {
 
-	private static final int MOST_CELLS = 200;
+	private static final int MAX_CELLS = 200;
 
 	private final PartitionRanges ranges;
 
@@ -84,12 +84,12 @@ public final class OpenRecords {
 	 * The unsettled records with the lowest offsets, in order. They hold the watermark,
 	 * or will do so next.
 	 */
-	public List<OpenRecord> first(int most) {
+	public List<OpenRecord> first(int maxRecords) {
 		List<Delivery> first = new ArrayList<>();
-		this.ranges.all().forEach((range) -> range.ledger().forEachOutstanding(most, first::add));
+		this.ranges.all().forEach((range) -> range.ledger().forEachOutstanding(maxRecords, first::add));
 		return first.stream()
 			.sorted(Comparator.comparingLong(Delivery::offset))
-			.limit(most)
+			.limit(maxRecords)
 			.map((delivery) -> OpenRecord.of(delivery, this.time))
 			.filter(Objects::nonNull)
 			.toList();
@@ -123,7 +123,7 @@ public final class OpenRecords {
 	 * most 200 cells for display. With 1,000 offsets, each cell stands for five.
 	 */
 	public List<Cell> cells(long from, long end) {
-		int number = (int) Math.min(Math.max(0, end - from), MOST_CELLS);
+		int number = (int) Math.min(Math.max(0, end - from), MAX_CELLS);
 		Cell[] cells = new Cell[number];
 		Arrays.fill(cells, Cell.FINISHED);
 		OffsetRanges gaps = this.unread.between(from, end);

@@ -78,7 +78,7 @@ public final class PartitionViews {
 	 * Consumer thread only; when each watermark last waited for a reason that is no
 	 * fault, such as a pause. Only the time since then counts as stuck.
 	 */
-	private final Map<OwnedPartition, Instant> excused = new WeakHashMap<>();
+	private final Map<OwnedPartition, Instant> lastWithoutFault = new WeakHashMap<>();
 
 	public PartitionViews(Consumer<?, ?> consumer, Intake intake, CommitSchedule commits, FreshFirst freshFirst,
 			ConsumerHost queue, TimeSource time) {
@@ -117,11 +117,11 @@ public final class PartitionViews {
 
 	private PartitionView view(OwnedPartition partition) {
 		PartitionRanges ranges = partition.ranges();
-		RangeReader reading = partition.reader();
+		RangeReader reader = partition.reader();
 		LogBounds log = this.queue.logBounds(partition.id()).withEndAtLeast(fetchedEnd(partition.id()));
 		// Without a record so far, the ledger has no watermark.
 		long next = (ranges.watermark() >= 0) ? ranges.watermark() : position(partition.id());
-		long delay = reading.nanosUntilDue(this.time);
+		long delay = reader.nanosUntilDue(this.time);
 		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
 		boolean isBehind = tracked > 0 || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), ranges.isTruncated(),
@@ -129,21 +129,21 @@ public final class PartitionViews {
 		OpenRecord head = headOf(ranges.first());
 		boolean isPaused = isPaused(partition);
 		boolean isHeld = ranges.last().queues().isPaused();
-		boolean isNext = partition.gapReader() == null || partition.gapReader().range() == ranges.first();
+		boolean readsOldestRange = partition.gapReader() == null || partition.gapReader().range() == ranges.first();
 		// It is no fault either if the oldest gap waits while another gap is read.
-		if (!StallReason.of(head, isPaused || !isNext, isHeld).isFault()) {
-			this.excused.put(partition, this.time.now());
+		if (!StallReason.of(head, isPaused || !readsOldestRange, isHeld).isFault()) {
+			this.lastWithoutFault.put(partition, this.time.now());
 		}
-		Instant waitsSince = (isHeld || !reading.usesQueueBuffer()) ? null
+		Instant waitsSince = (isHeld || !reader.usesQueueBuffer()) ? null
 				: waitsSince(partition, isBehind && delay == 0);
 		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
 				(int) ranges.sum((range) -> range.scheduled().get()), isPaused, commit, ranges.watermark(),
-				partition.unmovedSince(isBehind, this.time.now()), reading.ledger().next(), log,
+				partition.unmovedSince(isBehind, this.time.now()), reader.ledger().next(), log,
 				(int) Math.min(ranges.sum((range) -> range.window().size()), Integer.MAX_VALUE), tracked,
 				(int) ranges.sum((range) -> range.ledger().settled()), (int) ranges.sum(PartitionRange::outstanding),
-				outstandingByLane(ranges), head, waitsSince, delayedUntil(reading, delay), isHeld,
-				this.excused.getOrDefault(partition, Instant.EPOCH), this.freshFirst.view(partition, waitsSince),
-				reading.ledger().restoredAhead(log.start(), log.end()));
+				outstandingByLane(ranges), head, waitsSince, delayedUntil(reader, delay), isHeld,
+				this.lastWithoutFault.getOrDefault(partition, Instant.EPOCH),
+				this.freshFirst.view(partition, waitsSince), reader.ledger().restoredAhead(log.start(), log.end()));
 	}
 
 	private boolean isPaused(OwnedPartition partition) {
@@ -172,7 +172,7 @@ public final class PartitionViews {
 	private @Nullable Instant waitsSince(OwnedPartition partition, boolean isBehind) {
 		Stream<Long> pending = partition.readers()
 			.stream()
-			.filter((reading) -> isBehind)
+			.filter((reader) -> isBehind)
 			.map(RangeReader::nextPending)
 			.filter(Objects::nonNull)
 			.map(ConsumerRecord::timestamp);
