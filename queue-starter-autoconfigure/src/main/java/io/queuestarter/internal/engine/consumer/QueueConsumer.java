@@ -361,8 +361,8 @@ public final class QueueConsumer {
 	 * commits the offsets of the old topic.
 	 */
 	private void startAndCheckPartitions(long now) {
-		this.recreatedTopics.lookIfDue(this.intake.partitions(), now);
-		this.starter.restartFromBeginning(this.recreatedTopics.outlived(this.intake.partitions()));
+		this.recreatedTopics.requestIdsIfDue(this.intake.partitions(), now);
+		this.starter.restartFromBeginning(this.recreatedTopics.findStale(this.intake.partitions()));
 		this.rebalances.askAgainIfDue();
 		this.deniedTopics.askIfDue(now);
 		this.retentionLoss.checkPositionsIfDue(now);

@@ -97,7 +97,7 @@ public final class Committer {
 		}
 		this.recreatedTopics.stamp(this.intake.partitions());
 		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(this.intake.partitions());
-		changes.keySet().removeIf((partition) -> !this.recreatedTopics.isPresent(partition));
+		changes.keySet().removeIf((partition) -> !this.recreatedTopics.mayCommit(partition));
 		this.schedule.begin(now, changes);
 		if (changes.isEmpty()) {
 			return;
@@ -122,7 +122,7 @@ public final class Committer {
 		this.schedule.failed(this.time.now());
 		this.queue.committed(error.toString());
 		if (isUnknownTopic(error) || isUnknownTopic(error.getCause())) {
-			this.recreatedTopics.doubt();
+			this.recreatedTopics.checkSoon();
 		}
 		if (error instanceof OffsetMetadataTooLarge) {
 			this.intake.shortenCommits();

@@ -223,7 +223,7 @@ public final class PartitionRevoker {
 	}
 
 	private boolean allowsHandover(OwnedPartition partition) {
-		return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.recreatedTopics.isPresent(partition)
+		return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.recreatedTopics.mayCommit(partition)
 				&& !this.recreatedTopics.identityOf(partition.id()).isEmpty() && !partition.ranges().isTruncated()
 				&& this.crashSearch.mayEndEarly(partition.ranges()));
 	}
@@ -235,7 +235,7 @@ public final class PartitionRevoker {
 		this.recreatedTopics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
 		this.recreatedTopics.stamp(partitions);
 		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
-		changes.keySet().removeIf((partition) -> !this.recreatedTopics.isPresent(partition));
+		changes.keySet().removeIf((partition) -> !this.recreatedTopics.mayCommit(partition));
 		Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
 		// Remember the progress before the commit, because some partitions may be
 		// assigned again during it.

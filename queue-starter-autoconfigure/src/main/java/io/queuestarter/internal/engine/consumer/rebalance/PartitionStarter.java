@@ -102,7 +102,7 @@ public final class PartitionStarter {
 	 * That happens only with an explicit {@code auto.offset.reset=latest}.
 	 */
 	public boolean awaitsFirstCommit() {
-		return this.sideReset.awaitsFirstCommit(this.intake, this.recreatedTopics::isPresent);
+		return this.sideReset.awaitsFirstCommit(this.intake, this.recreatedTopics::mayCommit);
 	}
 
 	/**
@@ -265,7 +265,7 @@ public final class PartitionStarter {
 		boolean mayHaveGaps = this.queue.mayHaveGaps(partition.topic());
 		OwnedPartition owned = this.intake.begin(partition,
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
-				this.recreatedTopics.lifeOf(partition));
+				this.recreatedTopics.incarnationOf(partition));
 		HandoverMark handover = HandoverMark.in(progress.mark());
 		Handovers handovers = this.queue.handovers();
 		if (handover != null && handovers != null) {

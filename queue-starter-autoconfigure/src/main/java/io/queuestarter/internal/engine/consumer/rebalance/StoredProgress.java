@@ -45,7 +45,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 * @throws KafkaException without a response
 	 */
 	Map<TopicPartition, Progress> read(Map<TopicPartition, OffsetAndMetadata> committed, Duration leaderTimeout) {
-		Set<TopicPartition> copied = this.recreatedTopics.copied(committed);
+		Set<TopicPartition> copied = this.recreatedTopics.findCopiedCommits(committed);
 		Map<TopicPartition, Progress> progress = new HashMap<>();
 		Set<TopicPartition> needingLogEnd = new HashSet<>();
 		Set<TopicPartition> mayStartAtEnd = new HashSet<>();
@@ -85,7 +85,8 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 * point of a truncation itself.
 	 */
 	private boolean mayStartAtEnd(TopicPartition partition, OffsetAndMetadata commit) {
-		return this.reset.isLatest() && commit.leaderEpoch().isEmpty() && this.recreatedTopics.lifeOf(partition) == 0
+		return this.reset.isLatest() && commit.leaderEpoch().isEmpty()
+				&& this.recreatedTopics.incarnationOf(partition) == 0
 				&& this.queue.sideTopics().role(partition.topic()).allowsSkipping();
 	}
 
@@ -96,7 +97,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 			return new Progress(committed.offset(), AckedSet.EMPTY, -1);
 		}
 		Progress known = this.queue.memory()
-			.recall(partition, committed, this.queue.topicIds().life(partition.topic()));
+			.recall(partition, committed, this.queue.topicIds().incarnation(partition.topic()));
 		if (known != null) {
 			return known;
 		}
@@ -116,7 +117,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 */
 	Progress recallUncommitted(TopicPartition partition) {
 		PartitionMemory.Uncommitted known = this.queue.memory().takeUncommitted(partition);
-		return (known != null && this.recreatedTopics.isStill(partition, known.topicId(), known.incarnation()))
+		return (known != null && this.recreatedTopics.isSameTopic(partition, known.topicId(), known.incarnation()))
 				? known.progress() : Progress.UNKNOWN;
 	}
 

@@ -33,31 +33,31 @@ import io.queuestarter.internal.engine.ledger.PartitionStamp;
 public final class RecreatedTopicDetector {
 
 	/** Time between two requests for topic ids. */
-	private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(10);
+	private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/** Time between two requests while a topic is missing. */
-	private static final long MISSING_LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+	private static final long MISSING_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/** Maximum wait for the broker in a rebalance. */
-	private static final Duration LIMIT = Duration.ofSeconds(3);
+	private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-	private final TopicIdTracker topics;
+	private final TopicIdTracker topicIds;
 
 	/** Number of recreated topics at the last check. */
 	private int seenChanges;
 
-	private long lookedNanos;
+	private long checkedNanos;
 
-	private boolean doubted;
+	private boolean isCheckRequested;
 
 	/**
 	 * Number of requests for all consumers at the last check. Such a request replaces the
 	 * next regular request of this consumer.
 	 */
-	private int seenRounds;
+	private int seenSharedRequests;
 
-	public RecreatedTopicDetector(TopicIdTracker topics) {
-		this.topics = topics;
+	public RecreatedTopicDetector(TopicIdTracker topicIds) {
+		this.topicIds = topicIds;
 	}
 
 	/**
@@ -72,36 +72,36 @@ public final class RecreatedTopicDetector {
 			.filter((partition) -> committed.containsKey(partition) && committed.get(partition) == null)
 			.toList();
 		Set<String> unsure = partitions.stream()
-			.filter((partition) -> this.topics.isMissing(partition.topic()) || identityOf(partition).isEmpty()
-					|| (uncommitted.contains(partition) && this.topics.isKnown(partition.topic())))
+			.filter((partition) -> this.topicIds.isMissing(partition.topic()) || identityOf(partition).isEmpty()
+					|| (uncommitted.contains(partition) && this.topicIds.isKnown(partition.topic())))
 			.map(TopicPartition::topic)
 			.collect(Collectors.toSet());
-		this.topics.await(unsure, LIMIT);
-		this.doubted = true;
-		return uncommitted.stream().filter(this.topics::isNew).collect(Collectors.toSet());
+		this.topicIds.await(unsure, TIMEOUT);
+		this.isCheckRequested = true;
+		return uncommitted.stream().filter(this.topicIds::isNew).collect(Collectors.toSet());
 	}
 
 	/** How often the topic of a partition was recreated. */
-	public int lifeOf(TopicPartition partition) {
-		return this.topics.life(partition.topic());
+	public int incarnationOf(TopicPartition partition) {
+		return this.topicIds.incarnation(partition.topic());
 	}
 
 	/**
 	 * The last known id of a partition's topic, or an empty text if none is known yet.
 	 */
 	public String identityOf(TopicPartition partition) {
-		return this.topics.identity(partition.topic());
+		return this.topicIds.identity(partition.topic());
 	}
 
 	/**
 	 * Whether the broker confirms that a topic is neither recreated nor that of another
 	 * cluster. Waits for its answer.
 	 */
-	public boolean isStill(TopicPartition partition, String identity, int life) {
-		int sightings = this.topics.sightings(partition.topic());
-		this.topics.await(Set.of(partition.topic()), LIMIT);
-		return identityOf(partition).equals(identity) && this.topics.sightings(partition.topic()) > sightings
-				&& lifeOf(partition) == life;
+	public boolean isSameTopic(TopicPartition partition, String identity, int incarnation) {
+		int sightings = this.topicIds.sightings(partition.topic());
+		this.topicIds.await(Set.of(partition.topic()), TIMEOUT);
+		return identityOf(partition).equals(identity) && this.topicIds.sightings(partition.topic()) > sightings
+				&& incarnationOf(partition) == incarnation;
 	}
 
 	/** Stamps the next commits of partitions with the last known ids of their topics. */
@@ -109,7 +109,7 @@ public final class RecreatedTopicDetector {
 		for (OwnedPartition partition : partitions) {
 			TopicPartition id = partition.id();
 			partition.ranges().noteTopicId(identityOf(id));
-			partition.ranges().stamp(PartitionStamp.of(this.topics.identity(id.topic()), id.partition()));
+			partition.ranges().stamp(PartitionStamp.of(this.topicIds.identity(id.topic()), id.partition()));
 		}
 	}
 
@@ -117,40 +117,43 @@ public final class RecreatedTopicDetector {
 	 * Finds commits whose metadata was written for another partition.
 	 * @throws KafkaException if the ids of their topics cannot be read
 	 */
-	public Set<TopicPartition> copied(Map<TopicPartition, OffsetAndMetadata> committed) {
+	public Set<TopicPartition> findCopiedCommits(Map<TopicPartition, OffsetAndMetadata> committed) {
 		Map<TopicPartition, PartitionStamp> stamps = new HashMap<>();
 		committed.forEach((partition, commit) -> Optional.ofNullable(commit)
 			.flatMap((present) -> AckedSetText.read(present.offset(), present.metadata()))
 			.filter((text) -> !text.stamp().equals(PartitionStamp.NONE))
 			.ifPresent((text) -> stamps.put(partition, text.stamp())));
-		this.topics.identify(stamps.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet()), LIMIT);
+		this.topicIds.identify(stamps.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet()),
+				TIMEOUT);
 		stamps.entrySet()
 			.removeIf((stamp) -> stamp.getValue()
-				.fits(this.topics.identity(stamp.getKey().topic()), stamp.getKey().partition()));
+				.fits(this.topicIds.identity(stamp.getKey().topic()), stamp.getKey().partition()));
 		return stamps.keySet();
 	}
 
 	/** Requests the topic ids if due, without waiting. */
-	public void lookIfDue(Collection<OwnedPartition> partitions, long now) {
-		if (this.seenRounds != this.topics.rounds()) {
-			this.seenRounds = this.topics.rounds();
-			this.lookedNanos = now;
+	public void requestIdsIfDue(Collection<OwnedPartition> partitions, long now) {
+		if (this.seenSharedRequests != this.topicIds.sharedRequests()) {
+			this.seenSharedRequests = this.topicIds.sharedRequests();
+			this.checkedNanos = now;
 		}
-		long since = now - this.lookedNanos;
-		if (!this.doubted && since < (this.topics.isAnyMissing() ? MISSING_LOOK_NANOS : LOOK_NANOS)) {
+		long since = now - this.checkedNanos;
+		if (!this.isCheckRequested
+				&& since < (this.topicIds.isAnyMissing() ? MISSING_CHECK_INTERVAL_NANOS : CHECK_INTERVAL_NANOS)) {
 			return;
 		}
 		Set<String> names = topicsOf(partitions);
-		if (this.doubted || since >= LOOK_NANOS || names.stream().anyMatch(this.topics::isMissing)) {
-			this.doubted = false;
-			this.lookedNanos = now;
-			this.topics.ask(names);
+		if (this.isCheckRequested || since >= CHECK_INTERVAL_NANOS
+				|| names.stream().anyMatch(this.topicIds::isMissing)) {
+			this.isCheckRequested = false;
+			this.checkedNanos = now;
+			this.topicIds.requestIds(names);
 		}
 	}
 
 	/** Schedules a check soon, after a hint that a topic was recreated. */
-	public void doubt() {
-		this.doubted = true;
+	public void checkSoon() {
+		this.isCheckRequested = true;
 	}
 
 	/**
@@ -158,41 +161,42 @@ public final class RecreatedTopicDetector {
 	 * topic ids, so that no new record is attributed to the deleted topic.
 	 */
 	public void startedOver(Collection<OwnedPartition> partitions) {
-		partitions.forEach((partition) -> partition.startedOver(this.topics.sightings(partition.id().topic())));
-		this.topics.await(topicsOf(partitions), LIMIT);
-		doubt();
+		partitions.forEach((partition) -> partition.startedOver(this.topicIds.sightings(partition.id().topic())));
+		this.topicIds.await(topicsOf(partitions), TIMEOUT);
+		checkSoon();
 	}
 
 	/**
 	 * Finds the partitions that must be restarted, because they still belong to an
 	 * earlier incarnation of their topic.
 	 */
-	public List<TopicPartition> outlived(Collection<OwnedPartition> partitions) {
-		int changes = this.topics.changes();
+	public List<TopicPartition> findStale(Collection<OwnedPartition> partitions) {
+		int changes = this.topicIds.changes();
 		if (changes == this.seenChanges) {
 			return List.of();
 		}
 		this.seenChanges = changes;
-		List<TopicPartition> outlived = new ArrayList<>();
+		List<TopicPartition> stale = new ArrayList<>();
 		for (OwnedPartition partition : partitions) {
-			int life = lifeOf(partition.id());
-			if (partition.incarnation() != life) {
+			int incarnation = incarnationOf(partition.id());
+			if (partition.incarnation() != incarnation) {
 				// If the client has gone back to offset 0 since the old topic was last
 				// seen, it already reads the new topic from its beginning.
-				if (this.topics.hadEnded(partition.id().topic(), partition.sightingsAtRestart())) {
-					partition.setIncarnation(life);
+				if (this.topicIds.hadEnded(partition.id().topic(), partition.sightingsAtRestart())) {
+					partition.setIncarnation(incarnation);
 				}
 				else {
-					outlived.add(partition.id());
+					stale.add(partition.id());
 				}
 			}
 		}
-		return outlived;
+		return stale;
 	}
 
 	/** Whether the partition may be committed: its topic exists and was not recreated. */
-	public boolean isPresent(OwnedPartition partition) {
-		return !this.topics.isMissing(partition.id().topic()) && lifeOf(partition.id()) == partition.incarnation();
+	public boolean mayCommit(OwnedPartition partition) {
+		return !this.topicIds.isMissing(partition.id().topic())
+				&& incarnationOf(partition.id()) == partition.incarnation();
 	}
 
 	/**
@@ -202,8 +206,8 @@ public final class RecreatedTopicDetector {
 	 */
 	public void confirm(Collection<OwnedPartition> partitions, Collection<OwnedPartition> changed) {
 		Set<String> names = new HashSet<>(topicsOf(changed));
-		topicsOf(partitions).stream().filter((name) -> this.topics.identity(name).isEmpty()).forEach(names::add);
-		this.topics.await(names, LIMIT);
+		topicsOf(partitions).stream().filter((name) -> this.topicIds.identity(name).isEmpty()).forEach(names::add);
+		this.topicIds.await(names, TIMEOUT);
 	}
 
 	private static Set<String> topicsOf(Collection<OwnedPartition> partitions) {

@@ -59,11 +59,11 @@ public final class TopicIdTracker {
 	private final Map<String, String> identities = new ConcurrentHashMap<>();
 
 	/** How often each topic was described. */
-	private final Map<String, Long> descriptions = new ConcurrentHashMap<>();
+	private final Map<String, Long> descriptionCounts = new ConcurrentHashMap<>();
 
 	private final AtomicInteger changes = new AtomicInteger();
 
-	private final AtomicInteger rounds = new AtomicInteger();
+	private final AtomicInteger sharedRequests = new AtomicInteger();
 
 	/**
 	 * Begins without a topic.
@@ -76,7 +76,7 @@ public final class TopicIdTracker {
 	}
 
 	/** Requests the current topic ids without waiting for the response. */
-	void ask(Collection<String> names) {
+	void requestIds(Collection<String> names) {
 		query(names);
 	}
 
@@ -85,12 +85,12 @@ public final class TopicIdTracker {
 	 * answer may have come from another cluster.
 	 * @throws TimeoutException if the broker does not describe them in time
 	 */
-	void identify(Collection<String> names, Duration limit) {
-		Map<String, Long> before = OrderedCopy.of(this.descriptions);
-		await(names, limit);
-		if (this.admin != null
-				&& names.stream().anyMatch((name) -> Objects.equals(before.get(name), this.descriptions.get(name)))) {
-			throw new TimeoutException("The broker did not describe " + names + " within " + limit);
+	void identify(Collection<String> names, Duration timeout) {
+		Map<String, Long> before = OrderedCopy.of(this.descriptionCounts);
+		await(names, timeout);
+		if (this.admin != null && names.stream()
+			.anyMatch((name) -> Objects.equals(before.get(name), this.descriptionCounts.get(name)))) {
+			throw new TimeoutException("The broker did not describe " + names + " within " + timeout);
 		}
 	}
 
@@ -106,10 +106,10 @@ public final class TopicIdTracker {
 	 * Requests the current topic ids and waits for the response, up to a limit. Without a
 	 * response nothing changes.
 	 */
-	public void await(Collection<String> names, Duration limit) {
+	public void await(Collection<String> names, Duration timeout) {
 		try {
-			if (!query(names).await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
-				LOGGER.debug("The broker did not describe {} within {}", names, limit);
+			if (!query(names).await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+				LOGGER.debug("The broker did not describe {} within {}", names, timeout);
 			}
 		}
 		catch (InterruptedException ex) {
@@ -121,14 +121,14 @@ public final class TopicIdTracker {
 	 * Like {@link #await}, for the topics of all consumers of the queue. The consumers
 	 * then postpone their next regular request.
 	 */
-	public void awaitAll(Collection<String> names, Duration limit) {
-		this.rounds.incrementAndGet();
-		await(names, limit);
+	public void awaitAll(Collection<String> names, Duration timeout) {
+		this.sharedRequests.incrementAndGet();
+		await(names, timeout);
 	}
 
 	/** Number of calls of {@link #awaitAll}. */
-	int rounds() {
-		return this.rounds.get();
+	int sharedRequests() {
+		return this.sharedRequests.get();
 	}
 
 	private CountDownLatch query(Collection<String> names) {
@@ -138,14 +138,14 @@ public final class TopicIdTracker {
 		try {
 			PendingDescriptions sightings = this.admin.apply(names);
 			Map<String, KafkaFuture<TopicDescription>> answers = sightings.topics();
-			CountDownLatch open = new CountDownLatch(answers.size());
+			CountDownLatch unanswered = new CountDownLatch(answers.size());
 			sightings.cluster()
 				.whenComplete((clusterId, unknown) -> answers
 					.forEach((name, answer) -> answer.whenComplete((description, error) -> {
 						answered(name, clusterId, description, error);
-						open.countDown();
+						unanswered.countDown();
 					})));
-			return open;
+			return unanswered;
 		}
 		catch (ClusterException ex) {
 			LOGGER.warn("Queue '{}' cannot read topic ids and would not detect a recreated topic", this.queue, ex);
@@ -170,7 +170,7 @@ public final class TopicIdTracker {
 		}
 		if (description != null) {
 			this.identities.put(name, TopicState.identity(description));
-			this.descriptions.merge(name, 1L, Long::sum);
+			this.descriptionCounts.merge(name, 1L, Long::sum);
 		}
 	}
 
@@ -180,9 +180,9 @@ public final class TopicIdTracker {
 	}
 
 	/** How often the topic was recreated since it was first seen. */
-	public int life(String name) {
+	public int incarnation(String name) {
 		Topic topic = this.topics.get(name);
-		return (topic != null) ? topic.life : 0;
+		return (topic != null) ? topic.incarnation : 0;
 	}
 
 	/** Number of times the topic was seen, in all its incarnations. */
@@ -217,7 +217,7 @@ public final class TopicIdTracker {
 	 */
 	boolean isNew(TopicPartition partition) {
 		Topic topic = this.topics.get(partition.topic());
-		return topic != null && (topic.life > 0 || partition.partition() >= topic.partitions);
+		return topic != null && (topic.incarnation > 0 || partition.partition() >= topic.partitions);
 	}
 
 	boolean isAnyMissing() {
@@ -244,7 +244,7 @@ public final class TopicIdTracker {
 		private String cluster;
 
 		/** Volatile; written under this object's lock. */
-		private volatile int life;
+		private volatile int incarnation;
 
 		/** Volatile; written under this object's lock. */
 		private volatile int sightings;
@@ -270,7 +270,7 @@ public final class TopicIdTracker {
 			}
 			if (this.ids.add(id)) {
 				this.sightingsBefore = this.sightings;
-				this.life++;
+				this.incarnation++;
 				TopicIdTracker.this.changes.incrementAndGet();
 				if (!this.missing) {
 					LOGGER.warn("Topic '{}' was deleted and recreated; queue '{}' reads it from the beginning",

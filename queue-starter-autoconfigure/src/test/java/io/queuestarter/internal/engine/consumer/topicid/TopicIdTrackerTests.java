@@ -77,7 +77,7 @@ class TopicIdTrackerTests {
 			.encode(0, new AckedSet(settled.build(), 6), PartitionStamp.of(identity, 0))
 			.text();
 
-		assertThat(this.watch.copied(Map.of(P0, new OffsetAndMetadata(0, metadata)))).containsExactly(P0);
+		assertThat(this.watch.findCopiedCommits(Map.of(P0, new OffsetAndMetadata(0, metadata)))).containsExactly(P0);
 	}
 
 	@Test
@@ -143,7 +143,7 @@ class TopicIdTrackerTests {
 		this.watch.startedOver(List.of(p0()));
 		answerWith(SECOND, 3);
 
-		this.watch.lookIfDue(this.partitions.values(), Duration.ofSeconds(2).toNanos());
+		this.watch.requestIdsIfDue(this.partitions.values(), Duration.ofSeconds(2).toNanos());
 
 		assertThat(renew()).isEmpty();
 	}
@@ -211,12 +211,12 @@ class TopicIdTrackerTests {
 	private void own(TopicPartition partition) {
 		Dispatcher<Delivery> dispatcher = new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		});
-		this.partitions.put(partition,
-				new OwnedPartition(Records.range(dispatcher), null, this.watch.lifeOf(partition), new IntakeCounts()));
+		this.partitions.put(partition, new OwnedPartition(Records.range(dispatcher), null,
+				this.watch.incarnationOf(partition), new IntakeCounts()));
 	}
 
 	private List<TopicPartition> renew() {
-		List<TopicPartition> outlived = this.watch.outlived(this.partitions.values());
+		List<TopicPartition> outlived = this.watch.findStale(this.partitions.values());
 		outlived.forEach(this::own);
 		return outlived;
 	}
@@ -226,7 +226,7 @@ class TopicIdTrackerTests {
 	}
 
 	private boolean mayCommit() {
-		return this.watch.isPresent(p0());
+		return this.watch.mayCommit(p0());
 	}
 
 	private void see(Uuid id, int count) {
