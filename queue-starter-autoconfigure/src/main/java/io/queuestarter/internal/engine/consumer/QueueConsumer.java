@@ -387,7 +387,7 @@ public final class QueueConsumer {
 	 * start.
 	 */
 	private void admitPendingRecords(long now) {
-		this.crashSearch.look(now);
+		this.crashSearch.advanceIfDue(now);
 		this.flowControl.readAhead(this.positions, now);
 		admit();
 	}
@@ -407,7 +407,7 @@ public final class QueueConsumer {
 	 * Records may wait for a crash mark, so the crash search can ask for an early commit.
 	 */
 	private void commitIfDue(long now) {
-		this.committer.schedule().capInterval(this.crashSearch.commitNanos(now));
+		this.committer.schedule().capInterval(this.crashSearch.commitIntervalNanos(now));
 		this.committer.commitIfDue(now);
 	}
 
@@ -447,7 +447,7 @@ public final class QueueConsumer {
 	 */
 	private void awaitSignal(long nanos) {
 		long start = this.time.nanoTime();
-		if (!this.crashSearch.isWaitedFor()) {
+		if (!this.crashSearch.needsShortPoll()) {
 			this.queue
 				.waitBehindWorkers(Math.min(BEHIND_WORKERS_NANOS, this.committer.schedule().nanosUntilDue(start)));
 		}
@@ -470,7 +470,7 @@ public final class QueueConsumer {
 		}
 		waitNanos = Math.min(waitNanos,
 				Math.min(this.unblocker.refetcher().nanosUntilLook(), this.freshFirst.nanosUntilCheck()));
-		if (this.crashSearch.isWaitedFor()) {
+		if (this.crashSearch.needsShortPoll()) {
 			waitNanos = Math.min(waitNanos, PAUSED_POLL_NANOS);
 		}
 		long due = this.flowControl.nanosUntilDue();

@@ -19,22 +19,22 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * @param deadLetter dead-letters a record with a reason, or returns {@code false} if the
  * record has no dead-letter topic
  * @param isOutOfMemory whether the queue is stopping for an {@link OutOfMemoryError}
- * @param ends how often operators have ended the searches
+ * @param endedSearches how often operators have ended the searches
  */
 public record CrashHost(String queue, int slots, long commitNanos, SuspectLock suspectLock,
-		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier ends) {
+		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier endedSearches) {
 
-	private static final int LEAST_PORTION = 125;
+	private static final int MIN_PORTION = 125;
 
 	/** Minimum duration of a search, in commit intervals. */
-	private static final int LEAST_INTERVALS = 40;
+	private static final int MIN_SEARCH_INTERVALS = 40;
 
 	/**
 	 * Number of records that may wait for a slot while the search admits records in
 	 * portions, with a commit after each.
 	 */
 	int portion() {
-		return Math.max(LEAST_PORTION, this.slots / 2);
+		return Math.max(MIN_PORTION, this.slots / 2);
 	}
 
 	/**
@@ -42,13 +42,13 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 	 * arrived for a long time. The search also has a minimum duration, because many quick
 	 * records may have run after the last commit.
 	 * @param passed number of suspects that have run
-	 * @param nanos duration of the search so far
+	 * @param elapsedNanos duration of the search so far
 	 * @param idleNanos time since a suspect last waited or ran
 	 */
-	boolean isSearched(SearchedPartition partition, long passed, long nanos, long idleNanos) {
-		long least = LEAST_INTERVALS * this.commitNanos;
-		return idleNanos >= least
-				|| (nanos >= least && passed >= mostSuspects() * (partition.ranges().isSplit() ? 2 : 1));
+	boolean isSearchComplete(SearchedPartition partition, long passed, long elapsedNanos, long idleNanos) {
+		long minNanos = MIN_SEARCH_INTERVALS * this.commitNanos;
+		return idleNanos >= minNanos
+				|| (elapsedNanos >= minNanos && passed >= maxSuspects() * (partition.ranges().isSplit() ? 2 : 1));
 	}
 
 	/**
@@ -57,7 +57,7 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 	 * when the search ends.
 	 */
 	void limitSuspects(SearchedPartition partition) {
-		partition.admit(mostSuspects() - partition.suspects().waiting()
+		partition.limitIntake(maxSuspects() - partition.suspects().waiting()
 				- partition.ranges().sum((range) -> range.queues().waiting()));
 	}
 
@@ -65,7 +65,7 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 	 * Number of records that may have caused the crash: those in flight or waiting at the
 	 * last commit, and one more portion.
 	 */
-	private long mostSuspects() {
+	private long maxSuspects() {
 		return this.slots + 2L * portion();
 	}
 

@@ -46,7 +46,7 @@ public final class CrashSearch {
 	 * Crashes after which a record is dead-lettered. At least five of them are real,
 	 * because only the first is assumed.
 	 */
-	private static final int MOST_CRASHES = 6;
+	private static final int CRASHES_TO_DEAD_LETTER = 6;
 
 	/**
 	 * Each check visits all watched partitions, so checks are one millisecond apart for
@@ -59,7 +59,7 @@ public final class CrashSearch {
 
 	private final Map<PartitionRanges, Watch> watches = new LinkedHashMap<>();
 
-	private long lookedNanos;
+	private long checkedNanos;
 
 	/**
 	 * Whether the last check was skipped because it came too early. No phase has changed
@@ -81,16 +81,17 @@ public final class CrashSearch {
 	 */
 	public void begin(SearchedPartition partition, long nowNanos) {
 		if (this.host != null) {
-			this.lookedNanos = nowNanos;
-			CrashSearchPhase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
-			this.watches.put(partition.ranges(), new Watch(partition, phase, this.host.ends().getAsInt()));
+			this.checkedNanos = nowNanos;
+			CrashSearchPhase phase = firstPhase(this.host, partition, partition.suspects().mark().next(), nowNanos);
+			this.watches.put(partition.ranges(), new Watch(partition, phase, this.host.endedSearches().getAsInt()));
 		}
 		else {
 			partition.suspects().mark(CrashMark.NONE);
 		}
 	}
 
-	private static CrashSearchPhase phase(CrashHost host, SearchedPartition partition, CrashMark plan, long nowNanos) {
+	private static CrashSearchPhase firstPhase(CrashHost host, SearchedPartition partition, CrashMark plan,
+			long nowNanos) {
 		return switch (plan.step()) {
 			case NONE, START, REPEAT -> new MarkedRunPhase(host, partition, plan, nowNanos);
 			case SINGLE -> {
@@ -105,9 +106,9 @@ public final class CrashSearch {
 					.all()
 					.stream()
 					.anyMatch((range) -> range.progress().above().settled().contains(plan.offset()))) {
-					yield MarkedRunPhase.cleared(host, partition, nowNanos);
+					yield MarkedRunPhase.withCountReset(host, partition, nowNanos);
 				}
-				if (plan.crashes() >= MOST_CRASHES) {
+				if (plan.crashes() >= CRASHES_TO_DEAD_LETTER) {
 					yield new DeadLetterPhase(host, partition, plan, nowNanos);
 				}
 				LOGGER.warn("Queue '{}': {}@{} was running in the last crash; it now runs alone", host.queue(),
@@ -121,11 +122,11 @@ public final class CrashSearch {
 	 * Lets the phase of each watched partition take its next step. Call it between two
 	 * polls.
 	 */
-	public void look(long nowNanos) {
-		this.isPostponed = nowNanos - this.lookedNanos < TimeUnit.MILLISECONDS
+	public void advanceIfDue(long nowNanos) {
+		this.isPostponed = nowNanos - this.checkedNanos < TimeUnit.MILLISECONDS
 			.toNanos(this.watches.size() / WATCHES_PER_MILLI) && !this.watches.isEmpty();
 		if (!this.isPostponed) {
-			this.lookedNanos = nowNanos;
+			this.checkedNanos = nowNanos;
 			advance(nowNanos);
 		}
 	}
@@ -138,8 +139,8 @@ public final class CrashSearch {
 		}
 		this.watches.values().removeIf((watch) -> {
 			CrashMark mark = watch.partition.suspects().mark();
-			CrashSearchPhase next = (watch.partition.isClosed() || watch.ends != queue.ends().getAsInt()) ? null
-					: watch.phase.look(nowNanos);
+			CrashSearchPhase next = (watch.partition.isClosed()
+					|| watch.endedSearches != queue.endedSearches().getAsInt()) ? null : watch.phase.advance(nowNanos);
 			if (queue.isOutOfMemory().getAsBoolean()) {
 				// Memory ran out during this step, so restore the earlier mark.
 				watch.partition.suspects().mark(mark);
@@ -159,7 +160,7 @@ public final class CrashSearch {
 		host.suspectLock().leave(partition);
 		partition.suspects().mark(CrashMark.NONE);
 		partition.suspects().suspect(null);
-		partition.admit(Long.MAX_VALUE);
+		partition.limitIntake(Long.MAX_VALUE);
 	}
 
 	/**
@@ -173,7 +174,7 @@ public final class CrashSearch {
 		if (watch != null && this.host != null) {
 			this.host.suspectLock().leave(watch.partition);
 			if (!this.host.isOutOfMemory().getAsBoolean() && !watch.partition.hasAny(CrashSearch::isExiting)) {
-				partition.suspects().mark(watch.phase.revoker());
+				partition.suspects().mark(watch.phase.markOnRevocation());
 			}
 		}
 	}
@@ -182,13 +183,13 @@ public final class CrashSearch {
 	 * Whether the partition may be handed over while its calls continue. It may not if
 	 * the process is dying, or if the search needs to see how the calls end.
 	 */
-	public boolean mayEndEarly(PartitionRanges partition) {
+	public boolean allowsHandover(PartitionRanges partition) {
 		Watch watch = this.watches.get(partition);
-		List<Delivery> open = new ArrayList<>();
-		partition.forEachOutstanding(open::add);
+		List<Delivery> unsettled = new ArrayList<>();
+		partition.forEachOutstanding(unsettled::add);
 		return (this.host == null || !this.host.isOutOfMemory().getAsBoolean())
-				&& open.stream().noneMatch(CrashSearch::isExiting)
-				&& (watch == null || (!partition.suspects().exist() && watch.phase.revoker().equals(CrashMark.NONE)));
+				&& unsettled.stream().noneMatch(CrashSearch::isExiting) && (watch == null
+						|| (!partition.suspects().exist() && watch.phase.markOnRevocation().equals(CrashMark.NONE)));
 	}
 
 	/**
@@ -227,29 +228,29 @@ public final class CrashSearch {
 	 * The commit interval that the search needs now, or {@link Long#MAX_VALUE} if the
 	 * usual interval will do.
 	 */
-	public long commitNanos(long nowNanos) {
+	public long commitIntervalNanos(long nowNanos) {
 		if (this.isPostponed) {
 			return Long.MAX_VALUE;
 		}
-		long least = Long.MAX_VALUE;
+		long shortest = Long.MAX_VALUE;
 		for (Watch watch : this.watches.values()) {
-			least = Math.min(least, watch.phase.commitNanos(nowNanos));
+			shortest = Math.min(shortest, watch.phase.commitIntervalNanos(nowNanos));
 		}
-		return least;
+		return shortest;
 	}
 
 	/**
 	 * Whether records wait for the next step of the search, so that the next poll must be
 	 * short.
 	 */
-	public boolean isWaitedFor() {
-		return !this.watches.isEmpty()
-				&& (this.isPostponed || this.watches.values().stream().anyMatch((watch) -> watch.phase.isWaitedFor()));
+	public boolean needsShortPoll() {
+		return !this.watches.isEmpty() && (this.isPostponed
+				|| this.watches.values().stream().anyMatch((watch) -> watch.phase.needsShortPoll()));
 	}
 
 	/** Whether a suspect must run alone, so that other watched partitions wait for it. */
 	public boolean hasSuspectToRunAlone() {
-		return this.host != null && !this.watches.isEmpty() && this.host.suspectLock().isWanted();
+		return this.host != null && !this.watches.isEmpty() && this.host.suspectLock().isExclusiveRequested();
 	}
 
 	/** The search in one partition. */
@@ -261,12 +262,12 @@ public final class CrashSearch {
 		 * How often operators had ended the searches when this search began. A change
 		 * ends it.
 		 */
-		private final int ends;
+		private final int endedSearches;
 
 		private CrashSearchPhase phase;
 
-		Watch(SearchedPartition partition, CrashSearchPhase phase, int ends) {
-			this.ends = ends;
+		Watch(SearchedPartition partition, CrashSearchPhase phase, int endedSearches) {
+			this.endedSearches = endedSearches;
 			this.partition = partition;
 			this.phase = phase;
 		}

@@ -15,21 +15,21 @@ sealed interface CrashSearchPhase permits MarkedRunPhase, OneAtATimePhase, Widen
 	 * Takes the next step, between two polls. Returns this phase, the next phase, or null
 	 * if the search is over.
 	 */
-	@Nullable CrashSearchPhase look(long nowNanos);
+	@Nullable CrashSearchPhase advance(long nowNanos);
 
 	/**
 	 * The mark for the last commit of a revoked partition. It lets the next owner repeat
 	 * this step without counting a crash.
 	 */
-	CrashMark revoker();
+	CrashMark markOnRevocation();
 
 	/**
 	 * The commit interval that the phase needs now: 0 to commit at once, or
 	 * {@link Long#MAX_VALUE} if the usual interval will do.
 	 */
-	long commitNanos(long nowNanos);
+	long commitIntervalNanos(long nowNanos);
 
 	/** Whether records wait for the next step, so that the next poll must be short. */
-	boolean isWaitedFor();
+	boolean needsShortPoll();
 
 }

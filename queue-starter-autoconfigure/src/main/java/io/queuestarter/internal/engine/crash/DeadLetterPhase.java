@@ -25,7 +25,7 @@ final class DeadLetterPhase implements CrashSearchPhase {
 	 * From this number of crashes on, the other records of the partition do not run
 	 * either.
 	 */
-	private static final int MOST_CRASHES = 9;
+	private static final int CRASHES_TO_STOP_PARTITION = 9;
 
 	private final CrashHost host;
 
@@ -34,54 +34,55 @@ final class DeadLetterPhase implements CrashSearchPhase {
 	private final Suspects suspects;
 
 	/** Names the crashing record, and counts the last crash. */
-	private final CrashMark verdict;
+	private final CrashMark culpritMark;
 
 	/** The mark that the previous owner has left. */
-	private final CrashMark inherited;
+	private final CrashMark inheritedMark;
 
 	private final long startNanos;
 
 	/** Null until the record is polled and parked. */
-	private @Nullable Delivery guilty;
+	private @Nullable Delivery culprit;
 
 	/** Whether it has been decided if the other records may run. */
 	private boolean isDecided;
 
-	private boolean isReleased;
+	private boolean mayOthersRun;
 
-	DeadLetterPhase(CrashHost host, SearchedPartition partition, CrashMark verdict, long nowNanos) {
+	DeadLetterPhase(CrashHost host, SearchedPartition partition, CrashMark culpritMark, long nowNanos) {
 		this.host = host;
 		this.partition = partition;
 		this.suspects = partition.suspects();
-		this.verdict = verdict;
-		this.inherited = this.suspects.mark();
+		this.culpritMark = culpritMark;
+		this.inheritedMark = this.suspects.mark();
 		this.startNanos = nowNanos;
 		this.suspects.suspect((offset) -> true);
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase look(long nowNanos) {
-		if (this.guilty == null) {
-			this.guilty = this.suspects.first(this::isGuilty);
-			if (this.guilty != null) {
-				deadLetter(this.guilty);
+	public @Nullable CrashSearchPhase advance(long nowNanos) {
+		if (this.culprit == null) {
+			this.culprit = this.suspects.first(this::isCulprit);
+			if (this.culprit != null) {
+				deadLetter(this.culprit);
 			}
 		}
-		if ((this.guilty != null && this.guilty.isEnded()) || this.partition.ranges().isPassed(this.verdict.offset())) {
-			return MarkedRunPhase.wary(this.host, this.partition, nowNanos);
+		if ((this.culprit != null && this.culprit.isEnded())
+				|| this.partition.ranges().isPassed(this.culpritMark.offset())) {
+			return MarkedRunPhase.atRepeatStep(this.host, this.partition, nowNanos);
 		}
-		if (nowNanos - this.startNanos >= OneAtATimePhase.ARRIVAL_NANOS) {
+		if (nowNanos - this.startNanos >= OneAtATimePhase.MAX_ARRIVAL_WAIT_NANOS) {
 			decideOnOthers();
 		}
-		if (!this.isReleased && this.partition.isStored(this.verdict)) {
-			this.isReleased = true;
-			this.suspects.suspect(this::isGuilty);
+		if (!this.mayOthersRun && this.partition.isStored(this.culpritMark)) {
+			this.mayOthersRun = true;
+			this.suspects.suspect(this::isCulprit);
 		}
 		return this;
 	}
 
-	private boolean isGuilty(long offset) {
-		return offset == this.verdict.offset();
+	private boolean isCulprit(long offset) {
+		return offset == this.culpritMark.offset();
 	}
 
 	private void deadLetter(Delivery delivery) {
@@ -109,28 +110,28 @@ final class DeadLetterPhase implements CrashSearchPhase {
 			return;
 		}
 		this.isDecided = true;
-		if (this.verdict.crashes() < MOST_CRASHES) {
-			this.suspects.mark(this.verdict);
+		if (this.culpritMark.crashes() < CRASHES_TO_STOP_PARTITION) {
+			this.suspects.mark(this.culpritMark);
 			return;
 		}
 		LOGGER.error(
 				"Queue '{}': '{}' stops, because the process still crashes while offset {} is unsettled; "
 						+ "use endpoint queues, action retry or skip",
-				this.host.queue(), this.partition.id(), this.verdict.offset());
+				this.host.queue(), this.partition.id(), this.culpritMark.offset());
 	}
 
 	@Override
-	public CrashMark revoker() {
-		return this.inherited;
+	public CrashMark markOnRevocation() {
+		return this.inheritedMark;
 	}
 
 	@Override
-	public long commitNanos(long nowNanos) {
+	public long commitIntervalNanos(long nowNanos) {
 		return this.partition.isStored(this.suspects.mark()) ? Long.MAX_VALUE : 0;
 	}
 
 	@Override
-	public boolean isWaitedFor() {
+	public boolean needsShortPoll() {
 		return !this.isDecided;
 	}
 

@@ -34,13 +34,13 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 final class MarkedRunPhase implements CrashSearchPhase {
 
 	/** In this phase, commits are this many times as frequent as usual. */
-	private static final int HURRY = 10;
+	private static final int COMMIT_SPEEDUP = 10;
 
 	/**
 	 * Number of short commit intervals in which an owner repeats the work of one usual
 	 * interval, even on a cold JVM.
 	 */
-	private static final int START_COMMITS = 4 * HURRY;
+	private static final int START_COMMITS = 4 * COMMIT_SPEEDUP;
 
 	/**
 	 * Number of short commit intervals in which an owner repeats the work of one short
@@ -52,13 +52,13 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 * Longest wait for the commit of the mark, so that a queue whose commits fail still
 	 * runs.
 	 */
-	private static final long MARK_NANOS = TimeUnit.SECONDS.toNanos(1);
+	private static final long MAX_MARK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/**
 	 * Longest wait while a suspected record of another partition runs alone, because its
 	 * call may take very long.
 	 */
-	private static final long SOLO_NANOS = TimeUnit.SECONDS.toNanos(30);
+	private static final long MAX_SUSPECT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
 	private final CrashHost host;
 
@@ -70,7 +70,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 * The offsets that the previous owner had started, and as many again up to the number
 	 * of slots, in each range of the partition.
 	 */
-	private final OffsetRanges reach;
+	private final OffsetRanges possiblyStarted;
 
 	private State state = State.IDLE;
 
@@ -80,7 +80,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 */
 	private long untilNanos;
 
-	private long lookedNanos;
+	private long checkedNanos;
 
 	private long admittedNanos;
 
@@ -97,38 +97,44 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		this.host = host;
 		this.partition = partition;
 		this.mark = mark;
-		this.reach = OffsetRanges
-			.union(partition.ranges().all().stream().map((range) -> reach(range.progress(), host.slots())).toList());
-		this.lookedNanos = nowNanos;
-		partition.admit(0);
+		this.possiblyStarted = OffsetRanges.union(partition.ranges()
+			.all()
+			.stream()
+			.map((range) -> possiblyStarted(range.progress(), host.slots()))
+			.toList());
+		this.checkedNanos = nowNanos;
+		partition.limitIntake(0);
 	}
 
-	private static OffsetRanges reach(Progress progress, int slots) {
-		long begun = progress.above().begun();
-		return OffsetRanges.EMPTY.missing(progress.watermark(), begun + Math.min(slots, begun - progress.watermark()));
+	private static OffsetRanges possiblyStarted(Progress progress, int slots) {
+		long startedEnd = progress.above().begun();
+		return OffsetRanges.EMPTY.missing(progress.watermark(),
+				startedEnd + Math.min(slots, startedEnd - progress.watermark()));
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase look(long nowNanos) {
+	public @Nullable CrashSearchPhase advance(long nowNanos) {
 		if (this.state == State.IDLE && (this.partition.hasArrivals() || hasRecords())) {
 			this.partition.suspects().mark(this.mark);
-			enter(State.MARKING, nowNanos + MARK_NANOS);
+			enter(State.MARKING, nowNanos + MAX_MARK_WAIT_NANOS);
 		}
 		if ((this.state != State.IDLE || isDue(nowNanos, this.host.commitNanos())) && this.partition.isCaughtUp()) {
 			return null;
 		}
 		boolean isOver = nowNanos - this.untilNanos >= 0;
 		if (this.state == State.MARKING && (isOver || this.partition.isStored(this.mark))
-				&& (!this.host.suspectLock().isWanted() || nowNanos - this.untilNanos >= SOLO_NANOS)) {
+				&& (!this.host.suspectLock().isExclusiveRequested()
+						|| nowNanos - this.untilNanos >= MAX_SUSPECT_WAIT_NANOS)) {
 			this.partition.suspects().suspect(null);
 
-			enter(State.MARKED, nowNanos + stepNanos() * START_COMMITS);
+			enter(State.MARKED, nowNanos + shortIntervalNanos() * START_COMMITS);
 		}
 		else if (this.state == State.MARKED && this.partition.suspects().hasStarted()) {
-			enter(State.FIRST_RECORDS, nowNanos + stepNanos());
+			enter(State.FIRST_RECORDS, nowNanos + shortIntervalNanos());
 		}
-		else if (this.state.compareTo(State.MARKED) >= 0 && isOver && isDue(nowNanos, stepNanos()) && !isAnyLeft()) {
-			return advance(nowNanos);
+		else if (this.state.compareTo(State.MARKED) >= 0 && isOver && isDue(nowNanos, shortIntervalNanos())
+				&& !awaitsAnyRecord()) {
+			return endState(nowNanos);
 		}
 		admit(nowNanos);
 		return this;
@@ -142,36 +148,36 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		boolean isMarked = this.state.compareTo(State.MARKED) >= 0;
 		if (!isMarked || !isRepeat()) {
 			this.isHeld = !isMarked;
-			this.partition.admit(isMarked ? Long.MAX_VALUE : 0);
+			this.partition.limitIntake(isMarked ? Long.MAX_VALUE : 0);
 			return;
 		}
 		// Records of a tenant at its limit must not keep those of other tenants out.
 		long waiting = this.partition.ranges().sum((range) -> range.queues().buffered());
 		this.isHeld = this.partition.isAheadOfCommit();
-		this.partition.admit(this.isHeld ? 0 : this.host.portion() - waiting);
+		this.partition.limitIntake(this.isHeld ? 0 : this.host.portion() - waiting);
 		// Time spent waiting for commits prolongs the state, because the previous owner
 		// did not wait for its commits.
 		if (waiting == 0 && this.partition.hasArrivals() && this.state == State.LATER_RECORDS
-				&& this.waitedNanos < stepNanos() * START_COMMITS) {
+				&& this.waitedNanos < shortIntervalNanos() * START_COMMITS) {
 			this.waitedNanos += nowNanos - this.admittedNanos;
 			this.untilNanos += nowNanos - this.admittedNanos;
 		}
 		this.admittedNanos = nowNanos;
 	}
 
-	private @Nullable CrashSearchPhase advance(long nowNanos) {
+	private @Nullable CrashSearchPhase endState(long nowNanos) {
 
 		if (this.state == State.FIRST_RECORDS) {
-			enter(State.LATER_RECORDS, nowNanos + stepNanos() * (isRepeat() ? REPEAT_COMMITS : START_COMMITS));
+			enter(State.LATER_RECORDS, nowNanos + shortIntervalNanos() * (isRepeat() ? REPEAT_COMMITS : START_COMMITS));
 			return this;
 		}
-		return isRepeat() ? cleared(this.host, this.partition, nowNanos) : null;
+		return isRepeat() ? withCountReset(this.host, this.partition, nowNanos) : null;
 	}
 
 	/**
 	 * Starts over with no crash counted, because the crashes so far had another cause.
 	 */
-	static MarkedRunPhase cleared(CrashHost host, SearchedPartition partition, long nowNanos) {
+	static MarkedRunPhase withCountReset(CrashHost host, SearchedPartition partition, long nowNanos) {
 		return new MarkedRunPhase(host, partition, new CrashMark(Step.START, 0), nowNanos);
 	}
 
@@ -179,7 +185,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 * Continues with the step {@code REPEAT}, because a crashing record may still be
 	 * nearby.
 	 */
-	static MarkedRunPhase wary(CrashHost host, SearchedPartition partition, long nowNanos) {
+	static MarkedRunPhase atRepeatStep(CrashHost host, SearchedPartition partition, long nowNanos) {
 		return new MarkedRunPhase(host, partition, CrashMark.START.next(), nowNanos);
 	}
 
@@ -201,14 +207,14 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 * begins.
 	 */
 	private boolean isDue(long nowNanos, long intervalNanos) {
-		boolean isDue = nowNanos - this.lookedNanos >= intervalNanos;
-		this.lookedNanos = isDue ? nowNanos : this.lookedNanos;
+		boolean isDue = nowNanos - this.checkedNanos >= intervalNanos;
+		this.checkedNanos = isDue ? nowNanos : this.checkedNanos;
 		return isDue;
 	}
 
-	private boolean isAnyLeft() {
+	private boolean awaitsAnyRecord() {
 		boolean isStarved = this.state == State.MARKED && !hasRecords() && this.partition.hasArrivals();
-		return isStarved || this.partition.hasAny(this::isLeft);
+		return isStarved || this.partition.hasAny(this::isAwaited);
 	}
 
 	/**
@@ -216,12 +222,12 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 * that started in time. It also applies to a record that waits to start, if no record
 	 * has started yet or the previous owner may have run it.
 	 */
-	private boolean isLeft(Delivery delivery) {
+	private boolean isAwaited(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
 		if (attempt != null) {
 			return delivery.state() == DeliveryState.IN_FLIGHT && attempt.startedNanos() - this.untilNanos <= 0;
 		}
-		if (this.state != State.MARKED && !this.reach.contains(delivery.offset())) {
+		if (this.state != State.MARKED && !this.possiblyStarted.contains(delivery.offset())) {
 			return false;
 		}
 		WaitReason reason = delivery.waitsFor();
@@ -229,17 +235,17 @@ final class MarkedRunPhase implements CrashSearchPhase {
 				|| reason == WaitReason.PAUSE;
 	}
 
-	private long stepNanos() {
-		return this.host.commitNanos() / HURRY;
+	private long shortIntervalNanos() {
+		return this.host.commitNanos() / COMMIT_SPEEDUP;
 	}
 
 	@Override
-	public CrashMark revoker() {
+	public CrashMark markOnRevocation() {
 		return isRepeat() ? new CrashMark(Step.START, this.mark.crashes() - 1) : CrashMark.NONE;
 	}
 
 	@Override
-	public long commitNanos(long nowNanos) {
+	public long commitIntervalNanos(long nowNanos) {
 		if (this.isHeld && this.state.compareTo(State.MARKED) >= 0) {
 			return 0;
 		}
@@ -247,13 +253,13 @@ final class MarkedRunPhase implements CrashSearchPhase {
 			case IDLE, MARKED -> Long.MAX_VALUE;
 			case MARKING -> this.partition.isStored(this.mark) ? Long.MAX_VALUE : 0;
 			// A long call must not keep the commits frequent for all its duration.
-			case FIRST_RECORDS, LATER_RECORDS ->
-				(nowNanos - this.untilNanos < stepNanos() * START_COMMITS) ? stepNanos() : Long.MAX_VALUE;
+			case FIRST_RECORDS, LATER_RECORDS -> (nowNanos - this.untilNanos < shortIntervalNanos() * START_COMMITS)
+					? shortIntervalNanos() : Long.MAX_VALUE;
 		};
 	}
 
 	@Override
-	public boolean isWaitedFor() {
+	public boolean needsShortPoll() {
 		return (this.isHeld || isRepeat()) && this.state != State.IDLE;
 	}
 

@@ -36,7 +36,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 * Longest wait for the record of the last crash, because it may have been deleted, or
 	 * may wait for something else.
 	 */
-	static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+	static final long MAX_ARRIVAL_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/**
 	 * Time after which {@link WideningPhase} may follow, because the crashes may have had
@@ -60,7 +60,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 * Maximum duration of the step {@code SINGLE}. With slow handlers, one more crash
 	 * costs less than hours of single records.
 	 */
-	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(30);
+	private static final long MAX_DURATION_NANOS = TimeUnit.MINUTES.toNanos(30);
 
 	private final CrashHost host;
 
@@ -74,7 +74,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	private final CrashMark plan;
 
 	/** The mark while no record is named. */
-	private final CrashMark between;
+	private final CrashMark markWithoutSuspect;
 
 	private long startNanos;
 
@@ -90,13 +90,13 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	private final Map<PartitionRange, Integer> settled = new HashMap<>();
 
 	/** The suspect that the current mark names, or null. */
-	private @Nullable Delivery named;
+	private @Nullable Delivery namedSuspect;
 
 	/**
 	 * The last attempt of that suspect before it was named. Another attempt shows that it
 	 * has run since.
 	 */
-	private @Nullable Attempt before;
+	private @Nullable Attempt attemptBeforeNaming;
 
 	/** Whether the named suspect has been allowed to start. */
 	private boolean isChosen;
@@ -106,13 +106,13 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		this.partition = partition;
 		this.suspects = partition.suspects();
 		this.plan = plan;
-		this.between = isAlone() ? this.suspects.mark() : plan;
+		this.markWithoutSuspect = isAlone() ? this.suspects.mark() : plan;
 		this.startNanos = nowNanos;
 		this.busyNanos = nowNanos;
-		this.suspects.mark(this.between);
+		this.suspects.mark(this.markWithoutSuspect);
 		this.suspects.suspect((offset) -> true);
 		if (isAlone()) {
-			host.suspectLock().want(partition);
+			host.suspectLock().requestExclusive(partition);
 		}
 	}
 
@@ -134,25 +134,26 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 * Otherwise the mark would have changed.
 	 */
 	private boolean crashedEarly() {
-		return isAlone() && this.between.step() == Step.SINGLE;
+		return isAlone() && this.markWithoutSuspect.step() == Step.SINGLE;
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase look(long nowNanos) {
-		if (!isAlone() || this.named != null || theOne() != null) {
+	public @Nullable CrashSearchPhase advance(long nowNanos) {
+		if (!isAlone() || this.namedSuspect != null || recordOfLastCrash() != null) {
 			this.host.limitSuspects(this.partition);
 		}
-		if (this.named != null && isBusy(this.named)) {
+		if (this.namedSuspect != null && startOrAwait(this.namedSuspect)) {
 			this.busyNanos = nowNanos;
-			return WideningPhase.mayStartBeside(this.named, this.plan, nowNanos) ? afterLongCall(this.named, nowNanos)
-					: this;
+			return WideningPhase.mayStartBeside(this.namedSuspect, this.plan, nowNanos)
+					? afterLongCall(this.namedSuspect, nowNanos) : this;
 		}
-		if (this.named != null) {
-			this.settled.merge(this.named.range(), this.named.isEnded() ? 1 : 0, Integer::sum);
-			this.passed += (this.named.isEnded() || this.named.attempt() != this.before) ? 1 : 0;
-			this.named = null;
+		if (this.namedSuspect != null) {
+			this.settled.merge(this.namedSuspect.range(), this.namedSuspect.isEnded() ? 1 : 0, Integer::sum);
+			this.passed += (this.namedSuspect.isEnded() || this.namedSuspect.attempt() != this.attemptBeforeNaming) ? 1
+					: 0;
+			this.namedSuspect = null;
 			this.suspects.allow(null);
-			this.suspects.mark(this.between);
+			this.suspects.mark(this.markWithoutSuspect);
 			this.host.suspectLock().leave(this.partition);
 		}
 		if (this.partition.isCaughtUp()) {
@@ -164,13 +165,13 @@ final class OneAtATimePhase implements CrashSearchPhase {
 			this.host.suspectLock().leave(this.partition);
 			return this;
 		}
-		return isAlone() ? lookForTheOne(nowNanos) : lookForAny(nowNanos);
+		return isAlone() ? advanceAlone(nowNanos) : advanceSingle(nowNanos);
 	}
 
 	/** Decides what follows if the named suspect is still running after ten seconds. */
 	private CrashSearchPhase afterLongCall(Delivery suspect, long nowNanos) {
 		if (crashedEarly() && WideningPhase.hasRunFor(suspect, 2 * SINGLE_NANOS, nowNanos)) {
-			return withoutTheOne(nowNanos);
+			return afterSuspectCleared(nowNanos);
 		}
 		return isAlone() ? this
 				: new WideningPhase(this.host, this.partition, this.plan, this.passed, this.startNanos).beside(suspect);
@@ -180,17 +181,17 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 * Returns the phase that follows once the record of the last crash has proved
 	 * harmless.
 	 */
-	private CrashSearchPhase withoutTheOne(long nowNanos) {
+	private CrashSearchPhase afterSuspectCleared(long nowNanos) {
 		this.host.suspectLock().leave(this.partition);
 		return wasLatestOfSeveral() ? new OneAtATimePhase(this.host, this.partition, WIDENED, nowNanos)
-				: MarkedRunPhase.cleared(this.host, this.partition, nowNanos);
+				: MarkedRunPhase.withCountReset(this.host, this.partition, nowNanos);
 	}
 
 	/**
 	 * Starts the named suspect once its mark is committed. Returns whether the suspect
 	 * still waits for that commit or runs.
 	 */
-	private boolean isBusy(Delivery delivery) {
+	private boolean startOrAwait(Delivery delivery) {
 		if (!this.isChosen && this.partition.isStored(this.suspects.mark())) {
 			this.isChosen = true;
 			this.suspects.choose(delivery);
@@ -217,34 +218,35 @@ final class OneAtATimePhase implements CrashSearchPhase {
 				&& this.partition.hasAny((delivery) -> delivery.waitsFor() == WaitReason.PAUSE);
 	}
 
-	private CrashSearchPhase lookForTheOne(long nowNanos) {
+	private CrashSearchPhase advanceAlone(long nowNanos) {
 		if (this.passed > 0 || this.partition.ranges().isPassed(this.plan.offset())) {
-			return withoutTheOne(nowNanos);
+			return afterSuspectCleared(nowNanos);
 		}
-		Delivery suspect = theOne();
+		Delivery suspect = recordOfLastCrash();
 		if (suspect != null) {
-			this.host.suspectLock().want(this.partition);
-			name(suspect, nowNanos);
+			this.host.suspectLock().requestExclusive(this.partition);
+			nameInMark(suspect, nowNanos);
 		}
-		else if (nowNanos - this.busyNanos >= ARRIVAL_NANOS) {
+		else if (nowNanos - this.busyNanos >= MAX_ARRIVAL_WAIT_NANOS) {
 			this.host.suspectLock().leave(this.partition);
 			if (this.suspects.first((offset) -> true) != null) {
-				return MarkedRunPhase.wary(this.host, this.partition, nowNanos);
+				return MarkedRunPhase.atRepeatStep(this.host, this.partition, nowNanos);
 			}
 		}
 		return this;
 	}
 
-	private @Nullable Delivery theOne() {
+	private @Nullable Delivery recordOfLastCrash() {
 		return this.suspects.first((offset) -> offset == this.plan.offset());
 	}
 
-	private CrashSearchPhase lookForAny(long nowNanos) {
+	private CrashSearchPhase advanceSingle(long nowNanos) {
 		if (this.passed == 0 && this.partition.hasArrivals()) {
 			this.busyNanos = nowNanos;
 		}
-		if (this.host.isSearched(this.partition, this.passed, nowNanos - this.startNanos, nowNanos - this.busyNanos)) {
-			return MarkedRunPhase.wary(this.host, this.partition, nowNanos);
+		if (this.host.isSearchComplete(this.partition, this.passed, nowNanos - this.startNanos,
+				nowNanos - this.busyNanos)) {
+			return MarkedRunPhase.atRepeatStep(this.host, this.partition, nowNanos);
 		}
 		boolean getsCloser = this.passed >= 2 && this.settled.entrySet()
 			.stream()
@@ -256,8 +258,8 @@ final class OneAtATimePhase implements CrashSearchPhase {
 			this.suspects.mark(getsCloser ? this.plan : WIDENED);
 			return new WideningPhase(this.host, this.partition, this.plan, this.passed, this.startNanos);
 		}
-		if (nowNanos - this.startNanos >= LONGEST_NANOS) {
-			return MarkedRunPhase.wary(this.host, this.partition, nowNanos);
+		if (nowNanos - this.startNanos >= MAX_DURATION_NANOS) {
+			return MarkedRunPhase.atRepeatStep(this.host, this.partition, nowNanos);
 		}
 		// The backlog and new records take turns, because either may contain the
 		// crashing record.
@@ -266,17 +268,17 @@ final class OneAtATimePhase implements CrashSearchPhase {
 				? this.suspects.first((offset) -> (offset >= newFrom) == (this.passed % 2 == 0)) : null;
 		suspect = (suspect != null) ? suspect : this.suspects.first((offset) -> true);
 		if (suspect != null) {
-			name(suspect, nowNanos);
+			nameInMark(suspect, nowNanos);
 		}
 		return this;
 	}
 
 	/** Puts a suspect into the mark of the next commit, if the lock lets it run. */
-	private void name(Delivery suspect, long nowNanos) {
+	private void nameInMark(Delivery suspect, long nowNanos) {
 		this.busyNanos = nowNanos;
-		if (this.host.suspectLock().enter(this.partition)) {
-			this.named = suspect;
-			this.before = suspect.attempt();
+		if (this.host.suspectLock().tryEnter(this.partition)) {
+			this.namedSuspect = suspect;
+			this.attemptBeforeNaming = suspect.attempt();
 			this.isChosen = false;
 			int crashes = this.plan.equals(WIDENED) ? USUAL_CRASHES
 					: wasLatestOfSeveral() ? USUAL_CRASHES + 1 : this.plan.crashes();
@@ -288,21 +290,21 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public CrashMark revoker() {
-		return (isAlone() && hasPassed()) ? CrashMark.NONE : this.between;
+	public CrashMark markOnRevocation() {
+		return (isAlone() && hasPassed()) ? CrashMark.NONE : this.markWithoutSuspect;
 	}
 
 	private boolean hasPassed() {
-		return this.named != null && this.named.state() == DeliveryState.SETTLED;
+		return this.namedSuspect != null && this.namedSuspect.state() == DeliveryState.SETTLED;
 	}
 
 	@Override
-	public long commitNanos(long nowNanos) {
+	public long commitIntervalNanos(long nowNanos) {
 		return this.partition.isStored(this.suspects.mark()) ? Long.MAX_VALUE : 0;
 	}
 
 	@Override
-	public boolean isWaitedFor() {
+	public boolean needsShortPoll() {
 		return true;
 	}
 

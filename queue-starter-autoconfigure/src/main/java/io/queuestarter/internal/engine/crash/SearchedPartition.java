@@ -52,7 +52,7 @@ public interface SearchedPartition {
 	 * Limits the polled records that enter the ledger, until the next call.
 	 * @param records their number; {@link Long#MAX_VALUE} for no limit
 	 */
-	void admit(long records);
+	void limitIntake(long records);
 
 	/**
 	 * The records that may have caused a crash, and that start only when the search

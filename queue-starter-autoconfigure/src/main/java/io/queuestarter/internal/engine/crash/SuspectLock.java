@@ -17,26 +17,27 @@ public final class SuspectLock {
 
 	/** Partitions with a suspect that must run alone. */
 	@GuardedBy("this")
-	private final Set<Object> wanting = new HashSet<>();
+	private final Set<Object> exclusiveRequests = new HashSet<>();
 
 	/** Partitions with a running suspect, and calls that continue after a handover. */
 	@GuardedBy("this")
 	private final Set<Object> running = new HashSet<>();
 
-	synchronized void want(Object partition) {
-		this.wanting.add(partition);
+	synchronized void requestExclusive(Object partition) {
+		this.exclusiveRequests.add(partition);
 	}
 
-	synchronized boolean isWanted() {
-		return !this.wanting.isEmpty();
+	synchronized boolean isExclusiveRequested() {
+		return !this.exclusiveRequests.isEmpty();
 	}
 
 	/**
 	 * Returns whether a suspect of the partition may run now. If so, the partition holds
 	 * the lock until it leaves.
 	 */
-	synchronized boolean enter(Object partition) {
-		boolean isFree = this.wanting.contains(partition) ? this.running.isEmpty() : this.wanting.isEmpty();
+	synchronized boolean tryEnter(Object partition) {
+		boolean isFree = this.exclusiveRequests.contains(partition) ? this.running.isEmpty()
+				: this.exclusiveRequests.isEmpty();
 		if (isFree) {
 			this.running.add(partition);
 		}
@@ -53,7 +54,7 @@ public final class SuspectLock {
 
 	synchronized void leave(Object partition) {
 		this.running.remove(partition);
-		this.wanting.remove(partition);
+		this.exclusiveRequests.remove(partition);
 	}
 
 }

@@ -62,7 +62,7 @@ final class WideningPhase implements CrashSearchPhase {
 	/** The suspect that the commit names, or null. */
 	private @Nullable Delivery latest;
 
-	private boolean isLatestReleased;
+	private boolean isLatestStarted;
 
 	WideningPhase(CrashHost host, SearchedPartition partition, CrashMark plan, int passed, long startNanos) {
 		this.host = host;
@@ -100,7 +100,7 @@ final class WideningPhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public @Nullable CrashSearchPhase look(long nowNanos) {
+	public @Nullable CrashSearchPhase advance(long nowNanos) {
 		this.host.limitSuspects(this.partition);
 		int before = this.running.size();
 		this.running.values().removeIf((delivery) -> !OneAtATimePhase.isRunning(delivery));
@@ -111,13 +111,13 @@ final class WideningPhase implements CrashSearchPhase {
 		}
 		Suspects suspects = this.partition.suspects();
 		this.busyNanos = (before > 0 || suspects.first((offset) -> true) != null) ? nowNanos : this.busyNanos;
-		boolean isOver = this.host.isSearched(this.partition, this.passed, nowNanos - this.startNanos,
+		boolean isOver = this.host.isSearchComplete(this.partition, this.passed, nowNanos - this.startNanos,
 				nowNanos - this.busyNanos);
 		if (isOver || this.running.isEmpty()) {
 			this.host.suspectLock().leave(this.partition);
 		}
 		if (isOver) {
-			return MarkedRunPhase.wary(this.host, this.partition, nowNanos);
+			return MarkedRunPhase.atRepeatStep(this.host, this.partition, nowNanos);
 		}
 		if (this.partition.isStored(suspects.mark())) {
 			startFurther(suspects, nowNanos);
@@ -126,11 +126,11 @@ final class WideningPhase implements CrashSearchPhase {
 	}
 
 	private void startFurther(Suspects suspects, long nowNanos) {
-		if (this.latest != null && !this.isLatestReleased) {
-			this.isLatestReleased = release(List.of(this.latest));
+		if (this.latest != null && !this.isLatestStarted) {
+			this.isLatestStarted = tryStart(List.of(this.latest));
 			return;
 		}
-		release(suspects.oldest(this.width - this.running.size()));
+		tryStart(suspects.oldest(this.width - this.running.size()));
 		if (!this.overlaps && !this.running.isEmpty()
 				&& this.running.values().stream().allMatch((suspect) -> mayStartBeside(suspect, this.plan, nowNanos))) {
 			startOverlapping();
@@ -143,7 +143,7 @@ final class WideningPhase implements CrashSearchPhase {
 
 	private void nameNext(Suspects suspects) {
 		this.latest = (this.width < this.host.slots()) ? suspects.first((offset) -> true) : null;
-		this.isLatestReleased = false;
+		this.isLatestStarted = false;
 		this.width += (this.latest != null) ? 1 : 0;
 		suspects.mark(new CrashMark(CrashMark.Step.SINGLE, OneAtATimePhase.WIDENED.crashes(),
 				(this.latest != null) ? this.latest.offset() : -1));
@@ -153,8 +153,8 @@ final class WideningPhase implements CrashSearchPhase {
 	 * Lets suspects start. Returns false if the list is empty, or if a suspect of another
 	 * partition must run alone first.
 	 */
-	private boolean release(List<Delivery> next) {
-		boolean mayRun = !next.isEmpty() && this.host.suspectLock().enter(this.partition);
+	private boolean tryStart(List<Delivery> next) {
+		boolean mayRun = !next.isEmpty() && this.host.suspectLock().tryEnter(this.partition);
 		if (mayRun) {
 			next.forEach((delivery) -> this.running.put(delivery.offset(), delivery));
 			this.partition.suspects().suspect((offset) -> !this.running.containsKey(offset));
@@ -163,7 +163,7 @@ final class WideningPhase implements CrashSearchPhase {
 	}
 
 	@Override
-	public CrashMark revoker() {
+	public CrashMark markOnRevocation() {
 		return this.plan;
 	}
 
@@ -172,12 +172,12 @@ final class WideningPhase implements CrashSearchPhase {
 	 * that have passed.
 	 */
 	@Override
-	public long commitNanos(long nowNanos) {
+	public long commitIntervalNanos(long nowNanos) {
 		return 0;
 	}
 
 	@Override
-	public boolean isWaitedFor() {
+	public boolean needsShortPoll() {
 		return true;
 	}
 

@@ -55,7 +55,7 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 	}
 
 	@Override
-	public void admit(long records) {
+	public void limitIntake(long records) {
 		this.partition.allow(records);
 	}
 

@@ -225,7 +225,7 @@ public final class PartitionRevoker {
 	private boolean allowsHandover(OwnedPartition partition) {
 		return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.recreatedTopics.mayCommit(partition)
 				&& !this.recreatedTopics.identityOf(partition.id()).isEmpty() && !partition.ranges().isTruncated()
-				&& this.crashSearch.mayEndEarly(partition.ranges()));
+				&& this.crashSearch.allowsHandover(partition.ranges()));
 	}
 
 	/** Returns whether the broker has accepted the commit. */
