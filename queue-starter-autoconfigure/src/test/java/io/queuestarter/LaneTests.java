@@ -332,7 +332,7 @@ class LaneTests {
 				return handler.handled.size() == 200;
 			});
 
-			assertThat(app.queue("lanes").deadLetters().redirected(Destination.Kind.SIDE)).isZero();
+			assertThat(app.queue("lanes").deadLetters().copied(Destination.Kind.SIDE)).isZero();
 		}
 	}
 

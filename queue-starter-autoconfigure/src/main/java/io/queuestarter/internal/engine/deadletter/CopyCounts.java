@@ -22,7 +22,7 @@ public abstract class CopyCounts {
 
 	private final Map<DeadLetterReason, LongAdder> published = new EnumMap<>(DeadLetterReason.class);
 
-	private final Map<Destination.Kind, LongAdder> redirected = new EnumMap<>(Destination.Kind.class);
+	private final Map<Destination.Kind, LongAdder> copied = new EnumMap<>(Destination.Kind.class);
 
 	private final LongAdder failures = new LongAdder();
 
@@ -40,7 +40,7 @@ public abstract class CopyCounts {
 			this.published.put(reason, new LongAdder());
 		}
 		for (Destination.Kind kind : Destination.Kind.values()) {
-			this.redirected.put(kind, new LongAdder());
+			this.copied.put(kind, new LongAdder());
 		}
 	}
 
@@ -48,21 +48,21 @@ public abstract class CopyCounts {
 	 * Counts a new letter.
 	 * @return to run once, when the letter was written or its record released
 	 */
-	Runnable comes(PendingCopy letter) {
-		AtomicInteger counter = letter.isHealthy() ? this.moving : this.waiting;
+	Runnable countPending(PendingCopy copy) {
+		AtomicInteger counter = copy.isMoveWithoutFailure() ? this.moving : this.waiting;
 		counter.incrementAndGet();
 		return counter::decrementAndGet;
 	}
 
 	/** The broker acknowledged a letter. */
-	void arrived(PendingCopy letter) {
-		Objects.requireNonNull(this.redirected.get(letter.destination().kind())).increment();
-		if (letter.isDead()) {
-			Objects.requireNonNull(this.published.get(letter.failure().reason())).increment();
-			noteDeadLetter(letter.delivery(), letter.failure());
+	void countWritten(PendingCopy copy) {
+		Objects.requireNonNull(this.copied.get(copy.destination().kind())).increment();
+		if (copy.isDeadLetter()) {
+			Objects.requireNonNull(this.published.get(copy.failure().reason())).increment();
+			noteDeadLetter(copy.delivery(), copy.failure());
 		}
-		else if (letter.destination().kind() == Destination.Kind.FORWARD) {
-			this.journal.add(letter.delivery(), RecordEvent.Kind.OTHER_LANE);
+		else if (copy.destination().kind() == Destination.Kind.FORWARD) {
+			this.journal.add(copy.delivery(), RecordEvent.Kind.OTHER_LANE);
 		}
 	}
 
@@ -77,7 +77,7 @@ public abstract class CopyCounts {
 	}
 
 	/** Notes that the queue has a dead-letter listener. */
-	public void listenedBy(String group) {
+	public void setListenerGroup(String group) {
 		this.listenerGroup = group;
 	}
 
@@ -86,9 +86,9 @@ public abstract class CopyCounts {
 		return this.listenerGroup;
 	}
 
-	void markIfListened(PendingCopy letter, Headers headers) {
+	void markIfListened(PendingCopy copy, Headers headers) {
 		String group = this.listenerGroup;
-		if (group != null && letter.isDead()) {
+		if (group != null && copy.isDeadLetter()) {
 			headers.remove(DeadLetterHeaders.NOTIFY)
 				.add(DeadLetterHeaders.NOTIFY, group.getBytes(StandardCharsets.UTF_8));
 		}
@@ -144,8 +144,8 @@ public abstract class CopyCounts {
 	 * @param kind type of the topic
 	 * @return the number
 	 */
-	public long redirected(Destination.Kind kind) {
-		return Objects.requireNonNull(this.redirected.get(kind)).sum();
+	public long copied(Destination.Kind kind) {
+		return Objects.requireNonNull(this.copied.get(kind)).sum();
 	}
 
 	/**

@@ -13,11 +13,11 @@ import io.queuestarter.setting.TooLarge;
  * Settings for the copies that one queue writes to dead-letter, side and schedule topics,
  * and to the topics of other lanes.
  *
- * @param listener id of the queue
+ * @param queueId id of the queue
  * @param group its consumer group
  * @param fallback returns where a record goes if a side topic or another lane refuses it
  * or finds it too large, or {@code null} if there is no such topic
- * @param written called with the name of a side or schedule topic after a record was
+ * @param onWritten called with the name of a side or schedule topic after a record was
  * written to it; must be quick
  * @param onTooLarge action for a record that is too large for the dead-letter topic
  * @param hasExceptionDetails whether copies store the message and stack trace of their
@@ -26,8 +26,8 @@ import io.queuestarter.setting.TooLarge;
  * failure
  * @param maxPause maximum retry delay
  */
-public record CopySettings(String listener, String group, Function<Delivery, @Nullable Destination> fallback,
-		Consumer<String> written, TooLarge onTooLarge, boolean hasExceptionDetails, Duration firstPause,
+public record CopySettings(String queueId, String group, Function<Delivery, @Nullable Destination> fallback,
+		Consumer<String> onWritten, TooLarge onTooLarge, boolean hasExceptionDetails, Duration firstPause,
 		Duration maxPause) {
 
 	Duration pauseAfter(int failures) {

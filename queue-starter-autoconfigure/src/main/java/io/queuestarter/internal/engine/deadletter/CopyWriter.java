@@ -26,12 +26,12 @@ public interface CopyWriter {
 	/**
 	 * Like {@link #publish}, for a record that can also wait in memory. The write is
 	 * tried at most once; the default implementation does not try it.
-	 * @param otherwise runs if the copy is not written; the record is then in state
+	 * @param onNotWritten runs if the copy is not written; the record is then in state
 	 * {@code DECIDING}
 	 */
-	default void offer(Delivery delivery, Failure failure, Destination destination, Runnable otherwise) {
+	default void offer(Delivery delivery, Failure failure, Destination destination, Runnable onNotWritten) {
 		if (delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DECIDED)) {
-			otherwise.run();
+			onNotWritten.run();
 		}
 	}
 

@@ -76,7 +76,7 @@ public final class DeadLetterHeaders {
 	public static final String TIMEOUTS = "kafka_queue-timeouts";
 
 	/** All headers that a queue may add, in the order of a dead letter. */
-	private static final List<String> OURS = List.of(KafkaHeaders.DLT_ORIGINAL_TOPIC,
+	private static final List<String> QUEUE_HEADERS = List.of(KafkaHeaders.DLT_ORIGINAL_TOPIC,
 			KafkaHeaders.DLT_ORIGINAL_PARTITION, KafkaHeaders.DLT_ORIGINAL_OFFSET, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
 			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, Origin.TOPIC_ID, MERGES,
 			LISTENER, REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
@@ -102,24 +102,24 @@ public final class DeadLetterHeaders {
 	 * is kept, but the queue adds its own after it, with an empty value if necessary. So
 	 * readers can trust the last header of each name.
 	 */
-	static Headers of(CopyDetails details, Form form, String listener, String group) {
+	static Headers of(CopyDetails details, Form form, String queueId, String group) {
 		List<Header> kept = headersOf(details);
-		Map<String, byte[]> ours = origin(kept, details, group);
+		Map<String, byte[]> queueHeaders = originHeaders(kept, details, group);
 		RetryState retry = details.failure().retry();
 		if (retry != null) {
-			ours.put(RetryState.HEADER, text(retry.text()));
+			queueHeaders.put(RetryState.HEADER, text(retry.text()));
 			if (retry.retries() > 0) {
-				ours.put(RetryState.RETRIES, text(Integer.toString(retry.retries())));
+				queueHeaders.put(RetryState.RETRIES, text(Integer.toString(retry.retries())));
 			}
 			kept.add(new RecordHeader(QueueSchedule.HEADER, text(Long.toString(retry.dueMillis()))));
 		}
-		ours.put(LISTENER, text(listener));
-		failure(details.failure(), form, ours);
+		queueHeaders.put(LISTENER, text(queueId));
+		putFailure(details.failure(), form, queueHeaders);
 		byte[] value = details.record().value();
 		if (form == Form.STUB && value != null) {
-			ours.put(DROPPED_BYTES, text(Integer.toString(value.length)));
+			queueHeaders.put(DROPPED_BYTES, text(Integer.toString(value.length)));
 		}
-		return join(kept, ours);
+		return join(kept, queueHeaders);
 	}
 
 	/**
@@ -127,16 +127,16 @@ public final class DeadLetterHeaders {
 	 * that a reader assumes anyway are left out, because small records are moved by the
 	 * million.
 	 */
-	static Headers healthy(CopyDetails details, String group) {
+	static Headers withoutFailure(CopyDetails details, String group) {
 		List<Header> kept = headersOf(details);
-		Map<String, byte[]> ours = origin(kept, details, group);
+		Map<String, byte[]> queueHeaders = originHeaders(kept, details, group);
 		if (kept.stream().noneMatch((header) -> header.key().equals(CopyFormat.HEADER))) {
-			ours.remove(CopyFormat.HEADER);
+			queueHeaders.remove(CopyFormat.HEADER);
 		}
-		if (Arrays.equals(ours.get(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE), USUAL_TIMESTAMP_TYPE)) {
-			ours.remove(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE);
+		if (Arrays.equals(queueHeaders.get(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE), USUAL_TIMESTAMP_TYPE)) {
+			queueHeaders.remove(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE);
 		}
-		return join(kept, ours);
+		return join(kept, queueHeaders);
 	}
 
 	private static List<Header> headersOf(CopyDetails details) {
@@ -149,54 +149,54 @@ public final class DeadLetterHeaders {
 	 * record is already a copy, its first origin is kept, and the queue's earlier headers
 	 * are removed from {@code kept}.
 	 */
-	private static Map<String, byte[]> origin(List<Header> kept, CopyDetails details, String group) {
-		Map<String, byte[]> ours = new HashMap<>();
-		origin(details.record(), ours);
+	private static Map<String, byte[]> originHeaders(List<Header> kept, CopyDetails details, String group) {
+		Map<String, byte[]> queueHeaders = new HashMap<>();
+		putPosition(details.record(), queueHeaders);
 		if (details.isFromOwnTopic()) {
-			Map<String, byte[]> before = takeOurs(kept);
-			before.keySet().removeIf((name) -> !ours.containsKey(name) && !name.equals(Origin.TOPIC_ID));
+			Map<String, byte[]> before = removeQueueHeaders(kept);
+			before.keySet().removeIf((name) -> !queueHeaders.containsKey(name) && !name.equals(Origin.TOPIC_ID));
 			if (before.containsKey(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)) {
 				before.putIfAbsent(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, USUAL_TIMESTAMP_TYPE);
 			}
-			ours.putAll(before);
+			queueHeaders.putAll(before);
 		}
 		else if (!details.topicId().isEmpty()) {
-			ours.put(Origin.TOPIC_ID, text(details.topicId()));
+			queueHeaders.put(Origin.TOPIC_ID, text(details.topicId()));
 		}
-		ours.put(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, text(group));
-		ours.put(CopyFormat.HEADER, text(Integer.toString(CopyFormat.VERSION)));
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, text(group));
+		queueHeaders.put(CopyFormat.HEADER, text(Integer.toString(CopyFormat.VERSION)));
 		if (details.merges() > 0) {
-			ours.put(MERGES, text(Integer.toString(details.merges())));
+			queueHeaders.put(MERGES, text(Integer.toString(details.merges())));
 		}
-		return ours;
+		return queueHeaders;
 	}
 
-	private static Headers join(List<Header> kept, Map<String, byte[]> ours) {
+	private static Headers join(List<Header> kept, Map<String, byte[]> queueHeaders) {
 		Headers headers = new RecordHeaders(kept);
-		for (String name : OURS) {
-			byte[] said = ours.get(name);
-			if (said != null || headers.lastHeader(name) != null) {
-				headers.add(name, (said != null) ? said : NOTHING);
+		for (String name : QUEUE_HEADERS) {
+			byte[] value = queueHeaders.get(name);
+			if (value != null || headers.lastHeader(name) != null) {
+				headers.add(name, (value != null) ? value : NOTHING);
 			}
 		}
 		return headers;
 	}
 
-	private static void failure(Failure failure, Form form, Map<String, byte[]> ours) {
+	private static void putFailure(Failure failure, Form form, Map<String, byte[]> queueHeaders) {
 		Throwable error = failure.error();
-		ours.put(REASON, text(failure.reason().tag()));
-		ours.put(ATTEMPTS, text(Integer.toString(failure.attempts())));
-		ours.put(KafkaHeaders.DLT_EXCEPTION_FQCN, text(error.getClass().getName()));
+		queueHeaders.put(REASON, text(failure.reason().tag()));
+		queueHeaders.put(ATTEMPTS, text(Integer.toString(failure.attempts())));
+		queueHeaders.put(KafkaHeaders.DLT_EXCEPTION_FQCN, text(error.getClass().getName()));
 		Throwable cause = Errors.causeOf(error);
 		if (cause != null) {
-			ours.put(KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN, text(cause.getClass().getName()));
+			queueHeaders.put(KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN, text(cause.getClass().getName()));
 		}
 		if (form == Form.FULL) {
 			String message = Errors.messageOf(error);
 			if (message != null) {
-				ours.put(KafkaHeaders.DLT_EXCEPTION_MESSAGE, text(cut(message, MAX_MESSAGE)));
+				queueHeaders.put(KafkaHeaders.DLT_EXCEPTION_MESSAGE, text(cut(message, MAX_MESSAGE)));
 			}
-			ours.put(KafkaHeaders.DLT_EXCEPTION_STACKTRACE,
+			queueHeaders.put(KafkaHeaders.DLT_EXCEPTION_STACKTRACE,
 					text(StackTraceText.shortened(stackTraceOf(error), MAX_STACK_TRACE)));
 		}
 	}
@@ -216,7 +216,7 @@ public final class DeadLetterHeaders {
 	/** A copy of a dead letter's headers, without those that the queue has added. */
 	public static Headers original(ConsumerRecord<?, ?> letter) {
 		List<Header> kept = RetryState.withoutDueTime(letter);
-		takeOurs(kept);
+		removeQueueHeaders(kept);
 		return new RecordHeaders(kept);
 	}
 
@@ -225,14 +225,15 @@ public final class DeadLetterHeaders {
 		return HeaderHistory.number(letter, DROPPED_BYTES) > 0;
 	}
 
-	private static void origin(ConsumerRecord<?, ?> record, Map<String, byte[]> ours) {
-		ours.put(KafkaHeaders.DLT_ORIGINAL_TOPIC, text(record.topic()));
-		ours.put(KafkaHeaders.DLT_ORIGINAL_PARTITION,
+	private static void putPosition(ConsumerRecord<?, ?> record, Map<String, byte[]> queueHeaders) {
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TOPIC, text(record.topic()));
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_PARTITION,
 				ByteBuffer.allocate(Integer.BYTES).putInt(record.partition()).array());
-		ours.put(KafkaHeaders.DLT_ORIGINAL_OFFSET, ByteBuffer.allocate(Long.BYTES).putLong(record.offset()).array());
-		ours.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_OFFSET,
+				ByteBuffer.allocate(Long.BYTES).putLong(record.offset()).array());
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
 				ByteBuffer.allocate(Long.BYTES).putLong(record.timestamp()).array());
-		ours.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, text(record.timestampType().toString()));
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, text(record.timestampType().toString()));
 	}
 
 	/**
@@ -240,16 +241,16 @@ public final class DeadLetterHeaders {
 	 * name.
 	 * @return their values by name
 	 */
-	private static Map<String, byte[]> takeOurs(List<Header> headers) {
-		Map<String, byte[]> ours = new HashMap<>();
+	private static Map<String, byte[]> removeQueueHeaders(List<Header> headers) {
+		Map<String, byte[]> queueHeaders = new HashMap<>();
 		for (int i = headers.size() - 1; i >= 0; i--) {
 			Header header = headers.get(i);
-			if (OURS.contains(header.key()) && !ours.containsKey(header.key())) {
-				ours.put(header.key(), (header.value() != null) ? header.value() : NOTHING);
+			if (QUEUE_HEADERS.contains(header.key()) && !queueHeaders.containsKey(header.key())) {
+				queueHeaders.put(header.key(), (header.value() != null) ? header.value() : NOTHING);
 				headers.remove(i);
 			}
 		}
-		return ours;
+		return queueHeaders;
 	}
 
 	private static String stackTraceOf(Throwable error) {

@@ -76,13 +76,13 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 	/** Stops the thread if it is the publisher's own. */
 	private final Runnable stop;
 
-	private final LogLimit moved;
+	private final LogLimit movedLogLimit;
 
 	private final RefusedCopies oversized = new RefusedCopies("too large for");
 
 	private final RefusedCopies refused = new RefusedCopies("refused by");
 
-	private final LogLimit refusals;
+	private final LogLimit refusalLogLimit;
 
 	private final TimeSource time;
 
@@ -118,13 +118,13 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			QueueThreads threads, @Nullable ScheduledExecutorService timer) {
 		this.settings = settings;
 		this.producers = producers;
-		this.renewal = new ProducerRenewal(settings.listener(), producers);
+		this.renewal = new ProducerRenewal(settings.queueId(), producers);
 		this.topics = topics;
 		this.time = time;
-		this.moved = new LogLimit(time::nanoTime);
-		this.refusals = new LogLimit(time::nanoTime);
+		this.movedLogLimit = new LogLimit(time::nanoTime);
+		this.refusalLogLimit = new LogLimit(time::nanoTime);
 		this.thread = (timer != null) ? timer
-				: newThread(threads.named("queue-" + settings.listener() + "-dead-letters"));
+				: newThread(threads.named("queue-" + settings.queueId() + "-dead-letters"));
 		this.stop = (timer != null) ? () -> {
 		} : this.thread::shutdownNow;
 	}
@@ -149,20 +149,20 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		publish(PendingCopy.of(delivery, failure, destination).orElse(otherwise));
 	}
 
-	private void publish(PendingCopy letter) {
-		Delivery delivery = letter.delivery();
-		Runnable uncount = comes(letter);
+	private void publish(PendingCopy copy) {
+		Delivery delivery = copy.delivery();
+		Runnable uncount = countPending(copy);
 		delivery.onLetGo(() -> {
-			letter.withdrawn().set(true);
+			copy.withdrawn().set(true);
 			this.oversized.remove(delivery);
 			this.refused.remove(delivery);
 			uncount.run();
 		});
 		execute(() -> {
-			if (!backlog(letter).queue(letter)) {
-				send(letter);
+			if (!backlog(copy).queue(copy)) {
+				send(copy);
 			}
-		}, letter);
+		}, copy);
 	}
 
 	private void sendQueued(TopicBacklog backlog) {
@@ -178,68 +178,68 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		}
 	}
 
-	private void send(PendingCopy letter) {
-		send(letter, Form.FULL);
+	private void send(PendingCopy copy) {
+		send(copy, Form.FULL);
 	}
 
-	private void send(PendingCopy letter, Form form) {
-		send(letter, form, Compression.CONFIGURED);
+	private void send(PendingCopy copy, Form form) {
+		send(copy, form, Compression.CONFIGURED);
 	}
 
-	private void send(PendingCopy letter, Form form, Compression compression) {
-		Delivery delivery = letter.delivery();
-		if (isFailing(letter.destination().topic()) && letter.isDue(this.time)) {
-			letter.takeBack();
+	private void send(PendingCopy copy, Form form, Compression compression) {
+		Delivery delivery = copy.delivery();
+		if (isFailing(copy.destination().topic()) && copy.isDue(this.time)) {
+			copy.runHereInstead();
 			return;
 		}
-		if (backlog(letter).holdsBack(letter)) {
-			hold(letter);
+		if (backlog(copy).holdsBack(copy)) {
+			hold(copy);
 			return;
 		}
-		ConsumerRecord<byte[], byte[]> record = letter.take();
+		ConsumerRecord<byte[], byte[]> record = copy.beginWrite();
 		if (record == null) {
 			this.oversized.remove(delivery);
 			this.refused.remove(delivery);
 			return;
 		}
-		String topic = letter.destination().topic();
+		String topic = copy.destination().topic();
 		try {
-			ensure(delivery.range().role().source(), topic, letter.destination().kind());
+			ensure(delivery.range().role().source(), topic, copy.destination().kind());
 			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
-			ProducerRecord<byte[], byte[]> written = letter.write(record, form, this.settings,
-					() -> producer.partitionsFor(topic).size(), backlog(letter).timestamps().next(), this.time);
-			markIfListened(letter, written.headers());
-			write(producer, written, letter, form, compression);
+			ProducerRecord<byte[], byte[]> written = copy.toProducerRecord(record, form, this.settings,
+					() -> producer.partitionsFor(topic).size(), backlog(copy).timestamps().next(), this.time);
+			markIfListened(copy, written.headers());
+			write(producer, written, copy, form, compression);
 		}
 		catch (Throwable ex) {
-			failed(letter, form, compression, ex);
+			failed(copy, form, compression, ex);
 		}
 	}
 
-	private void write(Producer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> record, PendingCopy letter,
+	private void write(Producer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> record, PendingCopy copy,
 			Form form, Compression compression) {
-		TopicBacklog backlog = backlog(letter);
+		TopicBacklog backlog = backlog(copy);
 		long bytes = WriteWindow.sizeOf(record);
 		// The producer may accept the record, throw, and still run the callback later.
 		AtomicBoolean isAnswered = new AtomicBoolean();
 		backlog.window().sent(bytes);
 		if (backlog.unanswered().isEmpty()) {
-			String source = letter.delivery().range().role().source();
-			Destination.Kind kind = letter.destination().kind();
-			schedule(() -> watch(backlog, source, kind), UnansweredWrites.INTERVAL, null);
+			String source = copy.delivery().range().role().source();
+			Destination.Kind kind = copy.destination().kind();
+			schedule(() -> checkUnanswered(backlog, source, kind), UnansweredWrites.INTERVAL, null);
 		}
 		Runnable uncount = backlog.unanswered().add(this.time.nanoTime());
 		try {
 			producer.send(new CopyRecord(record), (metadata, error) -> {
 				if (!isAnswered.getAndSet(true)) {
 					if (error != null) {
-						execute(() -> failed(letter, form, compression, error), letter);
+						execute(() -> failed(copy, form, compression, error), copy);
 					}
 					uncount.run();
 					answered(backlog, bytes, error == null);
 				}
 				if (error == null) {
-					acknowledged(letter, form);
+					acknowledged(copy, form);
 				}
 			});
 		}
@@ -259,14 +259,14 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 	}
 
 	/** Repeats itself while a topic has unanswered writes. */
-	private void watch(TopicBacklog backlog, String source, Destination.Kind kind) {
+	private void checkUnanswered(TopicBacklog backlog, String source, Destination.Kind kind) {
 		UnansweredWrites writes = backlog.unanswered();
 		boolean wasOverdue = writes.isOverdue();
-		if (writes.look(this.time.nanoTime())) {
+		if (writes.refresh(this.time.nanoTime())) {
 			reportOverdue(source, backlog.topic(), kind);
 		}
 		if (!writes.isEmpty()) {
-			schedule(() -> watch(backlog, source, kind), UnansweredWrites.INTERVAL, null);
+			schedule(() -> checkUnanswered(backlog, source, kind), UnansweredWrites.INTERVAL, null);
 		}
 		if ((wasOverdue || writes.isOverdue()) && !backlog.isPausing()) {
 			resume(backlog);
@@ -279,7 +279,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		failed();
 		LOGGER.error(
 				"Records of queue '{}' could not be written to '{}' for {} s; {} wait in memory, and the producer keeps trying",
-				this.settings.listener(), topic, UnansweredWrites.OVERDUE.toSeconds(), waiting() + moving());
+				this.settings.queueId(), topic, UnansweredWrites.OVERDUE.toSeconds(), waiting() + moving());
 		try {
 			this.ensured.remove(topic);
 			ensure(source, topic, kind);
@@ -290,83 +290,82 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 	}
 
 	/** Keeps a letter until the retry delay of its topic ends. */
-	private void hold(PendingCopy letter) {
-		backlog(letter).hold(letter);
-		letter.hold();
+	private void hold(PendingCopy copy) {
+		backlog(copy).hold(copy);
+		copy.hold();
 	}
 
-	private TopicBacklog backlog(PendingCopy letter) {
-		return this.backlogs.computeIfAbsent(letter.destination().topic(),
-				(topic) -> new TopicBacklog(topic, this.time));
+	private TopicBacklog backlog(PendingCopy copy) {
+		return this.backlogs.computeIfAbsent(copy.destination().topic(), (topic) -> new TopicBacklog(topic, this.time));
 	}
 
 	/** Producer thread. */
-	private void acknowledged(PendingCopy letter, Form form) {
-		if (letter.destination().kind().isRead) {
-			this.settings.written().accept(letter.destination().topic());
+	private void acknowledged(PendingCopy copy, Form form) {
+		if (copy.destination().kind().isRead) {
+			this.settings.onWritten().accept(copy.destination().topic());
 		}
-		if (!letter.settle()) {
+		if (!copy.settle()) {
 			return;
 		}
 		// Runs the action that ends the letter.
-		letter.delivery().cancelBackoff();
-		backlog(letter).written();
-		arrived(letter);
-		if (letter.destination().kind().isRead) {
+		copy.delivery().cancelBackoff();
+		backlog(copy).written();
+		countWritten(copy);
+		if (copy.destination().kind().isRead) {
 			return;
 		}
-		letter.log()
-			.run(() -> this.moved.warn(LOGGER, "Queue '{}': {} moved to '{}'{} after {} {}: {}, {}",
-					this.settings.listener(), letter.delivery().toString(), letter.destination().topic(), form.text,
-					letter.failure().attempts(), (letter.failure().attempts() == 1) ? "attempt" : "attempts",
-					letter.failure().reason().tag(), Errors.describe(letter.failure().error())));
+		copy.log()
+			.run(() -> this.movedLogLimit.warn(LOGGER, "Queue '{}': {} moved to '{}'{} after {} {}: {}, {}",
+					this.settings.queueId(), copy.delivery().toString(), copy.destination().topic(), form.text,
+					copy.failure().attempts(), (copy.failure().attempts() == 1) ? "attempt" : "attempts",
+					copy.failure().reason().tag(), Errors.describe(copy.failure().error())));
 	}
 
-	private void failed(PendingCopy letter, Form form, Compression compression, Throwable error) {
+	private void failed(PendingCopy copy, Form form, Compression compression, Throwable error) {
 		Compression next = compression.after(error);
 		if (next != null) {
-			send(letter, form, next);
+			send(copy, form, next);
 			return;
 		}
 		failed();
-		String topic = letter.destination().topic();
-		if (letter.otherwise() != null && (compression.isInsufficient(error) || WriteErrors.isOfRecord(error))) {
-			letter.hold();
-			this.refusals.warn(LOGGER, "{} was refused by '{}': {}; it waits in memory", letter.delivery().toString(),
-					topic, error.getMessage());
+		String topic = copy.destination().topic();
+		if (copy.onNotWritten() != null && (compression.isInsufficient(error) || WriteErrors.isRecordRefused(error))) {
+			copy.hold();
+			this.refusalLogLimit.warn(LOGGER, "{} was refused by '{}': {}; it waits in memory",
+					copy.delivery().toString(), topic, error.getMessage());
 			return;
 		}
 		if (compression.isInsufficient(error)) {
-			tooLarge(letter, form, error);
+			tooLarge(copy, form, error);
 			return;
 		}
-		if (WriteErrors.isOfRecord(error)) {
-			refused(letter, error);
+		if (WriteErrors.isRecordRefused(error)) {
+			refused(copy, error);
 			return;
 		}
-		if (WriteErrors.isOfAnother(error)) {
-			letter.hold();
-			schedule(() -> send(letter, form), this.settings.firstPause(), letter);
+		if (WriteErrors.isOtherRecordRefused(error)) {
+			copy.hold();
+			schedule(() -> send(copy, form), this.settings.firstPause(), copy);
 			return;
 		}
-		hold(letter);
+		hold(copy);
 		if (error instanceof InvalidTimestampException) {
-			backlog(letter).timestamps().refused();
-			topicFailed(letter, new QueueException("'" + topic
+			backlog(copy).timestamps().refused();
+			topicFailed(copy, new QueueException("'" + topic
 					+ "' refuses the timestamps of copies, because the clocks of this host and the broker differ; synchronize them",
 					error));
 		}
 		else if (!this.producers.failed(topic, error)) {
-			topicFailed(letter, error);
+			topicFailed(copy, error);
 		}
-		else if (!backlog(letter).isPausing()) {
-			pause(backlog(letter));
+		else if (!backlog(copy).isPausing()) {
+			pause(backlog(copy));
 		}
 	}
 
-	private void topicFailed(PendingCopy letter, Throwable error) {
-		String topic = letter.destination().topic();
-		TopicBacklog backlog = backlog(letter);
+	private void topicFailed(PendingCopy copy, Throwable error) {
+		String topic = copy.destination().topic();
+		TopicBacklog backlog = backlog(copy);
 
 		this.renewal.failed(error);
 		Throwable cause = (error.getClass() == KafkaException.class) ? NestedExceptionUtils.getMostSpecificCause(error)
@@ -374,18 +373,18 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		String message = (error instanceof QueueException) ? error.getMessage() : null;
 		backlog.failed((message != null) ? message : cause.getClass().getSimpleName() + " for '" + topic + "'");
 		// A record that can run here does not wait for the topic's retry delay.
-		if (letter.isDue(this.time)) {
-			letter.takeBack();
+		if (copy.isDue(this.time)) {
+			copy.runHereInstead();
 		}
 		if (!backlog.isPausing()) {
 			this.ensured.remove(topic);
 			Duration pause = pause(backlog);
 			// Log last, because the error's getMessage() may throw.
 			boolean isExplained = error instanceof QueueException || error instanceof AuthorizationException;
-			letter.log()
+			copy.log()
 				.run(() -> LOGGER.error(
 						"{} could not be written to '{}'; {} records wait in memory, next write in {}{}",
-						letter.delivery(), topic, waiting() + moving(), pause,
+						copy.delivery(), topic, waiting() + moving(), pause,
 						isExplained ? ": " + error.getMessage() : "", isExplained ? null : error));
 		}
 	}
@@ -396,52 +395,52 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 	 * written as a stub without its value. A merged dead letter never becomes a stub,
 	 * because the full dead letter would then count as resolved.
 	 */
-	private void tooLarge(PendingCopy letter, Form form, Throwable error) {
-		String topic = letter.destination().topic();
-		boolean dead = letter.isDead();
-		Destination fallback = dead ? null : this.settings.fallback().apply(letter.delivery());
+	private void tooLarge(PendingCopy copy, Form form, Throwable error) {
+		String topic = copy.destination().topic();
+		boolean dead = copy.isDeadLetter();
+		Destination fallback = dead ? null : this.settings.fallback().apply(copy.delivery());
 		if (form == Form.FULL) {
-			send(letter, Form.BRIEF);
+			send(copy, Form.BRIEF);
 			return;
 		}
 		if (fallback != null) {
-			send(letter.to(fallback, DeadLetterReason.TOO_LARGE));
+			send(copy.redirectTo(fallback, DeadLetterReason.TOO_LARGE));
 			return;
 		}
-		boolean merged = letter.delivery().range().role().isSecondChance();
+		boolean merged = copy.delivery().range().role().isSecondChance();
 		if (form == Form.BRIEF && dead && !merged && this.settings.onTooLarge() == TooLarge.STUB) {
-			send(letter, Form.STUB);
+			send(copy, Form.STUB);
 			return;
 		}
 		String limit = Compression.clientLimit(error);
 		String advice = (limit != null) ? "raise " + limit + " under spring.kafka.producer.properties"
 				: "raise max.message.bytes of the topic";
-		Duration pause = holdAlone(letter, this.oversized, advice);
-		letter.log()
-			.run(() -> LOGGER.error("{} is too large for '{}', even{}; {}, next write in {}", letter.delivery(), topic,
+		Duration pause = holdAlone(copy, this.oversized, advice);
+		copy.log()
+			.run(() -> LOGGER.error("{} is too large for '{}', even{}; {}, next write in {}", copy.delivery(), topic,
 					form.text, advice, pause, error));
 	}
 
 	/** If a side topic or another lane refuses a record, it is dead-lettered. */
-	private void refused(PendingCopy letter, Throwable error) {
-		Destination fallback = letter.isDead() ? null : this.settings.fallback().apply(letter.delivery());
+	private void refused(PendingCopy copy, Throwable error) {
+		Destination fallback = copy.isDeadLetter() ? null : this.settings.fallback().apply(copy.delivery());
 		if (fallback != null) {
-			send(letter.to(fallback, DeadLetterReason.REFUSED));
+			send(copy.redirectTo(fallback, DeadLetterReason.REFUSED));
 			return;
 		}
-		Duration pause = holdAlone(letter, this.refused, "see the log for the cause");
-		letter.log()
-			.run(() -> this.refusals.warn(LOGGER,
+		Duration pause = holdAlone(copy, this.refused, "see the log for the cause");
+		copy.log()
+			.run(() -> this.refusalLogLimit.warn(LOGGER,
 					"Queue '{}': {} was refused by '{}': {}; it waits in memory, next write in {}",
-					this.settings.listener(), letter.delivery().toString(), letter.destination().topic(),
-					error.getMessage(), pause));
+					this.settings.queueId(), copy.delivery().toString(), copy.destination().topic(), error.getMessage(),
+					pause));
 	}
 
-	private Duration holdAlone(PendingCopy letter, RefusedCopies held, String advice) {
+	private Duration holdAlone(PendingCopy copy, RefusedCopies held, String advice) {
 		Duration pause = this.settings.maxPause();
-		held.add(letter.delivery(), letter.destination().topic(), advice);
-		letter.hold();
-		schedule(() -> send(letter), pause, letter);
+		held.add(copy.delivery(), copy.destination().topic(), advice);
+		copy.hold();
+		schedule(() -> send(copy), pause, copy);
 		return pause;
 	}
 
@@ -455,13 +454,13 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		backlog.resume();
 		try {
 			this.renewal.renewIfFailed(backlog.topic());
-			for (int count = backlog.size(); count > 0 && !backlog.isPausing(); count--) {
-				send(backlog.remove());
+			for (int count = backlog.heldCount(); count > 0 && !backlog.isPausing(); count--) {
+				send(backlog.removeHeld());
 			}
 		}
 		finally {
 			// Schedule the remaining letters even after an exception.
-			if (backlog.size() > 0 && !backlog.isPausing() && !backlog.unanswered().isOverdue()) {
+			if (backlog.heldCount() > 0 && !backlog.isPausing() && !backlog.unanswered().isOverdue()) {
 				pause(backlog);
 			}
 		}
@@ -474,19 +473,19 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		}
 	}
 
-	private void execute(Runnable task, @Nullable PendingCopy letter) {
-		schedule(task, Duration.ZERO, letter);
+	private void execute(Runnable task, @Nullable PendingCopy copy) {
+		schedule(task, Duration.ZERO, copy);
 	}
 
-	private void schedule(Runnable task, Duration delay, @Nullable PendingCopy letter) {
+	private void schedule(Runnable task, Duration delay, @Nullable PendingCopy copy) {
 		try {
 			this.thread.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
 		}
 		catch (RejectedExecutionException ex) {
 			// The application is closing. The record stays unsettled and is delivered
 			// again.
-			if (letter != null) {
-				letter.delivery().letGo();
+			if (copy != null) {
+				copy.delivery().letGo();
 			}
 		}
 	}

@@ -35,7 +35,7 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
  * @param log log context for log lines about the copy
  * @param withdrawn whether this copy is no longer wanted, for example because an operator
  * has taken the record back; the record may have a new pending copy
- * @param otherwise takes the record back if an optional copy cannot be written; {@code
+ * @param onNotWritten takes the record back if an optional copy cannot be written; {@code
  * null} if the write must be repeated until it succeeds
  */
 /*
@@ -47,7 +47,7 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
  * arrive in either state. Both can be settled.
  */
 record PendingCopy(Delivery delivery, Failure failure, Destination destination, LogContext log, AtomicBoolean withdrawn,
-		@Nullable Runnable otherwise) {
+		@Nullable Runnable onNotWritten) {
 
 	/**
 	 * A copy that must run at once gets a due time this far in the past, so that it is
@@ -68,7 +68,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	/**
 	 * Returns the dead letter that replaces this copy after its topic has refused it.
 	 */
-	PendingCopy to(Destination other, DeadLetterReason reason) {
+	PendingCopy redirectTo(Destination other, DeadLetterReason reason) {
 		this.delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		return new PendingCopy(this.delivery, new Failure(reason, this.failure.attempts(), this.failure.error()), other,
 				this.log, this.withdrawn, null);
@@ -77,7 +77,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	/**
 	 * Whether the record only changes the topic in which it waits, without a new failure.
 	 */
-	boolean isHealthy() {
+	boolean isMoveWithoutFailure() {
 		return (this.failure.equals(Failure.NONE) || this.failure.equals(Failure.DUE_NOW))
 				&& this.destination.kind().isRead;
 	}
@@ -88,7 +88,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	}
 
 	/** Whether the destination is a dead-letter topic. */
-	boolean isDead() {
+	boolean isDeadLetter() {
 		return this.destination.kind() == Destination.Kind.DEAD_LETTER;
 	}
 
@@ -97,12 +97,12 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * its record is given back.
 	 */
 	void hold() {
-		if (this.otherwise == null) {
+		if (this.onNotWritten == null) {
 			this.delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD);
 		}
 		else if (!isOver() && this.delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DECIDED)) {
 			this.delivery.cancelBackoff();
-			this.otherwise.run();
+			this.onNotWritten.run();
 		}
 	}
 
@@ -110,7 +110,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * Marks the copy as being written.
 	 * @return the record, or null if it was settled, released or taken back
 	 */
-	@Nullable ConsumerRecord<byte[], byte[]> take() {
+	@Nullable ConsumerRecord<byte[], byte[]> beginWrite() {
 		boolean isWritten = !isOver()
 				&& (this.delivery.move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.DEAD_LETTERING)
 						|| this.delivery.state() == DeliveryState.DEAD_LETTERING);
@@ -156,7 +156,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	}
 
 	/** Lets the record run here instead. */
-	void takeBack() {
+	void runHereInstead() {
 		this.delivery.takeBack();
 	}
 
@@ -165,8 +165,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * @param partitions number of partitions of the topic
 	 * @param timestamp its timestamp, unless it goes to the schedule topic
 	 */
-	ProducerRecord<byte[], byte[]> write(ConsumerRecord<byte[], byte[]> record, Form form, CopySettings settings,
-			IntSupplier partitions, Instant timestamp, TimeSource time) {
+	ProducerRecord<byte[], byte[]> toProducerRecord(ConsumerRecord<byte[], byte[]> record, Form form,
+			CopySettings settings, IntSupplier partitions, Instant timestamp, TimeSource time) {
 		WriterLabel label = this.destination.kind().isRead ? WriterLabel.internal(settings.group())
 				: new WriterLabel(settings.group(), this.delivery.source().topic());
 		return label.addTo(copy(record, form, settings, partitions, timestamp, time));
@@ -199,14 +199,14 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 			return new RecordHeaders(RetryState.withoutDueTime(details.record())).add(QueueSchedule.HEADER,
 					Long.toString(time.brokerNow().minus(LONG_AGO).toEpochMilli()).getBytes(StandardCharsets.UTF_8));
 		}
-		if (!isHealthy()) {
+		if (!isMoveWithoutFailure()) {
 			Form allowed = (form == Form.FULL && !settings.hasExceptionDetails()) ? Form.BRIEF : form;
-			return DeadLetterHeaders.of(details, allowed, settings.listener(), settings.group());
+			return DeadLetterHeaders.of(details, allowed, settings.queueId(), settings.group());
 		}
 		// A copy already has its origin, and perhaps an earlier failure.
 		return (this.delivery.range().role().marks() == TopicRole.Marks.CURRENT)
 				? new RecordHeaders(details.record().headers().toArray())
-				: DeadLetterHeaders.healthy(details, settings.group());
+				: DeadLetterHeaders.withoutFailure(details, settings.group());
 	}
 
 	/** How much a copy contains. A copy that is too large is tried in a smaller form. */

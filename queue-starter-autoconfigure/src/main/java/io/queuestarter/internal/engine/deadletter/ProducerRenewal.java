@@ -27,7 +27,7 @@ final class ProducerRenewal {
 	private final CopyProducers producers;
 
 	/** The last write error that may be caused by the producer itself. */
-	private @Nullable Throwable suspect;
+	private @Nullable Throwable possibleProducerError;
 
 	ProducerRenewal(String queue, CopyProducers producers) {
 		this.queue = queue;
@@ -36,7 +36,7 @@ final class ProducerRenewal {
 
 	void failed(Throwable error) {
 		if (!(error instanceof AuthorizationException || error instanceof QueueException)) {
-			this.suspect = error;
+			this.possibleProducerError = error;
 		}
 	}
 
@@ -45,8 +45,8 @@ final class ProducerRenewal {
 	 * writes are repeated.
 	 */
 	void renewIfFailed(String topic) {
-		Throwable error = this.suspect;
-		this.suspect = null;
+		Throwable error = this.possibleProducerError;
+		this.possibleProducerError = null;
 		if (error != null && !(error instanceof RetriableException && this.producers.hasOutage(topic))) {
 			this.producers.reset();
 		}

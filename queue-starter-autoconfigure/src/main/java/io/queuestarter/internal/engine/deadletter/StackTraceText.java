@@ -24,7 +24,7 @@ public final class StackTraceText {
 	 * Of a longer chain of causes, the outermost exception and the seven innermost are
 	 * kept.
 	 */
-	private static final int MOST_EXCEPTIONS = 8;
+	private static final int MAX_EXCEPTIONS = 8;
 
 	/** The start of an exception. Its groups are the class and the optional message. */
 	private static final Pattern HEADING = Pattern.compile("(?s)([\\w$]{1,100}\\.[\\w$.]{1,300})(?:: (.*))?");
@@ -47,7 +47,7 @@ public final class StackTraceText {
 			start = end;
 		}
 		parts.add(trace.substring(start));
-		parts.subList(1, Math.max(1, parts.size() - MOST_EXCEPTIONS + 1)).clear();
+		parts.subList(1, Math.max(1, parts.size() - MAX_EXCEPTIONS + 1)).clear();
 		StringBuilder text = new StringBuilder();
 		for (int index = parts.size() - 1; index >= 0; index--) {
 			text.insert(0, shortenedException(parts.get(index), (length - text.length()) / (index + 1)));

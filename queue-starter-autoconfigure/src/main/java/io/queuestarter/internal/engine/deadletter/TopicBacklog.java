@@ -84,16 +84,16 @@ final class TopicBacklog {
 	 * Queues a copy if it must wait for the window or behind others, and returns whether
 	 * it was queued.
 	 */
-	boolean queue(PendingCopy letter) {
-		return (!this.queued.isEmpty() || !(this.pausing || hasRoom())) && this.queued.add(letter);
+	boolean queue(PendingCopy copy) {
+		return (!this.queued.isEmpty() || !(this.pausing || windowAllowsWrite())) && this.queued.add(copy);
 	}
 
 	/** Removes the next queued copy if it may be written now; otherwise returns null. */
 	@Nullable PendingCopy next() {
-		return (!this.queued.isEmpty() && !this.pausing && hasRoom()) ? this.queued.remove() : null;
+		return (!this.queued.isEmpty() && !this.pausing && windowAllowsWrite()) ? this.queued.remove() : null;
 	}
 
-	private boolean hasRoom() {
+	private boolean windowAllowsWrite() {
 		return this.window.maySend() || this.unanswered.isOverdue()
 				|| this.time.nanoTime() - this.pausedNanos < UNLIMITED_NANOS;
 	}
@@ -104,32 +104,32 @@ final class TopicBacklog {
 	 * or if the record could run here instead, because a copy cannot be taken back from
 	 * the producer.
 	 */
-	boolean holdsBack(PendingCopy letter) {
-		return !letter.isOver() && (this.pausing
-				|| (this.unanswered.isOverdue() && (letter.mayRunHere() || this.window.isAtMaximum())));
+	boolean holdsBack(PendingCopy copy) {
+		return !copy.isOver()
+				&& (this.pausing || (this.unanswered.isOverdue() && (copy.mayRunHere() || this.window.isAtMaximum())));
 	}
 
-	void hold(PendingCopy letter) {
-		this.held.add(letter);
+	void hold(PendingCopy copy) {
+		this.held.add(copy);
 	}
 
 	/** Lets held records run here without a copy if their wait has ended meanwhile. */
-	private void takeBack() {
-		this.held.removeIf((letter) -> {
-			boolean isDue = letter.isDue(this.time);
+	private void runDueRecordsHere() {
+		this.held.removeIf((copy) -> {
+			boolean isDue = copy.isDue(this.time);
 			if (isDue) {
-				letter.takeBack();
+				copy.runHereInstead();
 			}
 			return isDue;
 		});
 	}
 
 	/** Removes and returns the next held copy. */
-	PendingCopy remove() {
+	PendingCopy removeHeld() {
 		return this.held.remove();
 	}
 
-	int size() {
+	int heldCount() {
 		return this.held.size();
 	}
 
@@ -155,7 +155,7 @@ final class TopicBacklog {
 		this.queued.forEach(PendingCopy::hold);
 		this.held.addAll(this.queued);
 		this.queued.clear();
-		takeBack();
+		runDueRecordsHere();
 		if (this.held.stream().allMatch(PendingCopy::isOver)) {
 			this.problem = null;
 		}

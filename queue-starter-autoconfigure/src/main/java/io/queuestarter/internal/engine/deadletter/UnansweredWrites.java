@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnansweredWrites {
 
-	/** Time between two calls of {@link #look}. */
+	/** Time between two calls of {@link #refresh}. */
 	static final Duration INTERVAL = Duration.ofSeconds(1);
 
 	/** After this time, the topic counts as failing. */
@@ -34,9 +34,9 @@ final class UnansweredWrites {
 	 * After this time, the producer counts as stuck. It is longer than a producer needs
 	 * to connect again after an outage.
 	 */
-	static final Duration PATIENCE = Duration.ofMinutes(1);
+	static final Duration STUCK_AFTER = Duration.ofMinutes(1);
 
-	private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(10);
+	private static final long OUTAGE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/** The writes of each interval, the oldest first. */
 	private final Deque<Period> periods = new ArrayDeque<>();
@@ -48,9 +48,9 @@ final class UnansweredWrites {
 	 * The last time at which the writes became overdue or made progress, or the cluster
 	 * had an outage.
 	 */
-	private long excusedNanos;
+	private long stuckSinceNanos;
 
-	private long askedNanos;
+	private long outageCheckedNanos;
 
 	boolean isEmpty() {
 		return this.periods.isEmpty();
@@ -70,15 +70,15 @@ final class UnansweredWrites {
 	}
 
 	/** Forgets answered writes. Returns whether the others have just become overdue. */
-	boolean look(long nowNanos) {
+	boolean refresh(long nowNanos) {
 		boolean wasOverdue = isOverdue();
 		boolean hasProgressed = !isEmpty() && this.periods.getFirst().open().get() == 0;
 		this.periods.removeIf((period) -> period.open().get() == 0);
 		Period oldest = this.periods.peekFirst();
 		this.overdue = (oldest != null && nowNanos - oldest.startNanos() >= OVERDUE.toNanos()) ? oldest : null;
 		if (!wasOverdue || hasProgressed) {
-			this.excusedNanos = nowNanos;
-			this.askedNanos = nowNanos - ASK_NANOS;
+			this.stuckSinceNanos = nowNanos;
+			this.outageCheckedNanos = nowNanos - OUTAGE_CHECK_NANOS;
 		}
 		return isOverdue() && !wasOverdue;
 	}
@@ -100,14 +100,14 @@ final class UnansweredWrites {
 	 * overdue
 	 */
 	boolean isProducerStuck(BooleanSupplier hasOutage, long nowNanos) {
-		if (!isOverdue() || nowNanos - this.askedNanos < ASK_NANOS) {
+		if (!isOverdue() || nowNanos - this.outageCheckedNanos < OUTAGE_CHECK_NANOS) {
 			return false;
 		}
-		this.askedNanos = nowNanos;
+		this.outageCheckedNanos = nowNanos;
 		if (hasOutage.getAsBoolean()) {
-			this.excusedNanos = nowNanos;
+			this.stuckSinceNanos = nowNanos;
 		}
-		return nowNanos - this.excusedNanos >= PATIENCE.toNanos();
+		return nowNanos - this.stuckSinceNanos >= STUCK_AFTER.toNanos();
 	}
 
 	private record Period(long startNanos, AtomicInteger open) {

@@ -18,7 +18,7 @@ public final class WriteErrors {
 	 * A refused timestamp does not count, because all copies get theirs from this host's
 	 * clock.
 	 */
-	public static boolean isOfRecord(Throwable error) {
+	public static boolean isRecordRefused(Throwable error) {
 		return error instanceof InvalidRecordException;
 	}
 
@@ -26,7 +26,7 @@ public final class WriteErrors {
 	 * Whether a record failed only because another record of its batch was refused. It
 	 * can be written again at once.
 	 */
-	public static boolean isOfAnother(Throwable error) {
+	public static boolean isOtherRecordRefused(Throwable error) {
 		// The Kafka client has no exception class for this case.
 		return error.getClass() == KafkaException.class
 				&& String.valueOf(error.getMessage()).contains("part of a batch");

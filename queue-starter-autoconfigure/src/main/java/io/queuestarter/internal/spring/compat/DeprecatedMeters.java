@@ -87,7 +87,7 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 				() -> queue.partitions().stream().filter((view) -> view.commit().truncated()).count());
 		FunctionCounter
 			.builder(PREFIX + "hol.cancelled", queue.deadLetters(),
-					(written) -> (double) written.redirected(Destination.Kind.SIDE)
+					(written) -> (double) written.copied(Destination.Kind.SIDE)
 							+ written.published(DeadLetterReason.BLOCKING))
 			.baseUnit("records")
 			.tags(tags)

@@ -108,7 +108,7 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 			.adopt(definition, settings, subscription, first.beans().consumers(), handler, (parts) -> {
 				Queue queue = parts.queue();
 				queue.topics().keepOnly(handler::wants);
-				first.queue().deadLetters().listenedBy(queue.group());
+				first.queue().deadLetters().setListenerGroup(queue.group());
 				QueueMessageListenerContainer created = new QueueMessageListenerContainer(parts);
 				configure(created, queue, first);
 				return created;

@@ -203,7 +203,7 @@ public final class QueueMeters implements MeterBinder {
 	}
 
 	private static void handedOver(Queue queue, Kind kind, String outcome, MeterRegistry registry) {
-		FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().redirected(kind))
+		FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().copied(kind))
 			.tags("queue", queue.id(), "outcome", outcome, "reason", "none")
 			.register(registry);
 	}

@@ -51,7 +51,7 @@ class FrozenBrokerTests {
 				Queue queue = app.queue("flood");
 				RigService.patiently()
 					.pollInterval(Duration.ofMillis(1))
-					.until(() -> queue.deadLetters().redirected(Destination.Kind.SIDE) > 3_000
+					.until(() -> queue.deadLetters().copied(Destination.Kind.SIDE) > 3_000
 							&& queue.deadLetters().moving() > 500);
 
 				broker.freeze();

@@ -67,12 +67,12 @@ class DeadLetterWriteFailureTests {
 
 	@Test
 	void errorOfTheProducerIsLoggedAndTheLetterWrittenLater(CapturedOutput output) {
-		try (KafkaCopyWriter publisher = publisher((call) -> (call == 1) ? missingLibrary() : null)) {
-			Delivery delivery = publish(publisher, 0);
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call == 1) ? missingLibrary() : null)) {
+			Delivery delivery = publish(copyWriter, 0);
 
 			awaitSettled(delivery);
-			assertThat(publisher.failures()).isOne();
-			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.problem()).isNull());
+			assertThat(copyWriter.failures()).isOne();
+			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.problem()).isNull());
 			assertThat(output).contains("orders-0@0 could not be written to 'orders-dlq'; 1 records wait in memory")
 				.contains("NoClassDefFoundError: org/xerial/snappy/Snappy");
 		}
@@ -81,12 +81,12 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void errorOfTheTopicLookUpIsLogged(CapturedOutput output) {
 		AtomicInteger lookUps = new AtomicInteger();
-		try (KafkaCopyWriter publisher = publisher((call) -> null, (source, topic, kind) -> {
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> null, (source, topic, kind) -> {
 			if (lookUps.incrementAndGet() == 1) {
 				throw new NoClassDefFoundError("org/example/Login");
 			}
 		})) {
-			awaitSettled(publish(publisher, 0));
+			awaitSettled(publish(copyWriter, 0));
 			assertThat(output).contains("could not be written to 'orders-dlq'",
 					"java.lang.NoClassDefFoundError: org/example/Login");
 		}
@@ -100,7 +100,7 @@ class DeadLetterWriteFailureTests {
 	void lettersBehindOneWhoseFailureCannotBeToldAreNotForgotten() {
 		this.firstPause = Duration.ofMillis(200);
 		this.maxPause = Duration.ofMillis(200);
-		try (KafkaCopyWriter publisher = publisher((call) -> {
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> {
 			if (call == 1) {
 				return new KafkaException("away");
 			}
@@ -108,11 +108,11 @@ class DeadLetterWriteFailureTests {
 		})) {
 			List<Delivery> deliveries = new ArrayList<>();
 			for (int offset = 0; offset < 3; offset++) {
-				deliveries.add(publish(publisher, offset));
+				deliveries.add(publish(copyWriter, offset));
 			}
 
 			deliveries.forEach(DeadLetterWriteFailureTests::awaitSettled);
-			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.waiting()).isZero());
+			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.waiting()).isZero());
 		}
 	}
 
@@ -120,25 +120,25 @@ class DeadLetterWriteFailureTests {
 	void topicThatIsAwayHoldsNoLettersForAnother() {
 		this.firstPause = Duration.ofHours(1);
 		this.maxPause = Duration.ofHours(1);
-		try (KafkaCopyWriter publisher = publisher((call) -> null, (source, topic, kind) -> {
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> null, (source, topic, kind) -> {
 			if (topic.equals("orders-dlq")) {
 				throw new QueueException("'orders-dlq' is away", null);
 			}
 		})) {
-			Delivery away = publish(publisher, 0);
+			Delivery away = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> away.state() == DeliveryState.DEAD_LETTER_HELD);
 			this.destination = new Destination(Destination.Kind.DEAD_LETTER, "orders-test-dlq");
 
-			awaitSettled(publish(publisher, 1));
+			awaitSettled(publish(copyWriter, 1));
 			assertThat(away.state()).isEqualTo(DeliveryState.DEAD_LETTER_HELD);
-			assertThat(publisher.problem()).isEqualTo("'orders-dlq' is away");
+			assertThat(copyWriter.problem()).isEqualTo("'orders-dlq' is away");
 		}
 	}
 
 	@Test
 	void letterThatIsTooLargeIsWrittenWithoutMessageAndStackTrace(CapturedOutput output) {
-		try (KafkaCopyWriter publisher = publisher((call) -> (call == 1) ? tooLarge() : null)) {
-			awaitSettled(publish(publisher, 0));
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call == 1) ? tooLarge() : null)) {
+			awaitSettled(publish(copyWriter, 0));
 
 			assertThat(this.sent).hasSize(2);
 			assertThat(headers(this.sent.get(0))).contains(KafkaHeaders.DLT_EXCEPTION_MESSAGE,
@@ -146,7 +146,7 @@ class DeadLetterWriteFailureTests {
 			assertThat(headers(this.sent.get(1)))
 				.contains(KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_ORIGINAL_OFFSET, DeadLetterHeaders.REASON)
 				.doesNotContain(KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE);
-			assertThat(publisher.problem()).isNull();
+			assertThat(copyWriter.problem()).isNull();
 			QueueApp.eventually()
 				.until(() -> output.getAll().contains(" without exception message and stack trace after 1 attempt:"));
 		}
@@ -156,42 +156,42 @@ class DeadLetterWriteFailureTests {
 	void letterThatASideTopicRefusesBecomesADeadLetter() {
 		this.destination = new Destination(Destination.Kind.SIDE, "orders-retry");
 		this.fallback = new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq");
-		try (KafkaCopyWriter publisher = publisher(
+		try (KafkaCopyWriter copyWriter = copyWriter(
 				(call) -> (call == 1) ? new InvalidRecordException("no key") : null)) {
-			awaitSettled(publish(publisher, 0));
+			awaitSettled(publish(copyWriter, 0));
 
 			assertThat(this.sent).extracting(ProducerRecord::topic).containsExactly("orders-retry", "orders-dlq");
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(publisher.published(DeadLetterReason.REFUSED)).isOne());
-			assertThat(publisher.problem()).isNull();
+				.untilAsserted(() -> assertThat(copyWriter.published(DeadLetterReason.REFUSED)).isOne());
+			assertThat(copyWriter.problem()).isNull();
 		}
 	}
 
 	@Test
 	void problemNamesLettersThatAreTooLargeAlthoughOthersAreWritten(CapturedOutput output) {
 		this.maxPause = Duration.ofSeconds(2);
-		try (KafkaCopyWriter publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
-			Delivery large = publish(publisher, 0);
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call <= 2) ? tooLarge() : null)) {
+			Delivery large = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> large.state() == DeliveryState.DEAD_LETTER_HELD);
-			Delivery small = publish(publisher, 1);
+			Delivery small = publish(copyWriter, 1);
 			awaitSettled(small);
 
-			assertThat(publisher.problem())
+			assertThat(copyWriter.problem())
 				.isEqualTo("1 record is too large for 'orders-dlq'; raise max.message.bytes of the topic");
 			assertThat(output).contains("orders-0@0 is too large for 'orders-dlq'",
 					"raise max.message.bytes of the topic");
 
 			awaitSettled(large);
 			assertThat(headers(this.sent.get(3))).contains(KafkaHeaders.DLT_EXCEPTION_STACKTRACE);
-			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.problem()).isNull());
+			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.problem()).isNull());
 		}
 	}
 
 	@Test
 	void stubTakesThePlaceOfALetterThatIsTooLarge() {
 		this.onTooLarge = TooLarge.STUB;
-		try (KafkaCopyWriter publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
-			awaitSettled(publish(publisher, 0));
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call <= 2) ? tooLarge() : null)) {
+			awaitSettled(publish(copyWriter, 0));
 
 			assertThat(this.sent).hasSize(3);
 			assertThat(this.sent.get(1).value()).isNotNull();
@@ -199,7 +199,7 @@ class DeadLetterWriteFailureTests {
 			assertThat(stub.value()).isNull();
 			assertThat(headers(stub)).contains(KafkaHeaders.DLT_ORIGINAL_TOPIC, KafkaHeaders.DLT_ORIGINAL_OFFSET,
 					DeadLetterHeaders.REASON, DeadLetterHeaders.DROPPED_BYTES);
-			assertThat(publisher.problem()).isNull();
+			assertThat(copyWriter.problem()).isNull();
 		}
 	}
 
@@ -207,12 +207,12 @@ class DeadLetterWriteFailureTests {
 	void letterOfWhichTheStubIsTooLargeIsHeld() {
 		this.onTooLarge = TooLarge.STUB;
 		this.maxPause = Duration.ofSeconds(30);
-		try (KafkaCopyWriter publisher = publisher((call) -> tooLarge())) {
-			Delivery delivery = publish(publisher, 0);
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> tooLarge())) {
+			Delivery delivery = publish(copyWriter, 0);
 
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
 			assertThat(this.sent).hasSize(3);
-			assertThat(publisher.problem()).startsWith("1 record is too large");
+			assertThat(copyWriter.problem()).startsWith("1 record is too large");
 		}
 	}
 
@@ -221,29 +221,29 @@ class DeadLetterWriteFailureTests {
 		this.fallback = this.destination;
 		this.destination = new Destination(Destination.Kind.SIDE, "orders-retry");
 		this.onTooLarge = TooLarge.STUB;
-		try (KafkaCopyWriter publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
-			awaitSettled(publish(publisher, 0));
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call <= 2) ? tooLarge() : null)) {
+			awaitSettled(publish(copyWriter, 0));
 
 			assertThat(this.sent).extracting(ProducerRecord::topic)
 				.containsExactly("orders-retry", "orders-retry", "orders-dlq");
 			assertThat(this.sent.get(2).value()).isNotNull();
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(publisher.published(DeadLetterReason.TOO_LARGE)).isOne());
-			assertThat(publisher.redirected(Destination.Kind.SIDE)).isZero();
-			assertThat(publisher.waiting()).isZero();
+				.untilAsserted(() -> assertThat(copyWriter.published(DeadLetterReason.TOO_LARGE)).isOne());
+			assertThat(copyWriter.copied(Destination.Kind.SIDE)).isZero();
+			assertThat(copyWriter.waiting()).isZero();
 		}
 	}
 
 	@Test
 	void problemForgetsLettersThatWereLetGo() {
 		this.maxPause = Duration.ofSeconds(30);
-		try (KafkaCopyWriter publisher = publisher((call) -> tooLarge())) {
-			Delivery large = publish(publisher, 0);
-			QueueApp.eventually().until(() -> publisher.problem() != null);
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> tooLarge())) {
+			Delivery large = publish(copyWriter, 0);
+			QueueApp.eventually().until(() -> copyWriter.problem() != null);
 
 			assertThat(large.letGoIfIdle()).isTrue();
 
-			assertThat(publisher.problem()).isNull();
+			assertThat(copyWriter.problem()).isNull();
 		}
 	}
 
@@ -251,9 +251,9 @@ class DeadLetterWriteFailureTests {
 	void heldLettersAreLetGoByADrain() {
 		this.firstPause = Duration.ofSeconds(30);
 		this.maxPause = Duration.ofSeconds(30);
-		try (KafkaCopyWriter publisher = publisher((call) -> new KafkaException("away"))) {
-			Delivery first = publish(publisher, 0);
-			Delivery second = publish(publisher, 1);
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> new KafkaException("away"))) {
+			Delivery first = publish(copyWriter, 0);
+			Delivery second = publish(copyWriter, 1);
 			QueueApp.eventually()
 				.until(() -> first.state() == DeliveryState.DEAD_LETTER_HELD
 						&& second.state() == DeliveryState.DEAD_LETTER_HELD);
@@ -269,12 +269,12 @@ class DeadLetterWriteFailureTests {
 	void letterLetGoWhileItWasHeldIsNotWritten() {
 		this.firstPause = Duration.ofSeconds(1);
 		this.maxPause = Duration.ofSeconds(1);
-		try (KafkaCopyWriter publisher = publisher((call) -> (call == 1) ? new KafkaException("away") : null)) {
-			Delivery delivery = publish(publisher, 0);
+		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call == 1) ? new KafkaException("away") : null)) {
+			Delivery delivery = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
 			delivery.letGoIfIdle();
 
-			QueueApp.eventually().until(() -> publisher.waiting() == 0);
+			QueueApp.eventually().until(() -> copyWriter.waiting() == 0);
 			assertThat(this.sent).hasSize(1);
 			assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
 		}
@@ -295,22 +295,22 @@ class DeadLetterWriteFailureTests {
 			}
 			return null;
 		});
-		try (KafkaCopyWriter publisher = publisher(slow, (source, topic, kind) -> {
+		try (KafkaCopyWriter copyWriter = copyWriter(slow, (source, topic, kind) -> {
 		})) {
-			Delivery delivery = publish(publisher, 0);
+			Delivery delivery = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
 			delivery.move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.DECIDED);
 			delivery.cancelBackoff();
 			delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
-			publish(publisher, delivery);
-			Delivery last = publish(publisher, 1);
+			publish(copyWriter, delivery);
+			Delivery last = publish(copyWriter, 1);
 
 			QueueApp.eventually().until(() -> this.callbacks.size() >= 3);
 			this.callbacks.forEach((callback) -> callback.onCompletion(null, null));
 			awaitSettled(delivery);
 			awaitSettled(last);
 			assertThat(this.callbacks).hasSize(3);
-			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.waiting()).isZero());
+			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.waiting()).isZero());
 		}
 	}
 
@@ -321,9 +321,9 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void letterIsWrittenByANewProducerIfTheOldOneIsOfNoUse() {
 		Producers producers = new Producers(new TimeoutException("Expiring 1 record"));
-		try (KafkaCopyWriter publisher = new KafkaCopyWriter(settings(), producers, (source, topic, kind) -> {
+		try (KafkaCopyWriter copyWriter = new KafkaCopyWriter(settings(), producers, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM)) {
-			awaitSettled(publish(publisher, 0));
+			awaitSettled(publish(copyWriter, 0));
 
 			assertThat(producers.renewals).hasValue(1);
 		}
@@ -332,10 +332,10 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void producerIsKeptWhileARightIsMissing() {
 		Producers producers = new Producers(new TopicAuthorizationException("orders-dlq"));
-		try (KafkaCopyWriter publisher = new KafkaCopyWriter(settings(), producers, (source, topic, kind) -> {
+		try (KafkaCopyWriter copyWriter = new KafkaCopyWriter(settings(), producers, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM)) {
-			Delivery delivery = publish(publisher, 0);
-			QueueApp.eventually().until(() -> publisher.failures() > 2);
+			Delivery delivery = publish(copyWriter, 0);
+			QueueApp.eventually().until(() -> copyWriter.failures() > 2);
 
 			assertThat(producers.renewals).hasValue(0);
 			delivery.letGo();
@@ -349,9 +349,9 @@ class DeadLetterWriteFailureTests {
 			this.callbacks.add(call.getArgument(1));
 			return null;
 		});
-		try (KafkaCopyWriter publisher = publisher(silent, (source, topic, kind) -> {
+		try (KafkaCopyWriter copyWriter = copyWriter(silent, (source, topic, kind) -> {
 		})) {
-			Delivery delivery = publish(publisher, 0);
+			Delivery delivery = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> this.callbacks.size() == 1);
 			assertThat(delivery.letGoIfIdle()).isFalse();
 
@@ -376,38 +376,38 @@ class DeadLetterWriteFailureTests {
 			}
 			return null;
 		});
-		try (KafkaCopyWriter publisher = publisher(throwing, (source, topic, kind) -> {
+		try (KafkaCopyWriter copyWriter = copyWriter(throwing, (source, topic, kind) -> {
 		})) {
-			Delivery delivery = publish(publisher, 0);
+			Delivery delivery = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
 
 			this.callbacks.get(0).onCompletion(null, null);
 
 			assertThat(delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
-			awaitSettled(publish(publisher, 1, () -> this.callbacks.get(1).onCompletion(null, null)));
+			awaitSettled(publish(copyWriter, 1, () -> this.callbacks.get(1).onCompletion(null, null)));
 			assertThat(this.callbacks).hasSize(2);
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(publisher.published(DeadLetterReason.NACK)).isEqualTo(2));
+				.untilAsserted(() -> assertThat(copyWriter.published(DeadLetterReason.NACK)).isEqualTo(2));
 		}
 	}
 
-	private Delivery publish(KafkaCopyWriter publisher, long offset, Runnable answer) {
-		Delivery delivery = publish(publisher, offset);
+	private Delivery publish(KafkaCopyWriter copyWriter, long offset, Runnable answer) {
+		Delivery delivery = publish(copyWriter, offset);
 		QueueApp.eventually().until(() -> this.callbacks.size() > offset);
 		answer.run();
 		return delivery;
 	}
 
-	private Delivery publish(KafkaCopyWriter publisher, long offset) {
+	private Delivery publish(KafkaCopyWriter copyWriter, long offset) {
 		Delivery delivery = this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
 				0);
 		delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
-		publish(publisher, delivery);
+		publish(copyWriter, delivery);
 		return delivery;
 	}
 
-	private void publish(KafkaCopyWriter publisher, Delivery delivery) {
-		publisher.publish(delivery, new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
+	private void publish(KafkaCopyWriter copyWriter, Delivery delivery) {
+		copyWriter.publish(delivery, new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
 				this.destination);
 	}
 
@@ -430,12 +430,12 @@ class DeadLetterWriteFailureTests {
 		return new RecordTooLargeException("as the broker says");
 	}
 
-	private KafkaCopyWriter publisher(Answer answer) {
-		return publisher(answer, (source, topic, kind) -> {
+	private KafkaCopyWriter copyWriter(Answer answer) {
+		return copyWriter(answer, (source, topic, kind) -> {
 		});
 	}
 
-	private KafkaCopyWriter publisher(Answer answer, CopyTopics topics) {
+	private KafkaCopyWriter copyWriter(Answer answer, CopyTopics topics) {
 		Producer<byte[], byte[]> producer = mock();
 		given(producer.send(any(), any())).willAnswer((call) -> {
 			this.sent.add(call.getArgument(0));
@@ -450,10 +450,10 @@ class DeadLetterWriteFailureTests {
 			call.<Callback>getArgument(1).onCompletion(null, null);
 			return null;
 		});
-		return publisher(producer, topics);
+		return copyWriter(producer, topics);
 	}
 
-	private KafkaCopyWriter publisher(Producer<byte[], byte[]> producer, CopyTopics topics) {
+	private KafkaCopyWriter copyWriter(Producer<byte[], byte[]> producer, CopyTopics topics) {
 		// Compression does not help: the library of one is missing, the other saves
 		// nothing.
 		return new KafkaCopyWriter(settings(), (name, compression) -> switch (compression) {

@@ -37,45 +37,45 @@ class KafkaCopyWriterTests {
 
 	@Test
 	void letterThatFailsTwiceIsSentOnceMore() {
-		try (KafkaCopyWriter publisher = publisher()) {
-			publish(publisher);
+		try (KafkaCopyWriter copyWriter = copyWriter()) {
+			publish(copyWriter);
 			this.callbacks.get(0).onCompletion(null, new KafkaException("aborted"));
 			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
 			this.callbacks.get(1).onCompletion(null, null);
 
-			assertSettledOnce(publisher);
+			assertSettledOnce(copyWriter);
 			assertThat(this.callbacks).hasSize(2);
-			assertThat(publisher.failures()).isOne();
+			assertThat(copyWriter.failures()).isOne();
 		}
 	}
 
 	@Test
 	void letterThatIsWrittenAfterAllIsCountedOnce() {
-		try (KafkaCopyWriter publisher = publisher()) {
-			publish(publisher);
+		try (KafkaCopyWriter copyWriter = copyWriter()) {
+			publish(copyWriter);
 			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
 			this.callbacks.get(0).onCompletion(null, null);
 			this.callbacks.get(1).onCompletion(null, null);
 
-			assertSettledOnce(publisher);
+			assertSettledOnce(copyWriter);
 		}
 	}
 
-	private void publish(KafkaCopyWriter publisher) {
+	private void publish(KafkaCopyWriter copyWriter) {
 		this.delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
-		publisher.publish(this.delivery,
+		copyWriter.publish(this.delivery,
 				new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
 				new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
-		QueueApp.eventually().until(() -> publisher.failures() > 0);
+		QueueApp.eventually().until(() -> copyWriter.failures() > 0);
 	}
 
-	private void assertSettledOnce(KafkaCopyWriter publisher) {
+	private void assertSettledOnce(KafkaCopyWriter copyWriter) {
 		assertThat(this.delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
-		assertThat(publisher.waiting()).isZero();
-		assertThat(publisher.published(DeadLetterReason.NACK)).isOne();
+		assertThat(copyWriter.waiting()).isZero();
+		assertThat(copyWriter.published(DeadLetterReason.NACK)).isOne();
 	}
 
-	private KafkaCopyWriter publisher() {
+	private KafkaCopyWriter copyWriter() {
 		Producer<byte[], byte[]> producer = mock();
 		given(producer.send(any(), any())).willAnswer((call) -> {
 			this.callbacks.add(call.getArgument(1));

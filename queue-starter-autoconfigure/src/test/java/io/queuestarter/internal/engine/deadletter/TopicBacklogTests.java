@@ -65,27 +65,27 @@ class TopicBacklogTests {
 		this.inFlight.clear();
 
 		this.backlog.resume();
-		Stream.generate(this.backlog::remove).limit(5).forEach(this::send);
+		Stream.generate(this.backlog::removeHeld).limit(5).forEach(this::send);
 		publish(1);
 
-		assertThat(this.inFlight).extracting((letter) -> letter.delivery().offset())
+		assertThat(this.inFlight).extracting((copy) -> copy.delivery().offset())
 			.containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
 	}
 
 	private void publish(int count) {
 		for (int number = 0; number < count; number++) {
-			PendingCopy letter = PendingCopy.of(
+			PendingCopy copy = PendingCopy.of(
 					this.range.admit(Records.record(Records.partition(0), this.offset++, 10), RecordContext.DEFAULT, 0),
 					Failure.NONE, new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
-			if (!this.backlog.queue(letter)) {
-				send(letter);
+			if (!this.backlog.queue(copy)) {
+				send(copy);
 			}
 		}
 	}
 
-	private void send(PendingCopy letter) {
+	private void send(PendingCopy copy) {
 		this.backlog.window().sent(BYTES);
-		this.inFlight.add(letter);
+		this.inFlight.add(copy);
 	}
 
 }

@@ -28,7 +28,7 @@ public record MoveResult(End end, @Nullable Throwable error) {
 	/** Whether the error concerns only this record, not the target. */
 	private static boolean isOfLetter(Throwable error) {
 		return error instanceof RecordTooLargeException || error instanceof RecordBatchTooLargeException
-				|| WriteErrors.isOfRecord(error) || error instanceof SerializationException;
+				|| WriteErrors.isRecordRefused(error) || error instanceof SerializationException;
 	}
 
 	public enum End {

@@ -197,7 +197,7 @@ public final class TopicMover implements Mover {
 	}
 
 	private boolean isTransient(String topic, Exception error) {
-		return this.producers.failed(topic, error) || WriteErrors.isOfAnother(error)
+		return this.producers.failed(topic, error) || WriteErrors.isOtherRecordRefused(error)
 				|| error instanceof BufferExhaustedException;
 	}
 
