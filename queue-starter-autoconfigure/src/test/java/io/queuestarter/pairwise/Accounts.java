@@ -154,7 +154,7 @@ final class Accounts {
 		trip.hungBeside = this.world.trips.stream()
 			.filter((other) -> other.hungIn != null && other.hung + 2 * this.world.step < now)
 			.filter((other) -> other.hungIn.instance() == run.instance()
-					&& other.hungIn.attempt().delivery().state() != DeliveryState.LET_GO)
+					&& other.hungIn.attempt().delivery().state() != DeliveryState.RELEASED)
 			.filter((other) -> !other.isFinished() && other.lane.equals(trip.lane))
 			.count();
 	}

@@ -99,7 +99,7 @@ public final class DeliveryRaces {
 		 */
 		@Actor
 		public void letGo(ZZJ_Result result) {
-			result.r2 = this.delivery.letGo();
+			result.r2 = this.delivery.release();
 		}
 
 		/**
@@ -149,7 +149,7 @@ public final class DeliveryRaces {
 		 */
 		@Actor
 		public void letGo(ZZZ_Result result) {
-			result.r2 = this.delivery.letGo();
+			result.r2 = this.delivery.release();
 		}
 
 		/**

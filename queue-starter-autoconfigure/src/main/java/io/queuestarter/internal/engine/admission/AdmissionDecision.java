@@ -36,7 +36,7 @@ sealed interface AdmissionDecision {
 
 		@Override
 		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
-			delivery.waits(this.reason, Delivery.NOT_KNOWN);
+			delivery.noteWait(this.reason, Delivery.NOT_KNOWN);
 		}
 
 	}
@@ -68,8 +68,8 @@ sealed interface AdmissionDecision {
 
 		@Override
 		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
-			delivery.waits(WaitReason.MOVE, this.fallbackNanos);
-			if (delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING)) {
+			delivery.noteWait(WaitReason.MOVE, this.fallbackNanos);
+			if (delivery.move(DeliveryState.QUEUED, DeliveryState.COPYING)) {
 				copyWriter.publish(delivery, this.failure, this.destination);
 			}
 		}

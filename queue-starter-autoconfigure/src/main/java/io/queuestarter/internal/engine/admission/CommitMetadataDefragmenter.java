@@ -54,14 +54,14 @@ final class CommitMetadataDefragmenter {
 	private static boolean shouldMove(Delivery delivery) {
 		WaitReason reason = delivery.waitsFor();
 		return (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.context().isServed()
-				&& !delivery.isAwaited()
+				&& !delivery.hasRestoreAction()
 				&& (delivery.isDropped() ? delivery.range().dropped().isScattered() : delivery.attempt() != null);
 	}
 
 	private void move(Delivery delivery, long nowNanos) {
 		Lane lane = this.lanes.get(delivery.context().index());
 		Destination schedule = lane.routes().schedule(delivery, nowNanos);
-		if (schedule != null && !delivery.fetchFor(() -> move(delivery, nowNanos))) {
+		if (schedule != null && !delivery.refetchThen(() -> move(delivery, nowNanos))) {
 			lane.settler().interventions().moveAside(delivery, schedule);
 		}
 	}

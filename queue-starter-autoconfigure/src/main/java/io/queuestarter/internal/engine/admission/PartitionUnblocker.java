@@ -197,7 +197,7 @@ public final class PartitionUnblocker {
 		Attempt attempt = delivery.attempt();
 		return switch (delivery.state()) {
 			case IN_FLIGHT -> isWindowFull && attempt != null && !attempt.isShared() && attempt.isHalfOver(nowNanos);
-			case BACKOFF -> (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
+			case WAITING -> (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
 					: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;
 			case QUEUED -> delivery.hasFailed()
 					|| (this.lanes.size() > 1 && anyLaneRuns && this.lanes.get(delivery.context().index()).isStalled());
@@ -216,7 +216,7 @@ public final class PartitionUnblocker {
 		if (!routes.sideTopics().exist()) {
 			boolean mayDeadLetter = !lane.settler().ofListener().decidesFailures() && attempt != null
 					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
-					&& !(delivery.hasFailed() && delivery.failed().isOnlyRefused());
+					&& !(delivery.hasFailed() && delivery.failedAttempts().isOnlyRefused());
 			return (isSource && mayDeadLetter) ? routes.deadLetter(delivery) : null;
 		}
 		if (this.isOrdered) {
@@ -234,7 +234,7 @@ public final class PartitionUnblocker {
 	 */
 	private @Nullable Destination destinationFromSideTopic(Delivery delivery, boolean isWindowFull,
 			boolean isMostlySettled, long nowNanos) {
-		boolean isParked = delivery.state() == DeliveryState.BACKOFF;
+		boolean isParked = delivery.state() == DeliveryState.WAITING;
 		if (!isParked && delivery.waitsFor() != WaitReason.PAUSE) {
 			return null;
 		}

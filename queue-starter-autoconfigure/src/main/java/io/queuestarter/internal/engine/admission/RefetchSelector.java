@@ -57,7 +57,7 @@ final class RefetchSelector {
 	 * retry. Such a listener retries without end, and has no topic to move letters to.
 	 */
 	boolean isFailedLetter(Delivery delivery) {
-		return this.dropsFailed && delivery.hasFailed() && delivery.state() == DeliveryState.BACKOFF;
+		return this.dropsFailed && delivery.hasFailed() && delivery.state() == DeliveryState.WAITING;
 	}
 
 	/**

@@ -94,7 +94,7 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 	private static void fetch(Delivery delivery) {
 		List<Delivery> dropped = new ArrayList<>(List.of(delivery));
 		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && dropped.add(other));
-		dropped.forEach(Delivery::fetch);
+		dropped.forEach(Delivery::requestRefetch);
 	}
 
 	private boolean parkIfPaused(Delivery delivery, TopicPartition partition) {
@@ -108,8 +108,8 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 	@Override
 	public boolean isHeldBack(Delivery delivery, List<Delivery> leftOut) {
 		DeliveryOrder keys = this.order;
-		return keys != null && !leftOut.isEmpty()
-				&& leftOut.stream().anyMatch((earlier) -> !earlier.isEnded() && keys.isSame(earlier, delivery));
+		return keys != null && !leftOut.isEmpty() && leftOut.stream()
+			.anyMatch((earlier) -> !earlier.isEnded() && keys.haveSameOrderKey(earlier, delivery));
 	}
 
 	@Override

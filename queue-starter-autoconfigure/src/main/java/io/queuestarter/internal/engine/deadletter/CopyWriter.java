@@ -30,7 +30,7 @@ public interface CopyWriter {
 	 * {@code DECIDING}
 	 */
 	default void offer(Delivery delivery, Failure failure, Destination destination, Runnable onNotWritten) {
-		if (delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DECIDED)) {
+		if (delivery.move(DeliveryState.COPYING, DeliveryState.DECIDING)) {
 			onNotWritten.run();
 		}
 	}

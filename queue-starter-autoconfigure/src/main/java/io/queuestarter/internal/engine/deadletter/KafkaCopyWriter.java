@@ -139,7 +139,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 	@Override
 	public void publish(Delivery delivery, Failure failure, Destination destination) {
 		if (!destination.kind().isRead) {
-			delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
+			delivery.noteWait(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		}
 		publish(PendingCopy.of(delivery, failure, destination));
 	}
@@ -152,7 +152,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 	private void publish(PendingCopy copy) {
 		Delivery delivery = copy.delivery();
 		Runnable uncount = countPending(copy);
-		delivery.onLetGo(() -> {
+		delivery.onRelease(() -> {
 			copy.withdrawn().set(true);
 			this.oversized.remove(delivery);
 			this.refused.remove(delivery);
@@ -308,7 +308,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			return;
 		}
 		// Runs the action that ends the letter.
-		copy.delivery().cancelBackoff();
+		copy.delivery().runReleaseAction();
 		backlog(copy).written();
 		countWritten(copy);
 		if (copy.destination().kind().isRead) {
@@ -485,7 +485,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			// The application is closing. The record stays unsettled and is delivered
 			// again.
 			if (copy != null) {
-				copy.delivery().letGo();
+				copy.delivery().release();
 			}
 		}
 	}

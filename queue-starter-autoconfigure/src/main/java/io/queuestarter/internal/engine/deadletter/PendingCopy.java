@@ -69,7 +69,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * Returns the dead letter that replaces this copy after its topic has refused it.
 	 */
 	PendingCopy redirectTo(Destination other, DeadLetterReason reason) {
-		this.delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
+		this.delivery.noteWait(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		return new PendingCopy(this.delivery, new Failure(reason, this.failure.attempts(), this.failure.error()), other,
 				this.log, this.withdrawn, null);
 	}
@@ -98,10 +98,10 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 */
 	void hold() {
 		if (this.onNotWritten == null) {
-			this.delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD);
+			this.delivery.move(DeliveryState.COPYING, DeliveryState.COPY_FAILED);
 		}
-		else if (!isOver() && this.delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DECIDED)) {
-			this.delivery.cancelBackoff();
+		else if (!isOver() && this.delivery.move(DeliveryState.COPYING, DeliveryState.DECIDING)) {
+			this.delivery.runReleaseAction();
 			this.onNotWritten.run();
 		}
 	}
@@ -111,9 +111,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * @return the record, or null if it was settled, released or taken back
 	 */
 	@Nullable ConsumerRecord<byte[], byte[]> beginWrite() {
-		boolean isWritten = !isOver()
-				&& (this.delivery.move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.DEAD_LETTERING)
-						|| this.delivery.state() == DeliveryState.DEAD_LETTERING);
+		boolean isWritten = !isOver() && (this.delivery.move(DeliveryState.COPY_FAILED, DeliveryState.COPYING)
+				|| this.delivery.state() == DeliveryState.COPYING);
 		return isWritten ? this.delivery.record() : null;
 	}
 
@@ -124,7 +123,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 */
 	boolean settle() {
 		DeliveryState state = this.delivery.state();
-		while (state == DeliveryState.DEAD_LETTERING || state == DeliveryState.DEAD_LETTER_HELD) {
+		while (state == DeliveryState.COPYING || state == DeliveryState.COPY_FAILED) {
 			if (this.delivery.settle(state)) {
 				return true;
 			}
@@ -157,7 +156,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 
 	/** Lets the record run here instead. */
 	void runHereInstead() {
-		this.delivery.takeBack();
+		this.delivery.requeueInsteadOfCopy();
 	}
 
 	/**

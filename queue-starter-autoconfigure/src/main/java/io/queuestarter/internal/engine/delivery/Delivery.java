@@ -32,8 +32,8 @@ public final class Delivery extends DeliveryHistory {
 	private static final AtomicReferenceFieldUpdater<Delivery, Object> STATE = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Object.class, "state");
 
-	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Runnable> LET_GO_ACTION = AtomicReferenceFieldUpdater
-		.newUpdater(Delivery.class, Runnable.class, "letGoAction");
+	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Runnable> RELEASE_ACTION = AtomicReferenceFieldUpdater
+		.newUpdater(Delivery.class, Runnable.class, "releaseAction");
 
 	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Attempt> ATTEMPT = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Attempt.class, "attempt");
@@ -59,7 +59,7 @@ public final class Delivery extends DeliveryHistory {
 	private volatile boolean begun;
 
 	/** Cancels the current wait or copy; removed by the thread that runs it. */
-	private volatile @Nullable Runnable letGoAction;
+	private volatile @Nullable Runnable releaseAction;
 
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable Runnable endAction;
@@ -71,26 +71,26 @@ public final class Delivery extends DeliveryHistory {
 
 	/**
 	 * Starts the next attempt.
-	 * @param answers receives the result
+	 * @param resultListener receives the result
 	 * @param slot slot that the attempt occupies
 	 * @param timeout maximum duration of the attempt
 	 * @param circuit counts the outcome
 	 * @return the attempt, or {@code null} if the delivery is no longer queued
 	 */
-	public @Nullable Attempt start(AttemptResultListener answers, int slot, TimeSource time, Duration timeout,
+	public @Nullable Attempt start(AttemptResultListener resultListener, int slot, TimeSource time, Duration timeout,
 			Circuit circuit) {
 		Attempt before = this.attempt;
 		ConsumerRecord<byte[], byte[]> current = record();
 		if (current == null) {
-			fetch();
+			requestRefetch();
 			return null;
 		}
-		FailedAttempts failed = failures();
+		FailedAttempts failed = failedAttemptsOrNull();
 		int number = attempts() + ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		if (before == null && this.forgottenAttempt == 0) {
-			numberStart(circuit.partialOutage());
+			assignStartNumbers(circuit.partialOutage());
 		}
-		Attempt next = new Attempt(this, current, number, answers, slot, time, timeout.toNanos(), circuit);
+		Attempt next = new Attempt(this, current, number, resultListener, slot, time, timeout.toNanos(), circuit);
 		this.attempt = next;
 		if (!changeState(DeliveryState.QUEUED, next)) {
 			// An operator may have queued the record twice; the other attempt runs.
@@ -116,7 +116,7 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	public void forgetAttempt() {
 		Attempt last = this.attempt;
-		if (last != null && this.state == DeliveryState.BACKOFF) {
+		if (last != null && this.state == DeliveryState.WAITING) {
 			this.forgottenAttempt = last.attempt();
 			this.begun = true;
 			ATTEMPT.compareAndSet(this, last, null);
@@ -124,7 +124,7 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/** Lets a queued record wait until its content is fetched again. */
-	public void fetch() {
+	public void requestRefetch() {
 		if (park(DeliveryState.QUEUED, WaitReason.FETCH, NOT_KNOWN)) {
 			range().wanted().add(this);
 		}
@@ -142,8 +142,8 @@ public final class Delivery extends DeliveryHistory {
 		if (this.state != from) {
 			return false;
 		}
-		waits(why, until);
-		return move(from, DeliveryState.BACKOFF);
+		noteWait(why, until);
+		return move(from, DeliveryState.WAITING);
 	}
 
 	/**
@@ -151,32 +151,32 @@ public final class Delivery extends DeliveryHistory {
 	 * @param action runs when the content is back
 	 * @return {@code false} if the record is not dropped; the action does not run then
 	 */
-	public boolean fetchFor(Runnable action) {
+	public boolean refetchThen(Runnable action) {
 		return onRestore(action) && range().wanted().add(this);
 	}
 
 	/**
 	 * Claims a record that waits, so that only the caller decides its next state.
 	 * @param needsContent whether to leave a dropped record alone
-	 * @return {@code true} if it is {@link DeliveryState#DECIDED} now
+	 * @return {@code true} if it is {@link DeliveryState#DECIDING} now
 	 */
-	public synchronized boolean take(boolean needsContent) {
+	public synchronized boolean claimWaiting(boolean needsContent) {
 		if (needsContent && isDropped()) {
 			return false;
 		}
-		boolean isTaken = move(DeliveryState.BACKOFF, DeliveryState.DECIDED)
-				|| move(DeliveryState.QUEUED, DeliveryState.DECIDED)
-				|| move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.DECIDED);
+		boolean isTaken = move(DeliveryState.WAITING, DeliveryState.DECIDING)
+				|| move(DeliveryState.QUEUED, DeliveryState.DECIDING)
+				|| move(DeliveryState.COPY_FAILED, DeliveryState.DECIDING);
 		if (isTaken) {
-			cancelBackoff();
+			runReleaseAction();
 		}
 		return isTaken;
 	}
 
 	@Override
-	boolean isUntouched() {
+	boolean isWaitingWithoutAttempt() {
 		Object current = this.state;
-		return (current == DeliveryState.QUEUED || current == DeliveryState.BACKOFF) && this.attempt == null;
+		return (current == DeliveryState.QUEUED || current == DeliveryState.WAITING) && this.attempt == null;
 	}
 
 	/** Whether the attempt's result is still undecided. */
@@ -189,7 +189,7 @@ public final class Delivery extends DeliveryHistory {
 	 * @return {@code false} if the result was already decided
 	 */
 	public boolean claim(Attempt open) {
-		return changeState(open, DeliveryState.DECIDED);
+		return changeState(open, DeliveryState.DECIDING);
 	}
 
 	/**
@@ -228,28 +228,28 @@ public final class Delivery extends DeliveryHistory {
 
 	/**
 	 * Settles the record, so that the watermark can advance.
-	 * @param from expected state; {@link DeliveryState#DEAD_LETTERING} or
-	 * {@link DeliveryState#DEAD_LETTER_HELD} if the record was written to another topic
+	 * @param from expected state; {@link DeliveryState#COPYING} or
+	 * {@link DeliveryState#COPY_FAILED} if the record was written to another topic
 	 * @return {@code false} if the delivery was in another state; nothing changes then
 	 */
 	public boolean settle(DeliveryState from) {
-		boolean written = from == DeliveryState.DEAD_LETTERING || from == DeliveryState.DEAD_LETTER_HELD;
-		if (!move(from, written ? DeliveryState.REDIRECTED : DeliveryState.SETTLED)) {
+		boolean written = from == DeliveryState.COPYING || from == DeliveryState.COPY_FAILED;
+		if (!move(from, written ? DeliveryState.COPIED : DeliveryState.SETTLED)) {
 			return false;
 		}
 		settled();
-		passTurnOn();
+		unblockKey();
 		return true;
 	}
 
 	/**
 	 * Lets the record run, although it was about to be written to another topic.
 	 */
-	public void takeBack() {
+	public void requeueInsteadOfCopy() {
 		TaskQueue<Delivery> queue = queue();
-		if (queue != null && (move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.QUEUED)
-				|| move(DeliveryState.DEAD_LETTERING, DeliveryState.QUEUED))) {
-			cancelBackoff();
+		if (queue != null && (move(DeliveryState.COPY_FAILED, DeliveryState.QUEUED)
+				|| move(DeliveryState.COPYING, DeliveryState.QUEUED))) {
+			runReleaseAction();
 			queue.giveBack(this);
 		}
 	}
@@ -279,8 +279,8 @@ public final class Delivery extends DeliveryHistory {
 	 * Releases the record unsettled, unless an attempt or a copy is in progress.
 	 * @return {@code true} if nothing is in progress any more
 	 */
-	public boolean letGoIfIdle() {
-		return letGo(DeliveryState.QUEUED) || letGo(DeliveryState.BACKOFF) || letGo(DeliveryState.DEAD_LETTER_HELD)
+	public boolean releaseIfIdle() {
+		return release(DeliveryState.QUEUED) || release(DeliveryState.WAITING) || release(DeliveryState.COPY_FAILED)
 				|| isEnded();
 	}
 
@@ -289,44 +289,44 @@ public final class Delivery extends DeliveryHistory {
 	 * waits for no time.
 	 */
 	public boolean isReturnable() {
-		return isUntouched() && !this.begun && (this.state == DeliveryState.QUEUED || reason() == WaitReason.OUTAGE
-				|| reason() == WaitReason.PAUSE);
+		return isWaitingWithoutAttempt() && !this.begun && (this.state == DeliveryState.QUEUED
+				|| reason() == WaitReason.OUTAGE || reason() == WaitReason.PAUSE);
 	}
 
 	/** Releases the record if it is returnable. */
-	public boolean letGoIfReturnable() {
-		return isReturnable() && (letGo(DeliveryState.QUEUED) || letGo(DeliveryState.BACKOFF));
+	public boolean releaseIfReturnable() {
+		return isReturnable() && (release(DeliveryState.QUEUED) || release(DeliveryState.WAITING));
 	}
 
 	/**
 	 * Releases the record unsettled and cancels its open attempt.
 	 * @return {@code true} if an attempt or a copy was in progress
 	 */
-	public boolean letGo() {
-		while (!letGoIfIdle()) {
+	public boolean release() {
+		while (!releaseIfIdle()) {
 			Object current = this.state;
-			if ((current instanceof Attempt || current == DeliveryState.DEAD_LETTERING
-					|| current == DeliveryState.DECIDED) && letGo(current)) {
+			if ((current instanceof Attempt || current == DeliveryState.COPYING || current == DeliveryState.DECIDING)
+					&& release(current)) {
 				return true;
 			}
 		}
 		return false;
 	}
 
-	private boolean letGo(Object from) {
-		if (!changeState(from, DeliveryState.LET_GO)) {
+	private boolean release(Object from) {
+		if (!changeState(from, DeliveryState.RELEASED)) {
 			return false;
 		}
 		this.begun = isBegun();
 		this.attempt = null;
 		range().released(this);
 		ended();
-		cancelBackoff();
+		runReleaseAction();
 		if (from instanceof Attempt open) {
 			open.abandon();
 		}
 		else {
-			passTurnOn();
+			unblockKey();
 		}
 		return true;
 	}
@@ -335,7 +335,7 @@ public final class Delivery extends DeliveryHistory {
 	 * Lets the next record of the same key start. If an attempt is open, this happens
 	 * when its slot is released.
 	 */
-	private void passTurnOn() {
+	private void unblockKey() {
 		TaskQueue<Delivery> queue = queue();
 		if (queue != null) {
 			queue.ended(this);
@@ -347,16 +347,16 @@ public final class Delivery extends DeliveryHistory {
 	 * released, and replaces the previous action.
 	 * @param action the action; runs at once if the record is already released
 	 */
-	public void onLetGo(Runnable action) {
-		this.letGoAction = action;
-		if (this.state == DeliveryState.LET_GO) {
-			cancelBackoff();
+	public void onRelease(Runnable action) {
+		this.releaseAction = action;
+		if (this.state == DeliveryState.RELEASED) {
+			runReleaseAction();
 		}
 	}
 
 	/** Runs the action that cancels the current wait or copy, at most once. */
-	public void cancelBackoff() {
-		Runnable action = LET_GO_ACTION.getAndSet(this, null);
+	public void runReleaseAction() {
+		Runnable action = RELEASE_ACTION.getAndSet(this, null);
 		if (action != null) {
 			action.run();
 		}
@@ -365,8 +365,7 @@ public final class Delivery extends DeliveryHistory {
 	@Override
 	public boolean isEnded() {
 		Object current = this.state;
-		return current == DeliveryState.SETTLED || current == DeliveryState.REDIRECTED
-				|| current == DeliveryState.LET_GO;
+		return current == DeliveryState.SETTLED || current == DeliveryState.COPIED || current == DeliveryState.RELEASED;
 	}
 
 	/** Whether an attempt was started; may lag briefly behind. */
@@ -395,8 +394,8 @@ public final class Delivery extends DeliveryHistory {
 		TaskQueue<Delivery> queue = queue();
 		return switch (state()) {
 			case QUEUED -> (queue != null) ? WaitReason.of(queue.obstacle(this)) : reason();
-			case BACKOFF, DEAD_LETTERING, DEAD_LETTER_HELD -> reason();
-			case IN_FLIGHT, DECIDED, SETTLED, REDIRECTED, LET_GO -> null;
+			case WAITING, COPYING, COPY_FAILED -> reason();
+			case IN_FLIGHT, DECIDING, SETTLED, COPIED, RELEASED -> null;
 		};
 	}
 
@@ -413,7 +412,7 @@ public final class Delivery extends DeliveryHistory {
 	 * acknowledgment is outstanding.
 	 */
 	public boolean awaitsResult() {
-		return this.state == DeliveryState.BACKOFF && waitedFor(WaitReason.RESULT);
+		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.RESULT);
 	}
 
 }

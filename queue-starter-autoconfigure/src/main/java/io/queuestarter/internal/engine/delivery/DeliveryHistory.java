@@ -22,7 +22,7 @@ public abstract class DeliveryHistory extends PolledRecord {
 	public static final long NOT_KNOWN = Long.MAX_VALUE;
 
 	/** Volatile; whether the filter and interceptors have accepted the record once. */
-	private volatile boolean isWanted;
+	private volatile boolean hasPassedFilters;
 
 	/**
 	 * Volatile; whether the record has also passed the filter and interceptors of an
@@ -46,7 +46,7 @@ public abstract class DeliveryHistory extends PolledRecord {
 		super(range, record, context, size, admittedNanos);
 	}
 
-	final @Nullable FailedAttempts failures() {
+	final @Nullable FailedAttempts failedAttemptsOrNull() {
 		return this.failures;
 	}
 
@@ -81,7 +81,7 @@ public abstract class DeliveryHistory extends PolledRecord {
 	 * Returns the failed attempts of the record, and creates that object on first use.
 	 * Only the thread that decides the result of an attempt may call this.
 	 */
-	public FailedAttempts failed() {
+	public FailedAttempts failedAttempts() {
 		FailedAttempts current = this.failures;
 		if (current == null) {
 			current = new FailedAttempts(range().role().retryState(record()));
@@ -95,7 +95,7 @@ public abstract class DeliveryHistory extends PolledRecord {
 	 * @param until end of the wait in {@link TimeSource#nanoTime()}, or
 	 * {@link #NOT_KNOWN}
 	 */
-	public void waits(WaitReason why, long until) {
+	public void noteWait(WaitReason why, long until) {
 		this.untilNanos = until;
 		this.reason = why;
 	}
@@ -106,20 +106,20 @@ public abstract class DeliveryHistory extends PolledRecord {
 	}
 
 	/** Notes that the filter and interceptors have accepted the record. */
-	public void wanted() {
-		this.isWanted = true;
+	public void markPassedFilters() {
+		this.hasPassedFilters = true;
 	}
 
 	/**
 	 * Whether the filter and interceptors have accepted the record in any attempt. They
 	 * must not drop its retries then.
 	 */
-	public boolean isWanted() {
-		return this.isWanted;
+	public boolean hasPassedFilters() {
+		return this.hasPassedFilters;
 	}
 
 	/** Notes that an adopted listener gets the record. */
-	public void reachedListener() {
+	public void markReachedListener() {
 		this.hasReachedListener = true;
 	}
 

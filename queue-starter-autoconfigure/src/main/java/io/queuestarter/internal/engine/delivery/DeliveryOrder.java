@@ -52,7 +52,7 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 	 * Whether two records of a lane must run one after the other, because they have the
 	 * same key or partition.
 	 */
-	public boolean isSame(Delivery one, Delivery other) {
+	public boolean haveSameOrderKey(Delivery one, Delivery other) {
 		Object key = keyOf(one);
 		return key != null && key.equals(keyOf(other));
 	}

@@ -20,34 +20,34 @@ public enum DeliveryState {
 	 * One thread has claimed the record and decides its next state, for example after a
 	 * failure or for an operator.
 	 */
-	DECIDED("DECIDED"),
+	DECIDING("DECIDED"),
 
 	/**
 	 * Is parked outside the dispatcher's queue, for example until a retry or the end of a
 	 * pause. Its {@link WaitReason} says why.
 	 */
-	BACKOFF("BACKOFF"),
+	WAITING("BACKOFF"),
 
 	/** Is being written to a dead-letter, side, schedule or forward topic. */
-	DEAD_LETTERING("DEAD_LETTERING"),
+	COPYING("DEAD_LETTERING"),
 
 	/**
 	 * Waits for another write, because its own copy or an earlier one for that topic has
 	 * failed.
 	 */
-	DEAD_LETTER_HELD("DEAD_LETTER_HELD"),
+	COPY_FAILED("DEAD_LETTER_HELD"),
 
 	/** Was processed or skipped, so the watermark can pass it. */
 	SETTLED("SETTLED"),
 
 	/** The broker has acknowledged its copy, so the watermark can pass it. */
-	REDIRECTED("REDIRECTED"),
+	COPIED("REDIRECTED"),
 
 	/**
 	 * Was dropped unsettled, for example because its partition was revoked. Kafka
 	 * delivers the record again.
 	 */
-	LET_GO("LET_GO");
+	RELEASED("LET_GO");
 
 	private final String reportedName;
 
@@ -69,13 +69,13 @@ public enum DeliveryState {
 	 */
 	Set<DeliveryState> successors() {
 		return switch (this) {
-			case QUEUED -> EnumSet.of(IN_FLIGHT, DECIDED, BACKOFF, DEAD_LETTERING, SETTLED, LET_GO);
-			case IN_FLIGHT -> EnumSet.of(DECIDED, SETTLED, LET_GO);
-			case DECIDED -> EnumSet.of(QUEUED, BACKOFF, DEAD_LETTERING, SETTLED, LET_GO);
-			case BACKOFF -> EnumSet.of(QUEUED, DECIDED, SETTLED, LET_GO);
-			case DEAD_LETTERING -> EnumSet.of(QUEUED, DECIDED, DEAD_LETTER_HELD, REDIRECTED, LET_GO);
-			case DEAD_LETTER_HELD -> EnumSet.of(QUEUED, DECIDED, DEAD_LETTERING, REDIRECTED, LET_GO);
-			case SETTLED, REDIRECTED, LET_GO -> EnumSet.noneOf(DeliveryState.class);
+			case QUEUED -> EnumSet.of(IN_FLIGHT, DECIDING, WAITING, COPYING, SETTLED, RELEASED);
+			case IN_FLIGHT -> EnumSet.of(DECIDING, SETTLED, RELEASED);
+			case DECIDING -> EnumSet.of(QUEUED, WAITING, COPYING, SETTLED, RELEASED);
+			case WAITING -> EnumSet.of(QUEUED, DECIDING, SETTLED, RELEASED);
+			case COPYING -> EnumSet.of(QUEUED, DECIDING, COPY_FAILED, COPIED, RELEASED);
+			case COPY_FAILED -> EnumSet.of(QUEUED, DECIDING, COPYING, COPIED, RELEASED);
+			case SETTLED, COPIED, RELEASED -> EnumSet.noneOf(DeliveryState.class);
 		};
 	}
 

@@ -13,17 +13,17 @@ import java.util.Base64;
 public final class Digests {
 
 	/** Length up to which a value is kept as it is, in bytes or characters. */
-	private static final int LONGEST = 64;
+	private static final int MAX_PLAIN_LENGTH = 64;
 
 	private Digests() {
 	}
 
 	static byte[] ifLong(byte[] value) {
-		return (value.length > LONGEST) ? sha256().digest(value) : value;
+		return (value.length > MAX_PLAIN_LENGTH) ? sha256().digest(value) : value;
 	}
 
 	static String ifLong(String value) {
-		return (value.length() > LONGEST)
+		return (value.length() > MAX_PLAIN_LENGTH)
 				? Base64.getEncoder().encodeToString(sha256().digest(value.getBytes(StandardCharsets.UTF_8))) : value;
 	}
 

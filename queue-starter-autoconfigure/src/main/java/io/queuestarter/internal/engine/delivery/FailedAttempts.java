@@ -40,7 +40,7 @@ public final class FailedAttempts {
 	private boolean uncounted;
 
 	/** Time of the first refusal by a busy service; valid if there was one. */
-	private long busyNanos;
+	private long firstRefusalNanos;
 
 	/** Volatile; read by the consumer thread. */
 	private volatile boolean refused;
@@ -61,7 +61,7 @@ public final class FailedAttempts {
 	 * @param workingNanos current time on the clock that {@link #add} was given
 	 * @param dueMillis time of the next attempt
 	 */
-	public RetryState toStore(long nowMillis, long workingNanos, long dueMillis) {
+	public RetryState toRetryState(long nowMillis, long workingNanos, long dueMillis) {
 		RetryState before = this.stored;
 		long failingNanos = isCounted() ? workingNanos - this.firstNanos : 0;
 		long since = (before != null && before.isCounted()) ? before.sinceMillis()
@@ -150,13 +150,13 @@ public final class FailedAttempts {
 	/**
 	 * Excludes the last attempt from the count. The next attempt gets the same number.
 	 */
-	public void countNothing() {
+	public void excludeLastAttempt() {
 		this.uncounted = true;
 	}
 
 	/** Time since the record was first refused, or 0 if it never was. */
-	public long refusedNanos(long nowNanos) {
-		return this.refused ? nowNanos - this.busyNanos : 0;
+	public long nanosSinceFirstRefusal(long nowNanos) {
+		return this.refused ? nowNanos - this.firstRefusalNanos : 0;
 	}
 
 	/**
@@ -164,7 +164,7 @@ public final class FailedAttempts {
 	 * the record.
 	 */
 	public void refused(long nowNanos) {
-		this.busyNanos = this.refused ? this.busyNanos : nowNanos;
+		this.firstRefusalNanos = this.refused ? this.firstRefusalNanos : nowNanos;
 		this.refused = true;
 	}
 

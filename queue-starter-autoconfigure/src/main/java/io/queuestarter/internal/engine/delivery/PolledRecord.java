@@ -59,7 +59,7 @@ public abstract class PolledRecord {
 	private @Nullable String tenant;
 
 	/** Set with the tenant. */
-	private boolean isTenantApart;
+	private boolean waitsByTenant;
 
 	/** Set before the first attempt starts. */
 	private long startNumber;
@@ -92,7 +92,7 @@ public abstract class PolledRecord {
 	public abstract boolean isEnded();
 
 	/** Whether the record waits, and keeps no attempt that refers to its content. */
-	abstract boolean isUntouched();
+	abstract boolean isWaitingWithoutAttempt();
 
 	/**
 	 * Drops the content of a waiting record. Consumer thread only.
@@ -100,11 +100,11 @@ public abstract class PolledRecord {
 	 */
 	public synchronized boolean drop() {
 		ConsumerRecord<byte[], byte[]> content = this.record;
-		if (content == null || !isUntouched()) {
+		if (content == null || !isWaitingWithoutAttempt()) {
 			return false;
 		}
 		clear();
-		if (isUntouched()) {
+		if (isWaitingWithoutAttempt()) {
 			return true;
 		}
 		// An attempt has started meanwhile.
@@ -151,7 +151,7 @@ public abstract class PolledRecord {
 	}
 
 	/** Whether an action waits for the content. A second action would replace it. */
-	public synchronized boolean isAwaited() {
+	public synchronized boolean hasRestoreAction() {
 		return this.onRestore != null;
 	}
 
@@ -244,11 +244,11 @@ public abstract class PolledRecord {
 
 	/**
 	 * Sets the tenant. Must be called before the record is dispatched.
-	 * @param isApart whether the records of each tenant are dropped and fetched again
-	 * separately; otherwise tenants only share the slots
+	 * @param waitsByTenant whether the records of each tenant are dropped and fetched
+	 * again separately; otherwise tenants only share the slots
 	 */
-	public void tenant(String name, boolean isApart) {
-		this.isTenantApart = isApart;
+	public void tenant(String name, boolean waitsByTenant) {
+		this.waitsByTenant = waitsByTenant;
 		this.tenant = Digests.ifLong(name);
 	}
 
@@ -270,14 +270,14 @@ public abstract class PolledRecord {
 	 * @return the tenant, or an empty text if tenants only share the slots
 	 */
 	public String waitingTenant() {
-		return this.isTenantApart ? tenant() : "";
+		return this.waitsByTenant ? tenant() : "";
 	}
 
 	/**
 	 * Numbers the first attempt. The numbers show which share of the recently started
 	 * records times out.
 	 */
-	final void numberStart(PartialOutage outage) {
+	final void assignStartNumbers(PartialOutage outage) {
 		this.startNumber = outage.ofAll().started();
 		this.tenantStartNumber = (this.tenant != null) ? outage.of(this.tenant).started() : 0;
 	}

@@ -62,11 +62,12 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	private void call(AcknowledgingConsumerAwareMessageListener<Object, Object> handler,
 			ConsumerRecord<Object, Object> record, Attempt attempt, Consumer<Object, Object> consumer) {
 		ConsumerRecord<Object, Object> kept = this.ofFactory.intercept(record, consumer);
-		if (!attempt.delivery().isWanted() && (kept == null || (this.filter != null && this.filter.filter(kept)))) {
+		if (!attempt.delivery().hasPassedFilters()
+				&& (kept == null || (this.filter != null && this.filter.filter(kept)))) {
 			attempt.filtered();
 		}
 		else {
-			attempt.delivery().wanted();
+			attempt.delivery().markPassedFilters();
 			handler.onMessage(Objects.requireNonNullElse(kept, record), attempt, consumer);
 		}
 	}
@@ -106,7 +107,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		}
 		for (Attempt attempt : attempts) {
 			if (left.containsKey(attempt)) {
-				attempt.delivery().wanted();
+				attempt.delivery().markPassedFilters();
 			}
 			else {
 				call.omit(attempt);
@@ -119,7 +120,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	private static void filter(Map<Attempt, ConsumerRecord<Object, Object>> records,
 			RecordFilterStrategy<Object, Object> filter) {
 		Map<Attempt, ConsumerRecord<Object, Object>> fresh = new LinkedHashMap<>(records);
-		fresh.keySet().removeIf((attempt) -> attempt.delivery().isWanted());
+		fresh.keySet().removeIf((attempt) -> attempt.delivery().hasPassedFilters());
 		List<ConsumerRecord<Object, Object>> passed = fresh.isEmpty() ? List.of()
 				: filter.filterBatch(new ArrayList<>(fresh.values()));
 		// A filter may replace records with new objects, which are matched by position.
@@ -142,14 +143,14 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 			return record;
 		}
 		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
-		this.interceptors.apply(polled(record), !attempt.delivery().isWanted()).forEach(result::add);
+		this.interceptors.apply(polled(record), !attempt.delivery().hasPassedFilters()).forEach(result::add);
 		if (result.size() > 1) {
 			throw new ConversionException("An interceptor changed one record into several. A queue settles each alone",
 					null);
 		}
 		result.forEach((changed) -> refuseOtherRoute(changed, attempt));
 		// A retry is kept even if an interceptor has emptied the list that it was given.
-		return !result.isEmpty() ? result.get(0) : attempt.delivery().isWanted() ? record : null;
+		return !result.isEmpty() ? result.get(0) : attempt.delivery().hasPassedFilters() ? record : null;
 	}
 
 	/**

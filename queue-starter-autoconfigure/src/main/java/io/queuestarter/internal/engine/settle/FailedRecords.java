@@ -46,11 +46,11 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 	void deadLetter(Attempt attempt, AttemptFailure failure, int attempts, String what) {
 		Destination destination = this.routes.deadLetter(attempt.delivery());
 		if (destination == null) {
-			attempt.delivery().failed().decided("not dead-lettered: dlq.enabled is false");
+			attempt.delivery().failedAttempts().decided("not dead-lettered: dlq.enabled is false");
 			retry(attempt, failure, what + " and has no dead-letter topic");
 			return;
 		}
-		if (attempt.delivery().state() == DeliveryState.DECIDED) {
+		if (attempt.delivery().state() == DeliveryState.DECIDING) {
 			tell(attempt, failure, what, "it will be dead-lettered to '" + destination.topic() + "'");
 			this.interventions.publish(attempt.delivery(), destination,
 					new Failure(failure.reason(), attempts, failure.error()));
@@ -82,7 +82,7 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 		if (failure.kind() == Kind.RESOURCE_BUSY) {
 			// The delay is random, or records that were refused together would collide
 			// again.
-			long refusedNanos = attempt.delivery().failed().refusedNanos(this.time.nanoTime());
+			long refusedNanos = attempt.delivery().failedAttempts().nanosSinceFirstRefusal(this.time.nanoTime());
 			return SHORTEST_AFTER_REFUSAL
 				.plus(this.backoff.jitter(Math.min(refusedNanos, LONGEST_FOR_RESOURCE.toNanos())));
 		}
@@ -109,7 +109,7 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 		Delivery delivery = attempt.delivery();
 		WaitReason reason = (failure.kind() == Kind.DELAYED) ? WaitReason.RETRY_AFTER
 				: attempt.circuit().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
-		if (delivery.park(DeliveryState.DECIDED, reason,
+		if (delivery.park(DeliveryState.DECIDING, reason,
 				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
 			this.outcomes.retried();
 			if (reason == WaitReason.OUTAGE) {

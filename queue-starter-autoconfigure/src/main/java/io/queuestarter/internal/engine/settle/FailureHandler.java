@@ -65,19 +65,20 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 	}
 
 	private RecordHistory historyOf(Attempt attempt, boolean isOfBatch, long nowNanos) {
-		FailedAttempts failures = attempt.delivery().failed();
+		FailedAttempts failures = attempt.delivery().failedAttempts();
 		long beforeMove = isOfBatch ? 0 : failingNanosBeforeMove(attempt, nowNanos);
 		long failing = failures.isEmpty() ? beforeMove
 				: attempt.circuit().workingNanos(nowNanos) - failures.firstNanos();
 		return new RecordHistory(failures.faults(), failures.outages(), Duration.ofNanos(failing),
-				Duration.ofNanos(failures.refusedNanos(nowNanos)), attempt.delivery().range().role().isSecondChance(),
-				isOfBatch);
+				Duration.ofNanos(failures.nanosSinceFirstRefusal(nowNanos)),
+				attempt.delivery().range().role().isSecondChance(), isOfBatch);
 	}
 
 	/** Time that a record from a side topic has already been failing, without pauses. */
 	private long failingNanosBeforeMove(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
-		long age = delivery.failed().storedAgeMillis(this.time.brokerNow().toEpochMilli(), delivery.timestamp());
+		long age = delivery.failedAttempts()
+			.storedAgeMillis(this.time.brokerNow().toEpochMilli(), delivery.timestamp());
 		return (delivery.history().attempts() > 0)
 				? attempt.circuit().withoutPauses(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), nowNanos) : 0;
 	}
@@ -116,7 +117,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 	/** Adds the failure to the record's history, and counts it as the decision says. */
 	private static void addToRecord(Attempt attempt, AttemptFailure failure, RecordHistory history, Decision decision,
 			long nowNanos) {
-		FailedAttempts failures = attempt.delivery().failed();
+		FailedAttempts failures = attempt.delivery().failedAttempts();
 		failures.decided(decision.reason());
 		if (failure.isRefusal()) {
 			failures.refused(nowNanos);
@@ -125,7 +126,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 			failures.add(failure.error(), attempt.circuit().workingNanos(nowNanos) - history.failingFor().toNanos());
 		}
 		if (decision.count() == Count.NO_ATTEMPT) {
-			failures.countNothing();
+			failures.excludeLastAttempt();
 			return;
 		}
 		failures.timedOut(failure.kind() == Kind.TIMEOUT);

@@ -81,7 +81,7 @@ public final class ListenerDecisions {
 	/** Retries a record, and uses up no attempt. */
 	public void nack(Attempt attempt, Duration delay) {
 		this.applier.answer(attempt, () -> {
-			attempt.delivery().failed().countNothing();
+			attempt.delivery().failedAttempts().excludeLastAttempt();
 			// The nack is recorded as a failure, so that the operators' page shows a
 			// record that never gets further.
 			QueueException cause = new QueueException("The listener called nack", null);
@@ -97,7 +97,7 @@ public final class ListenerDecisions {
 			this.records.tell(attempt, failureOf(cause), note(attempt, cause),
 					"the recoverer of its error handler has taken it");
 			this.outcomes.recovered(attempt, cause);
-			attempt.delivery().settle(DeliveryState.DECIDED);
+			attempt.delivery().settle(DeliveryState.DECIDING);
 			attempt.concluded(AttemptOutcome.NACKED, cause);
 		});
 	}
@@ -128,8 +128,8 @@ public final class ListenerDecisions {
 			onEnd.run();
 		};
 		if (!this.applier.answer(attempt, () -> {
-			attempt.delivery().onLetGo(ended);
-			attempt.delivery().park(DeliveryState.DECIDED, WaitReason.RESULT, Delivery.NOT_KNOWN);
+			attempt.delivery().onRelease(ended);
+			attempt.delivery().park(DeliveryState.DECIDING, WaitReason.RESULT, Delivery.NOT_KNOWN);
 		})) {
 			onEnd.run();
 		}
@@ -137,7 +137,7 @@ public final class ListenerDecisions {
 
 	/** Settles a record that waits for the result of this attempt. */
 	public void succeededLater(Attempt attempt) {
-		if (isAwaited(attempt) && attempt.delivery().settle(DeliveryState.BACKOFF)) {
+		if (isAwaited(attempt) && attempt.delivery().settle(DeliveryState.WAITING)) {
 			this.outcomes.acknowledged(attempt, RecordEvent.Kind.PROCESSED);
 			attempt.concluded(AttemptOutcome.ACKED, null);
 		}
@@ -150,7 +150,7 @@ public final class ListenerDecisions {
 	public void failedLater(Attempt attempt, Throwable error) {
 		if (isAwaited(attempt)) {
 			attempt.concluded(AttemptOutcome.RETRIED, error);
-			attempt.delivery().failed().countNothing();
+			attempt.delivery().failedAttempts().excludeLastAttempt();
 			this.room.dispatch(attempt.delivery());
 		}
 	}
@@ -181,8 +181,8 @@ public final class ListenerDecisions {
 
 	/** Adds a failure to the record's history, and returns its text for the log. */
 	private static String note(Attempt attempt, Throwable cause) {
-		attempt.delivery().failed().decided(null);
-		attempt.delivery().failed().add(cause, attempt.circuit().workingNanos(attempt.startedNanos()));
+		attempt.delivery().failedAttempts().decided(null);
+		attempt.delivery().failedAttempts().add(cause, attempt.circuit().workingNanos(attempt.startedNanos()));
 		return "failed with " + attempt.delivery().lastError();
 	}
 

@@ -79,7 +79,7 @@ final class OutcomeApplier {
 			this.fatal.accept(error);
 		}
 		finally {
-			delivery.letGo();
+			delivery.release();
 		}
 	}
 

@@ -108,7 +108,7 @@ public final class Outcomes {
 	}
 
 	private static boolean hasPassedFilters(Attempt attempt) {
-		return attempt.hasNotes() ? attempt.delivery().hasReachedListener() : attempt.delivery().isWanted();
+		return attempt.hasNotes() ? attempt.delivery().hasReachedListener() : attempt.delivery().hasPassedFilters();
 	}
 
 	void failedInBatch(Attempt attempt) {

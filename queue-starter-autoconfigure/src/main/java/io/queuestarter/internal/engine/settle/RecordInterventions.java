@@ -88,7 +88,7 @@ public final class RecordInterventions {
 				return publish(delivery, destination, blocking);
 			}
 			Failure failure = (last != null) ? withRetry(last, blocking) : unattempted(delivery);
-			delivery.waits(WaitReason.MOVE, fallbackNanos(destination));
+			delivery.noteWait(WaitReason.MOVE, fallbackNanos(destination));
 			return publish(delivery, destination, failure);
 		});
 	}
@@ -127,19 +127,19 @@ public final class RecordInterventions {
 		long until = delivery.waitsUntil();
 		boolean isLong = until != Delivery.NOT_KNOWN && until - this.time.nanoTime() > LONG_DELAY_NANOS;
 		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;
-		if (destination != null && delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
-			delivery.cancelBackoff();
+		if (destination != null && delivery.move(DeliveryState.WAITING, DeliveryState.DECIDING)) {
+			delivery.runReleaseAction();
 			Failure failure = withRetry(attempt,
 					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
-			delivery.waits(WaitReason.MOVE, until);
-			if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
+			delivery.noteWait(WaitReason.MOVE, until);
+			if (delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING)) {
 				this.deadLetters.offer(delivery, failure, destination, () -> waitHere(delivery, until));
 			}
 		}
 	}
 
 	private void waitHere(Delivery delivery, long until) {
-		if (delivery.park(DeliveryState.DECIDED, WaitReason.RETRY_AFTER, until)) {
+		if (delivery.park(DeliveryState.DECIDING, WaitReason.RETRY_AFTER, until)) {
 			this.room.schedule(delivery, Duration.ofNanos(until - this.time.nanoTime()));
 		}
 	}
@@ -156,7 +156,7 @@ public final class RecordInterventions {
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
 		long working = last.circuit().workingNanos(this.time.nanoTime());
 		return new Failure(failure.reason(), last.attempt(), failure.error(),
-				delivery.failed().toStore(now.toEpochMilli(), working, due));
+				delivery.failedAttempts().toRetryState(now.toEpochMilli(), working, due));
 	}
 
 	/**
@@ -167,7 +167,7 @@ public final class RecordInterventions {
 	 */
 	public boolean deadLetter(Delivery delivery, Destination destination, String why) {
 		return write(delivery, destination, failure(delivery, DeadLetterReason.OPERATOR, why))
-				|| delivery.fetchFor(() -> deadLetter(delivery, destination, why));
+				|| delivery.refetchThen(() -> deadLetter(delivery, destination, why));
 	}
 
 	/**
@@ -176,7 +176,7 @@ public final class RecordInterventions {
 	 */
 	public void convict(Delivery delivery, Destination destination, String why) {
 		if (!write(delivery, destination, failure(delivery, DeadLetterReason.CRASH, why))) {
-			delivery.fetchFor(() -> convict(delivery, destination, why));
+			delivery.refetchThen(() -> convict(delivery, destination, why));
 		}
 	}
 
@@ -186,7 +186,7 @@ public final class RecordInterventions {
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean skip(Delivery delivery, String why) {
-		return take(delivery, false, ANY, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDED));
+		return take(delivery, false, ANY, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDING));
 	}
 
 	/**
@@ -200,7 +200,7 @@ public final class RecordInterventions {
 			return queue != null;
 		}
 		return take(delivery, false, ANY, new QueueException(why, null), () -> {
-			boolean isQueued = delivery.move(DeliveryState.DECIDED, DeliveryState.QUEUED);
+			boolean isQueued = delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED);
 			if (isQueued) {
 				queue.giveBack(delivery);
 			}
@@ -228,11 +228,11 @@ public final class RecordInterventions {
 	/** Queues a record that waits for its next attempt. Returns false for any other. */
 	public boolean endRetryDelay(Delivery delivery) {
 		if (!(delivery.waitedFor(WaitReason.RETRY) || delivery.waitedFor(WaitReason.RETRY_AFTER))
-				|| !delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
+				|| !delivery.move(DeliveryState.WAITING, DeliveryState.DECIDING)) {
 			return false;
 		}
-		delivery.cancelBackoff();
-		if (delivery.park(DeliveryState.DECIDED, WaitReason.RETRY, this.time.nanoTime())) {
+		delivery.runReleaseAction();
+		if (delivery.park(DeliveryState.DECIDING, WaitReason.RETRY, this.time.nanoTime())) {
 			this.room.dispatch(delivery);
 		}
 		return true;
@@ -247,7 +247,7 @@ public final class RecordInterventions {
 	 * was released.
 	 */
 	boolean publish(Delivery delivery, Destination destination, Failure failure) {
-		boolean isOurs = delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
+		boolean isOurs = delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING);
 		if (isOurs) {
 			this.deadLetters.publish(delivery, failure, destination);
 		}
@@ -264,7 +264,7 @@ public final class RecordInterventions {
 	 */
 	private boolean take(Delivery delivery, boolean needsContent, Predicate<Attempt> mayCancel, @Nullable Throwable why,
 			BooleanSupplier consequence) {
-		if (delivery.take(needsContent)) {
+		if (delivery.claimWaiting(needsContent)) {
 			return consequence.getAsBoolean();
 		}
 		Attempt attempt = delivery.attempt();

@@ -63,7 +63,7 @@ final class ServiceHealth {
 		this.limit.succeeded(attempt.startedNanos(), nowNanos);
 		attempt.circuit().succeeded(attempt.startedNanos(), nowNanos);
 		this.refusals.ended(attempt, true);
-		if (delivery.hasFailed() && delivery.failed().hasTimedOut()) {
+		if (delivery.hasFailed() && delivery.failedAttempts().hasTimedOut()) {
 			PartialOutage outage = attempt.circuit().partialOutage();
 			outage.ofAll().recovered(delivery.startNumber());
 			if (delivery.tenantOrNull() != null) {
@@ -173,7 +173,8 @@ final class ServiceHealth {
 	 * of one tenant must not pause the other tenants.
 	 */
 	private static void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
-		boolean isFirst = !attempt.delivery().failed().isCounted() && attempt.delivery().history().attempts() == 0;
+		boolean isFirst = !attempt.delivery().failedAttempts().isCounted()
+				&& attempt.delivery().history().attempts() == 0;
 		boolean isOfOneTenant = failure.isAnyTimeout()
 				&& attempt.circuit().partialOutage().sparesOtherTenants(attempt.startedNanos(), nowNanos);
 		if (isFirst && !failure.isChosen() && failure.kind() != Kind.UNREADABLE && !isOfOneTenant) {
@@ -204,7 +205,7 @@ final class ServiceHealth {
 		long working = circuit.workingNanos(nowNanos);
 		PartialOutage outage = circuit.partialOutage();
 		String tenant = delivery.tenantOrNull();
-		FailedAttempts failures = delivery.failed();
+		FailedAttempts failures = delivery.failedAttempts();
 		// Only the first timeout of a record raises the share. A copy that failed before
 		// its move counts again only if it failed in an outage, because bad records are
 		// moved together and would look like an outage.

@@ -179,8 +179,8 @@ public final class Settler implements AttemptResultListener {
 	public void notReached(Attempt attempt) {
 		this.decisions.answer(attempt, () -> {
 			Delivery delivery = attempt.delivery();
-			delivery.failed().countNothing();
-			if (delivery.move(DeliveryState.DECIDED, DeliveryState.QUEUED)) {
+			delivery.failedAttempts().excludeLastAttempt();
+			if (delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED)) {
 				Objects.requireNonNull(delivery.queue()).giveBack(delivery);
 			}
 		});

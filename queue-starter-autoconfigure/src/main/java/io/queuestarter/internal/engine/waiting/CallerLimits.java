@@ -230,7 +230,7 @@ public final class CallerLimits {
 		if (delivery.attempt() != null || (this.dispatcher.isOrdered() && this.dispatcher.batchSize() > 1)) {
 			this.dispatch.accept(delivery);
 		}
-		else if (delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
+		else if (delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 			this.admitted
 				.computeIfAbsent(Objects.requireNonNull(delivery.queue()).rank(), this.dispatcher::openUnbuffered)
 				.giveBack(delivery);

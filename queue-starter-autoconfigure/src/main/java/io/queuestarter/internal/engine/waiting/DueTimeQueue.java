@@ -98,7 +98,7 @@ final class DueTimeQueue {
 		}
 		this.entries.add(entry);
 		count(entry, 1);
-		delivery.onLetGo(() -> remove(entry));
+		delivery.onRelease(() -> remove(entry));
 		if (!this.entries.isEmpty() && this.entries.first().equals(entry)) {
 			setAlarm();
 		}

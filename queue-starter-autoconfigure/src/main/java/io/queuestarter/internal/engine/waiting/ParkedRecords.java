@@ -154,16 +154,16 @@ public final class ParkedRecords {
 	public void schedule(Delivery delivery, Duration delay) {
 		Wait wait = new Wait(delivery);
 		// Must precede the timer, which may start the next retry delay.
-		delivery.onLetGo(wait::cancel);
+		delivery.onRelease(wait::cancel);
 		try {
 			wait.timer = this.timer.schedule(wait, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
 		}
 		catch (RejectedExecutionException ex) {
 			// The application is closing, so the record runs again after the restart.
-			delivery.letGo();
+			delivery.release();
 		}
 		// The record may have left its retry delay before the timer was set.
-		if (delivery.state() != DeliveryState.BACKOFF) {
+		if (delivery.state() != DeliveryState.WAITING) {
 			wait.cancel();
 		}
 	}
@@ -189,13 +189,13 @@ public final class ParkedRecords {
 		wakeDue();
 		this.retrySlots.look();
 		this.stopped.forEach((partition, records) -> {
-			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
+			records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
 			while (!isPaused(partition) && !records.isEmpty()) {
 				dispatch(records.remove());
 			}
 		});
 		this.paused.forEach((circuit, records) -> {
-			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
+			records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
 			boolean hasEnded = !circuit.isPaused();
 			wake(records, circuit, hasEnded);
 			if (hasEnded) {
@@ -284,7 +284,7 @@ public final class ParkedRecords {
 		TaskQueue<Delivery> own = delivery.queue();
 		boolean isFirst = delivery.attempt() == null;
 		boolean isPaused = own != null && own.isPaused();
-		if (delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
+		if (delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 			// In the task queue of its partition, a retry would join a batch. So if an
 			// operator has paused its source partition, StartCheck parks it instead.
 			boolean isOwn = isFirst || (isPaused && !isPaused(delivery.source()));

@@ -92,7 +92,7 @@ final class RefetchQueue {
 	}
 
 	static void wake(Delivery delivery) {
-		if (delivery.waitedFor(WaitReason.FETCH) && delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
+		if (delivery.waitedFor(WaitReason.FETCH) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 			Objects.requireNonNull(delivery.queue()).giveBack(delivery);
 		}
 	}
@@ -127,7 +127,7 @@ final class RefetchQueue {
 			if (!isWanted) {
 				// This mark keeps the record from being dropped again to make way for
 				// other tenants or lanes.
-				delivery.waits(WaitReason.FETCH, Delivery.NOT_KNOWN);
+				delivery.noteWait(WaitReason.FETCH, Delivery.NOT_KNOWN);
 			}
 			delivery.restore(record);
 			(isWanted ? this.ready : this.ahead).add(delivery);
@@ -145,7 +145,8 @@ final class RefetchQueue {
 		List<Delivery> gone = List.copyOf(this.dropped.subMap(from, to).values());
 		int lost = 0;
 		for (Delivery delivery : gone) {
-			lost += (delivery.isDropped() && delivery.take(false) && delivery.settle(DeliveryState.DECIDED)) ? 1 : 0;
+			lost += (delivery.isDropped() && delivery.claimWaiting(false) && delivery.settle(DeliveryState.DECIDING))
+					? 1 : 0;
 		}
 		gone.forEach(this::remove);
 		return lost;

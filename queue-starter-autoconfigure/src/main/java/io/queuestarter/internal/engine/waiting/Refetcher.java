@@ -172,7 +172,7 @@ public final class Refetcher {
 
 	private void noteWanted(PartitionRange range) {
 		for (Delivery next = range.wanted().poll(); next != null; next = range.wanted().poll()) {
-			if (next.isDropped() && next.isBegun() && !next.isAwaited()) {
+			if (next.isDropped() && next.isBegun() && !next.hasRestoreAction()) {
 				this.dueRetries.add(next);
 			}
 			else {

@@ -37,7 +37,8 @@ final class RetrySlots {
 	boolean lets(Delivery delivery, Circuit circuit) {
 		// A copy from the side topic does not show how it has failed, so it is assumed
 		// to have timed out.
-		boolean mayHang = delivery.hasFailed() ? delivery.failed().hasTimedOut() : delivery.history().attempts() > 0;
+		boolean mayHang = delivery.hasFailed() ? delivery.failedAttempts().hasTimedOut()
+				: delivery.history().attempts() > 0;
 		return !mayHang || !circuit.partialOutage().affects(delivery.tenantOrNull()) || admitOrPark(delivery, circuit);
 	}
 

@@ -98,7 +98,7 @@ final class SlotGroup {
 	}
 
 	private boolean isParked(Delivery delivery) {
-		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(this.reason);
+		return delivery.state() == DeliveryState.WAITING && delivery.waitedFor(this.reason);
 	}
 
 	/** Admits the records for which slots are free. The caller must dispatch them. */

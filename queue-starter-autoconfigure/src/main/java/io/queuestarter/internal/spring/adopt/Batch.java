@@ -99,7 +99,7 @@ final class Batch {
 		kept(passed);
 		for (Attempt attempt : this.call.attempts()) {
 			if (!attempt.notes().isFiltered()) {
-				attempt.delivery().reachedListener();
+				attempt.delivery().markReachedListener();
 			}
 		}
 	}

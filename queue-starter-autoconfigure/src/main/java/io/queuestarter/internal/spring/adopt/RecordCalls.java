@@ -186,7 +186,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	private static void passed(Attempt attempt, boolean hasPassed) {
 		attempt.notes().filtered(!hasPassed);
 		if (hasPassed) {
-			attempt.delivery().reachedListener();
+			attempt.delivery().markReachedListener();
 		}
 	}
 

@@ -127,8 +127,8 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		headers.put("kafka-offset", Long.toString(record.offset()));
 		headers.put(GROUP, isGrpc ? this.group : groupForHttp());
 		headers.put("kafka-attemptcount", Integer.toString(attempt.attempt() - (isGrpc ? 1 : 0)));
-		headers.put("kafka-retrycount", Integer
-			.toString(isGrpc ? attempt.delivery().failed().retries() + attempt.mergeCount() : attempt.attempt() - 1));
+		headers.put("kafka-retrycount", Integer.toString(
+				isGrpc ? attempt.delivery().failedAttempts().retries() + attempt.mergeCount() : attempt.attempt() - 1));
 		if (record.key() != null) {
 			headers.put("kafka-key-bin", Base64.getEncoder().encodeToString(record.key()));
 		}

@@ -155,7 +155,7 @@ final class PartitionStatuses {
 			if (reason != null) {
 				this.waiting.merge(reason, 1, Integer::sum);
 			}
-			if (delivery.state() == DeliveryState.LET_GO || spans.size() > SPANS_PER_PARTITION) {
+			if (delivery.state() == DeliveryState.RELEASED || spans.size() > SPANS_PER_PARTITION) {
 				taken.accumulateAndGet(delivery.offset(), Math::min);
 			}
 			else {
@@ -178,7 +178,7 @@ final class PartitionStatuses {
 
 	private @Nullable Instant until(Delivery delivery) {
 		long until = delivery.waitsUntil();
-		return (delivery.state() == DeliveryState.BACKOFF && until != Delivery.NOT_KNOWN)
+		return (delivery.state() == DeliveryState.WAITING && until != Delivery.NOT_KNOWN)
 				? this.now.plusNanos(until - this.nowNanos).truncatedTo(ChronoUnit.SECONDS) : null;
 	}
 

@@ -321,7 +321,7 @@ final class FailingService {
 			this.deadLetters.add(number);
 			this.deaths.add(ageOf(number));
 		}
-		delivery.settle(DeliveryState.DEAD_LETTERING);
+		delivery.settle(DeliveryState.COPYING);
 	}
 
 	ManualClock clock() {

@@ -126,11 +126,11 @@ class DeadLetterWriteFailureTests {
 			}
 		})) {
 			Delivery away = publish(copyWriter, 0);
-			QueueApp.eventually().until(() -> away.state() == DeliveryState.DEAD_LETTER_HELD);
+			QueueApp.eventually().until(() -> away.state() == DeliveryState.COPY_FAILED);
 			this.destination = new Destination(Destination.Kind.DEAD_LETTER, "orders-test-dlq");
 
 			awaitSettled(publish(copyWriter, 1));
-			assertThat(away.state()).isEqualTo(DeliveryState.DEAD_LETTER_HELD);
+			assertThat(away.state()).isEqualTo(DeliveryState.COPY_FAILED);
 			assertThat(copyWriter.problem()).isEqualTo("'orders-dlq' is away");
 		}
 	}
@@ -172,7 +172,7 @@ class DeadLetterWriteFailureTests {
 		this.maxPause = Duration.ofSeconds(2);
 		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call <= 2) ? tooLarge() : null)) {
 			Delivery large = publish(copyWriter, 0);
-			QueueApp.eventually().until(() -> large.state() == DeliveryState.DEAD_LETTER_HELD);
+			QueueApp.eventually().until(() -> large.state() == DeliveryState.COPY_FAILED);
 			Delivery small = publish(copyWriter, 1);
 			awaitSettled(small);
 
@@ -210,7 +210,7 @@ class DeadLetterWriteFailureTests {
 		try (KafkaCopyWriter copyWriter = copyWriter((call) -> tooLarge())) {
 			Delivery delivery = publish(copyWriter, 0);
 
-			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
+			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.COPY_FAILED);
 			assertThat(this.sent).hasSize(3);
 			assertThat(copyWriter.problem()).startsWith("1 record is too large");
 		}
@@ -241,7 +241,7 @@ class DeadLetterWriteFailureTests {
 			Delivery large = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> copyWriter.problem() != null);
 
-			assertThat(large.letGoIfIdle()).isTrue();
+			assertThat(large.releaseIfIdle()).isTrue();
 
 			assertThat(copyWriter.problem()).isNull();
 		}
@@ -255,11 +255,10 @@ class DeadLetterWriteFailureTests {
 			Delivery first = publish(copyWriter, 0);
 			Delivery second = publish(copyWriter, 1);
 			QueueApp.eventually()
-				.until(() -> first.state() == DeliveryState.DEAD_LETTER_HELD
-						&& second.state() == DeliveryState.DEAD_LETTER_HELD);
+				.until(() -> first.state() == DeliveryState.COPY_FAILED && second.state() == DeliveryState.COPY_FAILED);
 
-			assertThat(first.letGoIfIdle()).isTrue();
-			assertThat(second.letGoIfIdle()).isTrue();
+			assertThat(first.releaseIfIdle()).isTrue();
+			assertThat(second.releaseIfIdle()).isTrue();
 
 			assertThat(this.range.outstanding()).isZero();
 		}
@@ -271,12 +270,12 @@ class DeadLetterWriteFailureTests {
 		this.maxPause = Duration.ofSeconds(1);
 		try (KafkaCopyWriter copyWriter = copyWriter((call) -> (call == 1) ? new KafkaException("away") : null)) {
 			Delivery delivery = publish(copyWriter, 0);
-			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
-			delivery.letGoIfIdle();
+			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.COPY_FAILED);
+			delivery.releaseIfIdle();
 
 			QueueApp.eventually().until(() -> copyWriter.waiting() == 0);
 			assertThat(this.sent).hasSize(1);
-			assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
+			assertThat(delivery.state()).isEqualTo(DeliveryState.RELEASED);
 		}
 	}
 
@@ -298,10 +297,10 @@ class DeadLetterWriteFailureTests {
 		try (KafkaCopyWriter copyWriter = copyWriter(slow, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(copyWriter, 0);
-			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
-			delivery.move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.DECIDED);
-			delivery.cancelBackoff();
-			delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
+			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.COPY_FAILED);
+			delivery.move(DeliveryState.COPY_FAILED, DeliveryState.DECIDING);
+			delivery.runReleaseAction();
+			delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING);
 			publish(copyWriter, delivery);
 			Delivery last = publish(copyWriter, 1);
 
@@ -338,7 +337,7 @@ class DeadLetterWriteFailureTests {
 			QueueApp.eventually().until(() -> copyWriter.failures() > 2);
 
 			assertThat(producers.renewals).hasValue(0);
-			delivery.letGo();
+			delivery.release();
 		}
 	}
 
@@ -353,11 +352,11 @@ class DeadLetterWriteFailureTests {
 		})) {
 			Delivery delivery = publish(copyWriter, 0);
 			QueueApp.eventually().until(() -> this.callbacks.size() == 1);
-			assertThat(delivery.letGoIfIdle()).isFalse();
+			assertThat(delivery.releaseIfIdle()).isFalse();
 
 			this.callbacks.get(0).onCompletion(null, null);
 
-			assertThat(delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
+			assertThat(delivery.state()).isEqualTo(DeliveryState.COPIED);
 		}
 	}
 
@@ -379,11 +378,11 @@ class DeadLetterWriteFailureTests {
 		try (KafkaCopyWriter copyWriter = copyWriter(throwing, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(copyWriter, 0);
-			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
+			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.COPY_FAILED);
 
 			this.callbacks.get(0).onCompletion(null, null);
 
-			assertThat(delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
+			assertThat(delivery.state()).isEqualTo(DeliveryState.COPIED);
 			awaitSettled(publish(copyWriter, 1, () -> this.callbacks.get(1).onCompletion(null, null)));
 			assertThat(this.callbacks).hasSize(2);
 			QueueApp.eventually()
@@ -401,7 +400,7 @@ class DeadLetterWriteFailureTests {
 	private Delivery publish(KafkaCopyWriter copyWriter, long offset) {
 		Delivery delivery = this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
 				0);
-		delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
+		delivery.move(DeliveryState.QUEUED, DeliveryState.COPYING);
 		publish(copyWriter, delivery);
 		return delivery;
 	}
@@ -413,7 +412,7 @@ class DeadLetterWriteFailureTests {
 
 	/** The writer updates its counts and its problem a moment later. */
 	private static void awaitSettled(Delivery delivery) {
-		QueueApp.eventually().until(() -> delivery.state() == DeliveryState.REDIRECTED);
+		QueueApp.eventually().until(() -> delivery.state() == DeliveryState.COPIED);
 	}
 
 	private static List<String> headers(ProducerRecord<byte[], byte[]> record) {

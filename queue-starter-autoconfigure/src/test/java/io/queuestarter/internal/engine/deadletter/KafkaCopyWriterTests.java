@@ -62,7 +62,7 @@ class KafkaCopyWriterTests {
 	}
 
 	private void publish(KafkaCopyWriter copyWriter) {
-		this.delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.COPYING);
 		copyWriter.publish(this.delivery,
 				new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
 				new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
@@ -70,7 +70,7 @@ class KafkaCopyWriterTests {
 	}
 
 	private void assertSettledOnce(KafkaCopyWriter copyWriter) {
-		assertThat(this.delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
+		assertThat(this.delivery.state()).isEqualTo(DeliveryState.COPIED);
 		assertThat(copyWriter.waiting()).isZero();
 		assertThat(copyWriter.published(DeadLetterReason.NACK)).isOne();
 	}

@@ -75,17 +75,17 @@ class DeliveryLincheckTests {
 
 		@Operation
 		public boolean backOff() {
-			return this.delivery.move(DeliveryState.DECIDED, DeliveryState.BACKOFF);
+			return this.delivery.move(DeliveryState.DECIDING, DeliveryState.WAITING);
 		}
 
 		@Operation(nonParallelGroup = "worker")
 		public boolean becomeDue() {
-			return this.delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED);
+			return this.delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED);
 		}
 
 		@Operation
 		public boolean letGo() {
-			return this.delivery.letGo();
+			return this.delivery.release();
 		}
 
 		@Operation

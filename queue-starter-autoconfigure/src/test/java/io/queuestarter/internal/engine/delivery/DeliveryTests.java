@@ -73,8 +73,8 @@ class DeliveryTests {
 
 		assertThat(start(delivery).attempt()).isOne();
 		Objects.requireNonNull(delivery.attempt()).claim();
-		delivery.move(DeliveryState.DECIDED, DeliveryState.BACKOFF);
-		delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED);
+		delivery.move(DeliveryState.DECIDING, DeliveryState.WAITING);
+		delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED);
 
 		assertThat(start(delivery).attempt()).isEqualTo(2);
 	}
@@ -87,10 +87,10 @@ class DeliveryTests {
 		start(delivery);
 		assertThat(delivery.isBegun()).isTrue();
 		Objects.requireNonNull(delivery.attempt()).claim();
-		delivery.move(DeliveryState.DECIDED, DeliveryState.BACKOFF);
-		delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED);
+		delivery.move(DeliveryState.DECIDING, DeliveryState.WAITING);
+		delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED);
 		assertThat(delivery.isBegun()).isTrue();
-		delivery.letGo();
+		delivery.release();
 		assertThat(delivery.isBegun()).isTrue();
 	}
 
@@ -98,7 +98,7 @@ class DeliveryTests {
 	void recordLetGoBeforeItsFirstAttemptWasNeverBegun() {
 		Delivery delivery = admit(0);
 
-		delivery.letGo();
+		delivery.release();
 
 		assertThat(delivery.isBegun()).isFalse();
 	}
@@ -143,33 +143,33 @@ class DeliveryTests {
 		Records.settle(delivery);
 
 		assertThat(Records.settle(delivery)).isFalse();
-		assertThat(delivery.letGo()).isFalse();
+		assertThat(delivery.release()).isFalse();
 
 		assertThat(this.common.held()).isZero();
 		assertThat(this.range.outstanding()).isZero();
 	}
 
 	@ParameterizedTest
-	@EnumSource(names = { "QUEUED", "BACKOFF", "DEAD_LETTER_HELD" })
+	@EnumSource(names = { "QUEUED", "WAITING", "COPY_FAILED" })
 	void idleDeliveryIsLetGoUnsettled(DeliveryState state) {
 		Delivery delivery = admit(0);
 		bring(delivery, state);
 
-		assertThat(delivery.letGoIfIdle()).isTrue();
+		assertThat(delivery.releaseIfIdle()).isTrue();
 
 		assertLetGo(delivery);
 		assertThat(this.answers.received()).isEmpty();
 	}
 
 	@ParameterizedTest
-	@EnumSource(names = { "IN_FLIGHT", "DEAD_LETTERING" })
+	@EnumSource(names = { "IN_FLIGHT", "COPYING" })
 	void busyDeliveryIsLetGoOnlyByForce(DeliveryState state) {
 		Delivery delivery = admit(0);
 		Attempt attempt = Objects.requireNonNull(bring(delivery, state));
-		assertThat(delivery.letGoIfIdle()).isFalse();
+		assertThat(delivery.releaseIfIdle()).isFalse();
 		assertThat(delivery.state()).isEqualTo(state);
 
-		assertThat(delivery.letGo()).isTrue();
+		assertThat(delivery.release()).isTrue();
 
 		assertLetGo(delivery);
 		assertThat(attempt.isCancelled()).isEqualTo(state == DeliveryState.IN_FLIGHT);
@@ -179,7 +179,7 @@ class DeliveryTests {
 	@Test
 	void deliveryLetGoIsNotStarted() {
 		Delivery delivery = admit(0);
-		delivery.letGo();
+		delivery.release();
 
 		assertThat(delivery.start(this.answers, 0, this.clock, TIMEOUT, Trust.circuit())).isNull();
 		assertThat(delivery.attempt()).isNull();
@@ -189,10 +189,10 @@ class DeliveryTests {
 	void deliveryLetGoIsNeverSettled() {
 		Delivery delivery = admit(0);
 		start(delivery);
-		delivery.letGo();
+		delivery.release();
 
 		assertThat(Records.settle(delivery)).isFalse();
-		assertThat(delivery.move(DeliveryState.DECIDED, DeliveryState.BACKOFF)).isFalse();
+		assertThat(delivery.move(DeliveryState.DECIDING, DeliveryState.WAITING)).isFalse();
 
 		assertThat(this.range.ledger().advance()).isZero();
 		assertThat(this.common.held()).isZero();
@@ -229,10 +229,10 @@ class DeliveryTests {
 		assertThat(this.range.memory().isOverBytes()).isTrue();
 		assertThat(this.common.isSpent()).isTrue();
 
-		deliveries.subList(0, 4).forEach(Delivery::letGo);
+		deliveries.subList(0, 4).forEach(Delivery::release);
 		assertThat(this.toldOfRoom).hasValue(1);
 		assertThat(this.range.memory().isOverBytes()).isFalse();
-		deliveries.forEach(Delivery::letGo);
+		deliveries.forEach(Delivery::release);
 
 		assertThat(this.toldOfRoom).hasValue(1);
 		assertThat(this.common.isSpent()).isFalse();
@@ -251,7 +251,7 @@ class DeliveryTests {
 		Delivery delivery = admit(0);
 		assertThat(delivery.lastError()).isNull();
 
-		delivery.failed().add(new IllegalStateException("text that may hold a payload"), 0);
+		delivery.failedAttempts().add(new IllegalStateException("text that may hold a payload"), 0);
 
 		assertThat(delivery.lastError()).startsWith("java.lang.IllegalStateException at ").doesNotContain("payload");
 	}
@@ -312,9 +312,9 @@ class DeliveryTests {
 		for (int round = 0; round < rounds; round++) {
 			deliveries[round] = own.admit(Records.record(Records.partition(0), round, 10), RecordContext.DEFAULT, 0);
 			await(barrier);
-			deliveries[round].letGo();
+			deliveries[round].release();
 			await(barrier);
-			if (deliveries[round].state() == DeliveryState.LET_GO) {
+			if (deliveries[round].state() == DeliveryState.RELEASED) {
 				letGo++;
 				// Nothing else would let the window move on.
 				own.ledger().settle(round);
@@ -353,10 +353,10 @@ class DeliveryTests {
 		own.queues().own().get(0).submit(deliveries);
 		assertThat(begun).containsExactly(deliveries.get(0));
 
-		deliveries.get(0).settle(DeliveryState.DECIDED);
+		deliveries.get(0).settle(DeliveryState.DECIDING);
 		assertThat(begun).containsExactly(deliveries.get(0), deliveries.get(1));
 
-		deliveries.get(1).letGo();
+		deliveries.get(1).release();
 		assertThat(begun).containsExactlyElementsOf(deliveries);
 	}
 
@@ -370,9 +370,9 @@ class DeliveryTests {
 	}
 
 	private void assertLetGo(Delivery delivery) {
-		assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(delivery.isEnded()).isTrue();
-		assertThat(delivery.letGoIfIdle()).isTrue();
+		assertThat(delivery.releaseIfIdle()).isTrue();
 		assertThat(delivery.record()).isNull();
 		assertThat(delivery.attempt()).isNull();
 		assertThat(this.range.outstanding()).isZero();
@@ -387,18 +387,18 @@ class DeliveryTests {
 		Delivery delivery = admit(0);
 
 		assertThatExceptionOfType(AssertionError.class)
-			.isThrownBy(() -> delivery.move(DeliveryState.QUEUED, DeliveryState.REDIRECTED))
-			.withMessage("QUEUED must not change to " + DeliveryState.REDIRECTED);
+			.isThrownBy(() -> delivery.move(DeliveryState.QUEUED, DeliveryState.COPIED))
+			.withMessage("QUEUED must not change to " + DeliveryState.COPIED);
 		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
 	}
 
 	@Test
 	void tableLetsNoEndedRecordReturnAndEveryOtherBeReleased() {
-		assertThat(DeliveryState.values()).filteredOn((state) -> !state.successors().contains(DeliveryState.LET_GO))
-			.containsExactly(DeliveryState.SETTLED, DeliveryState.REDIRECTED, DeliveryState.LET_GO)
+		assertThat(DeliveryState.values()).filteredOn((state) -> !state.successors().contains(DeliveryState.RELEASED))
+			.containsExactly(DeliveryState.SETTLED, DeliveryState.COPIED, DeliveryState.RELEASED)
 			.allMatch((state) -> state.successors().isEmpty());
-		assertThat(DeliveryState.values()).filteredOn((state) -> state.successors().contains(DeliveryState.REDIRECTED))
-			.containsExactly(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD)
+		assertThat(DeliveryState.values()).filteredOn((state) -> state.successors().contains(DeliveryState.COPIED))
+			.containsExactly(DeliveryState.COPYING, DeliveryState.COPY_FAILED)
 			.noneMatch((state) -> state.successors().contains(DeliveryState.SETTLED));
 	}
 
@@ -416,8 +416,8 @@ class DeliveryTests {
 		Attempt attempt = start(delivery);
 		if (state != DeliveryState.IN_FLIGHT) {
 			attempt.claim();
-			if (state == DeliveryState.DEAD_LETTER_HELD) {
-				delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
+			if (state == DeliveryState.COPY_FAILED) {
+				delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING);
 			}
 			delivery.move(delivery.state(), state);
 		}

@@ -85,11 +85,11 @@ class BatchOutOfOrderTests {
 		Delivery first = this.range.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
 		Delivery second = this.range.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);
 		this.range.queues().own().get(0).submit(List.of(first, second));
-		assertThat(first.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(first.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(this.dispatcher.inFlight()).isZero();
 
 		// The container stops, and the consumer thread gives the partition up.
-		second.letGo();
+		second.release();
 
 		assertThat(this.dispatcher.inFlight()).isZero();
 	}

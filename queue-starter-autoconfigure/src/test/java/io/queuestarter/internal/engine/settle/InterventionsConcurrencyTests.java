@@ -111,8 +111,7 @@ class InterventionsConcurrencyTests {
 		}
 
 		assertThat(this.fault).hasNullValue();
-		assertThat(deliveries).extracting(Delivery::state)
-			.containsOnly(DeliveryState.SETTLED, DeliveryState.REDIRECTED);
+		assertThat(deliveries).extracting(Delivery::state).containsOnly(DeliveryState.SETTLED, DeliveryState.COPIED);
 		assertThat(range.ledger().advance()).isEqualTo(RECORDS);
 		range.queues().pause(false);
 		QueueApp.eventually().until(() -> dispatcher.inFlight() == 0 && dispatcher.waiting() == 0);
@@ -124,10 +123,10 @@ class InterventionsConcurrencyTests {
 	private void write(Delivery delivery) {
 		this.timer.schedule(() -> {
 			if (ThreadLocalRandom.current().nextBoolean()) {
-				delivery.settle(DeliveryState.DEAD_LETTERING);
+				delivery.settle(DeliveryState.COPYING);
 			}
-			else if (delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD)) {
-				this.timer.schedule(() -> delivery.settle(DeliveryState.DEAD_LETTER_HELD), 1, TimeUnit.MILLISECONDS);
+			else if (delivery.move(DeliveryState.COPYING, DeliveryState.COPY_FAILED)) {
+				this.timer.schedule(() -> delivery.settle(DeliveryState.COPY_FAILED), 1, TimeUnit.MILLISECONDS);
 			}
 		}, 100, TimeUnit.MICROSECONDS);
 	}

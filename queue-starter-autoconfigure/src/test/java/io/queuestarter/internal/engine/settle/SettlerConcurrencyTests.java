@@ -85,7 +85,7 @@ class SettlerConcurrencyTests {
 		List<Consumer<Attempt>> answers = List.of(Attempt::ack, (attempt) -> attempt.reject("no"),
 				(attempt) -> settler[0].failed(attempt, new IllegalStateException("down")),
 				(attempt) -> settler[0].failed(attempt, new OutOfMemoryError("test")), (attempt) -> settler[0].look(),
-				(attempt) -> attempt.delivery().letGo());
+				(attempt) -> attempt.delivery().release());
 		Map<DeliveryState, Integer> ends = new EnumMap<>(DeliveryState.class);
 		for (int round = 0; round < ROUNDS; round++) {
 			PartitionRange range = Records.range(dispatcher);
@@ -99,9 +99,8 @@ class SettlerConcurrencyTests {
 					answers.get(random.nextInt(answers.size())));
 
 			ends.merge(delivery.state(), 1, Integer::sum);
-			assertThat(delivery.state()).isIn(DeliveryState.SETTLED, DeliveryState.DEAD_LETTERING,
-					DeliveryState.LET_GO);
-			assertThat(range.outstanding()).isEqualTo((delivery.state() == DeliveryState.DEAD_LETTERING) ? 1 : 0);
+			assertThat(delivery.state()).isIn(DeliveryState.SETTLED, DeliveryState.COPYING, DeliveryState.RELEASED);
+			assertThat(range.outstanding()).isEqualTo((delivery.state() == DeliveryState.COPYING) ? 1 : 0);
 			assertThat(range.ledger().advance()).isEqualTo((delivery.state() == DeliveryState.SETTLED) ? 1 : 0);
 			range.queues().own().get(0).close();
 		}
@@ -110,8 +109,8 @@ class SettlerConcurrencyTests {
 		assertThat(dispatcher.inFlight()).isZero();
 		assertThat(this.outcomes.acknowledgedCount()).isEqualTo(count(ends, DeliveryState.SETTLED));
 		// Some were let go while they were being dead-lettered.
-		int deadLettering = count(ends, DeliveryState.DEAD_LETTERING);
-		assertThat(this.parked.get()).isBetween(deadLettering, deadLettering + count(ends, DeliveryState.LET_GO));
+		int deadLettering = count(ends, DeliveryState.COPYING);
+		assertThat(this.parked.get()).isBetween(deadLettering, deadLettering + count(ends, DeliveryState.RELEASED));
 	}
 
 	private static int count(Map<DeliveryState, Integer> ends, DeliveryState state) {

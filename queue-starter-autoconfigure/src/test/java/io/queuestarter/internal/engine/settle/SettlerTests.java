@@ -129,7 +129,7 @@ class SettlerTests {
 		};
 
 		Delivery delivery = dispatch();
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(delivery.lastError()).contains("IllegalStateException at ");
 		assertThat(this.timer.delaysNanos()).containsExactly(Duration.ofMillis(100).toNanos());
 		passTime(Duration.ofMillis(99));
@@ -141,7 +141,7 @@ class SettlerTests {
 
 		assertThat(this.attempts).extracting(Attempt::attempt).containsExactly(1, 2, 3);
 		assertThat(this.parked).containsExactly(new Failure(DeadLetterReason.RETRIES_EXHAUSTED, 3, error));
-		assertThat(delivery.state()).isEqualTo(DeliveryState.DEAD_LETTERING);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.COPYING);
 		assertThat(this.outcomes.retriedCount()).isEqualTo(2);
 		assertThat(this.range.ledger().advance()).isZero();
 		assertThat(this.dispatcher.inFlight()).isZero();
@@ -226,7 +226,7 @@ class SettlerTests {
 		this.values = (Deserializer<Object>) (topic, data) -> {
 			throw new IllegalStateException("no schema", new IOException("registry down"));
 		};
-		assertThat(dispatch().state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(dispatch().state()).isEqualTo(DeliveryState.WAITING);
 
 		this.values = new ByteArrayDeserializer();
 		this.handler = Attempt::awaitAnswer;
@@ -234,7 +234,7 @@ class SettlerTests {
 		this.clock.advance(Duration.ofSeconds(30));
 		this.settler.look();
 
-		assertThat(hanging.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(hanging.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(this.parked).isEmpty();
 	}
 
@@ -246,7 +246,7 @@ class SettlerTests {
 			throw new IllegalStateException("card expired");
 		};
 
-		assertThat(dispatch().state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(dispatch().state()).isEqualTo(DeliveryState.WAITING);
 	}
 
 	@Test
@@ -308,7 +308,7 @@ class SettlerTests {
 
 		Delivery delivery = dispatch();
 
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(this.timer.delaysNanos()).containsExactly(Duration.ofDays(1).toNanos());
 	}
 
@@ -333,7 +333,7 @@ class SettlerTests {
 		};
 
 		Delivery delivery = dispatch();
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		for (int attempt = 1; attempt <= 10; attempt++) {
 			passTime(Duration.ofSeconds(1));
 		}
@@ -367,7 +367,7 @@ class SettlerTests {
 		Delivery delivery = admit();
 		this.range.queues().own().get(0).submit(delivery);
 
-		assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(this.outOfMemory.get()).isInstanceOf(NoClassDefFoundError.class);
 		assertThat(this.range.ledger().advance()).isZero();
 		assertThat(this.dispatcher.inFlight()).isZero();
@@ -380,7 +380,7 @@ class SettlerTests {
 		};
 		Delivery delivery = dispatch();
 
-		delivery.letGo();
+		delivery.release();
 
 		assertThat(this.timer.delaysNanos()).isEmpty();
 	}
@@ -405,7 +405,7 @@ class SettlerTests {
 			throw error;
 		};
 
-		assertThat(dispatch().state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(dispatch().state()).isEqualTo(DeliveryState.WAITING);
 
 		assertThat(this.parked).isEmpty();
 	}
@@ -429,7 +429,7 @@ class SettlerTests {
 		for (int attempt = 2; attempt <= 20; attempt++) {
 			passTime(Duration.ofHours(1));
 			assertThat(this.attempts).hasSize(attempt);
-			assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+			assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		}
 		assertThat(this.range.ledger().advance()).isZero();
 	}
@@ -449,7 +449,7 @@ class SettlerTests {
 		Delivery delivery = dispatch();
 
 		assertThat(seen).containsExactly(true, true, 1);
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(delivery.lastError()).contains("TimeoutException at org.assertj.");
 		assertThat(this.outcomes.timedOutCount()).isOne();
 		assertThat(this.outcomes.lateCount()).isOne();
@@ -556,7 +556,7 @@ class SettlerTests {
 			throw new IllegalStateException("down");
 		};
 		Delivery delivery = dispatch();
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 
 		assertThat(this.settler.interventions().moveAside(delivery, this.routes.side(delivery))).isTrue();
 
@@ -594,7 +594,7 @@ class SettlerTests {
 		Delivery delivery = dispatch();
 		Destination letters = new Destination(Kind.DEAD_LETTER, "orders-dlq");
 		assertThat(this.settler.interventions().deadLetter(delivery, letters, "test")).isTrue();
-		delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD);
+		delivery.move(DeliveryState.COPYING, DeliveryState.COPY_FAILED);
 		assertThat(this.settler.interventions().retry(delivery, "test")).isTrue();
 		this.range.queues().pause(false);
 		assertThat(delivery.state()).isEqualTo(DeliveryState.IN_FLIGHT);
@@ -603,7 +603,7 @@ class SettlerTests {
 		this.clock.advance(Duration.ofSeconds(30));
 		this.settler.look();
 
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(this.dispatcher.inFlight()).isZero();
 	}
 
@@ -656,7 +656,7 @@ class SettlerTests {
 				dispatch();
 				passTime(Duration.ofSeconds(30));
 				this.settler.look();
-				this.range.ledger().forEachOutstanding(Delivery::letGo);
+				this.range.ledger().forEachOutstanding(Delivery::release);
 			}
 
 			assertThat(lines.texts(Level.WARN)).hasSize(3);
@@ -738,7 +738,7 @@ class SettlerTests {
 
 		Delivery delivery = dispatch();
 
-		assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(this.outOfMemory.get()).isSameAs(wrapping);
 		assertThat(this.parked).isEmpty();
 		assertThat(this.timer.delaysNanos()).isEmpty();
@@ -762,7 +762,7 @@ class SettlerTests {
 			throw error;
 		};
 
-		assertThat(dispatch().state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(dispatch().state()).isEqualTo(DeliveryState.RELEASED);
 
 		assertThat(this.outOfMemory.get()).isSameAs(error);
 	}
@@ -775,7 +775,7 @@ class SettlerTests {
 
 		Delivery delivery = dispatch();
 
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(delivery.lastError()).contains("StackOverflowError at ");
 		assertThat(this.outOfMemory.get()).isNull();
 	}
@@ -786,7 +786,7 @@ class SettlerTests {
 			throw new IOException("down");
 		};
 
-		assertThat(dispatch().state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(dispatch().state()).isEqualTo(DeliveryState.WAITING);
 	}
 
 	@Test
@@ -794,7 +794,7 @@ class SettlerTests {
 		this.handler = Attempt::awaitAnswer;
 		Delivery delivery = dispatch();
 
-		delivery.letGo();
+		delivery.release();
 		assertThat(this.outcomes.abandonedCount()).isOne();
 		assertThat(this.dispatcher.inFlight()).isZero();
 		this.attempts.get(0).ack();
@@ -811,7 +811,7 @@ class SettlerTests {
 		};
 		Delivery delivery = dispatch();
 
-		delivery.letGo();
+		delivery.release();
 		passTime(Duration.ofHours(1));
 
 		assertThat(this.attempts).hasSize(1);
@@ -827,7 +827,7 @@ class SettlerTests {
 
 		Delivery delivery = dispatch();
 
-		assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(this.dispatcher.inFlight()).isZero();
 	}
 
@@ -857,7 +857,7 @@ class SettlerTests {
 		};
 
 		Delivery delivery = dispatch();
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(delivery.hasFailed()).isFalse();
 		assertThat(this.timer.delaysNanos()).containsExactly(Duration.ofMillis(100).toNanos());
 		passTime(Duration.ofMillis(100));
@@ -902,7 +902,7 @@ class SettlerTests {
 	void recordThatWasLetGoWhileItsBatchRanDoesNotRunAgain() {
 		this.handler = (attempt) -> {
 			attempt.awaitAnswer();
-			attempt.delivery().letGo();
+			attempt.delivery().release();
 			this.settler.notReached(attempt);
 			this.settler.failedTogether(attempt, new IllegalStateException("batch"));
 		};
@@ -910,7 +910,7 @@ class SettlerTests {
 		Delivery delivery = dispatch();
 
 		assertThat(this.attempts).hasSize(1);
-		assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(this.dispatcher.inFlight()).isZero();
 	}
 
@@ -927,7 +927,7 @@ class SettlerTests {
 
 		passTime(Duration.ofSeconds(30));
 		this.settler.look();
-		assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(delivery.hasFailed()).isFalse();
 		assertThat(this.outcomes.timedOutCount()).isOne();
 		passTime(Duration.ofMillis(100));

@@ -67,8 +67,8 @@ class ParkedRecordsTests {
 
 	@Test
 	void recordLetGoWhileItIsScheduledDoesNotWait() {
-		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
-		this.meanwhile = this.delivery::letGo;
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.WAITING);
+		this.meanwhile = this.delivery::release;
 
 		this.room.schedule(this.delivery, Duration.ofDays(1));
 
@@ -77,11 +77,11 @@ class ParkedRecordsTests {
 
 	@Test
 	void recordMovedAsideWhileItIsScheduledDoesNotWait() {
-		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.WAITING);
 		this.meanwhile = () -> {
-			this.delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED);
-			this.delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
-			this.delivery.cancelBackoff();
+			this.delivery.move(DeliveryState.WAITING, DeliveryState.DECIDING);
+			this.delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING);
+			this.delivery.runReleaseAction();
 		};
 
 		this.room.schedule(this.delivery, Duration.ofDays(1));
@@ -91,8 +91,8 @@ class ParkedRecordsTests {
 
 	@Test
 	void recordMovedAsideBeforeItIsScheduledDoesNotWait() {
-		this.delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
-		this.delivery.cancelBackoff();
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.COPYING);
+		this.delivery.runReleaseAction();
 
 		this.room.schedule(this.delivery, Duration.ofDays(1));
 
@@ -105,17 +105,17 @@ class ParkedRecordsTests {
 	 */
 	@Test
 	void recordLetGoInItsSecondBackOffDoesNotWait() {
-		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.WAITING);
 		this.meanwhile = () -> {
 			this.meanwhile = () -> {
 			};
 			this.tasks.get(0).run();
-			this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+			this.delivery.move(DeliveryState.QUEUED, DeliveryState.WAITING);
 			this.room.schedule(this.delivery, Duration.ofDays(1));
 		};
 		this.room.schedule(this.delivery, Duration.ofDays(1));
 
-		this.delivery.letGo();
+		this.delivery.release();
 
 		assertThat(this.scheduled).hasSize(2);
 		assertThat(this.scheduled.get(1).isCancelled()).isTrue();
@@ -152,7 +152,7 @@ class ParkedRecordsTests {
 	}
 
 	private void hold(Delivery held, Circuit circuit) {
-		held.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+		held.move(DeliveryState.QUEUED, DeliveryState.WAITING);
 		this.room.hold(held, circuit);
 	}
 

@@ -118,8 +118,8 @@ public final class HandlerMover implements Mover {
 		@Nullable MoveResult result() {
 			return switch (this.delivery.state()) {
 				case SETTLED -> MoveResult.DONE;
-				case REDIRECTED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
-				case LET_GO -> MoveResult.RELEASED;
+				case COPIED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
+				case RELEASED -> MoveResult.RELEASED;
 				default -> null;
 			};
 		}

@@ -184,14 +184,14 @@ public final class Redelivery implements AutoCloseable {
 	 */
 	void releaseIdle() {
 		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
-		forEachOutstanding(Delivery::letGoIfIdle);
+		forEachOutstanding(Delivery::releaseIfIdle);
 	}
 
 	/** Cancels all dead letters, including those being processed. */
 	@Override
 	public void close() {
 		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
-		forEachOutstanding(Delivery::letGo);
+		forEachOutstanding(Delivery::release);
 	}
 
 	private void forEachOutstanding(Consumer<Delivery> action) {

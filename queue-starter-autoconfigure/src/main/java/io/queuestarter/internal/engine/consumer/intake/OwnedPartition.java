@@ -142,8 +142,8 @@ public final class OwnedPartition {
 		List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
 		this.ranges.forEachOutstanding((delivery) -> {
 			ConsumerRecord<byte[], byte[]> record = delivery.record();
-			delivery.letGo();
-			if (record != null && delivery.state() == DeliveryState.LET_GO) {
+			delivery.release();
+			if (record != null && delivery.state() == DeliveryState.RELEASED) {
 				records.add(record);
 			}
 		});

@@ -93,7 +93,7 @@ final class Drain {
 	void cancel(Runnable afterCalls) {
 		List<Delivery> unfinished = calls();
 		logCancelled(unfinished.size());
-		unfinished.forEach(Delivery::letGo);
+		unfinished.forEach(Delivery::release);
 		afterCalls.run();
 		while (releaseIdle(false) > 0 && elapsedNanos() < this.timeout.toNanos()) {
 			this.signal.await(CHECK_NANOS);
@@ -145,7 +145,7 @@ final class Drain {
 		for (OwnedPartition partition : this.partitions) {
 			partition.ranges().forEachOutstanding((delivery) -> {
 				if (!awaitsResults || !delivery.awaitsResult()) {
-					delivery.letGoIfIdle();
+					delivery.releaseIfIdle();
 				}
 			});
 			running += (int) partition.ranges().sum(PartitionRange::outstanding);

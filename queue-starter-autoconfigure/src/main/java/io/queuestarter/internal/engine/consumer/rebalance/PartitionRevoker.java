@@ -135,7 +135,7 @@ public final class PartitionRevoker {
 	void lost(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
 		partitions.forEach((partition) -> this.crashSearch.end(partition.ranges()));
 		awaitCopies(partitions);
-		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::letGo));
+		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::release));
 		partitions.forEach((partition) -> partition.ranges().advance());
 		partitions.forEach((partition) -> this.queue.memory()
 			.rememberLost(partition, this.recreatedTopics.identityOf(partition.id())));
@@ -156,9 +156,7 @@ public final class PartitionRevoker {
 		List<Delivery> copied = new ArrayList<>();
 		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(copied::add));
 		while (true) {
-			copied.stream()
-				.filter((delivery) -> delivery.state() != DeliveryState.DEAD_LETTERING)
-				.forEach(Delivery::letGo);
+			copied.stream().filter((delivery) -> delivery.state() != DeliveryState.COPYING).forEach(Delivery::release);
 			copied.removeIf(Delivery::isEnded);
 			if (copied.isEmpty()
 					|| this.time.nanoTime() - start >= Math.min(COPY_NANOS, this.queue.drainTimeout().toNanos())) {

@@ -251,7 +251,7 @@ public final class PartitionStarter {
 	void restart(TopicPartition partition) {
 		OwnedPartition old = this.intake.close(partition);
 		if (old != null) {
-			old.ranges().forEachOutstanding(Delivery::letGo);
+			old.ranges().forEachOutstanding(Delivery::release);
 			begin(partition, Progress.UNKNOWN, null);
 		}
 	}

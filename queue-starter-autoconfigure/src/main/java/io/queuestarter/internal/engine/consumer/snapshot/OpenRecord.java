@@ -56,7 +56,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		Attempt attempt = delivery.attempt();
 		long nowNanos = time.nanoTime();
 		long end = delivery.waitsUntil();
-		Instant next = (delivery.state() == DeliveryState.BACKOFF && end != Delivery.NOT_KNOWN)
+		Instant next = (delivery.state() == DeliveryState.WAITING && end != Delivery.NOT_KNOWN)
 				? time.now().plusNanos(end - nowNanos) : null;
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
 				delivery.state().reportedName(), delivery.waitsFor(),

@@ -112,7 +112,7 @@ public final class OpenRecords {
 	 */
 	public void forEach(Consumer<Delivery> visitor) {
 		this.ranges.forEachOutstanding((delivery) -> {
-			if (!delivery.isEnded() || delivery.state() == DeliveryState.LET_GO) {
+			if (!delivery.isEnded() || delivery.state() == DeliveryState.RELEASED) {
 				visitor.accept(delivery);
 			}
 		});
@@ -188,7 +188,7 @@ public final class OpenRecords {
 			if (delivery.isEnded()) {
 				return FINISHED;
 			}
-			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED) {
+			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDING) {
 				return RUNNING;
 			}
 			return delivery.hasFailed() ? FAILED : WAITING;

@@ -112,7 +112,7 @@ public final class KeptCalls {
 	int cancel() {
 		int cancelled = 0;
 		for (Delivery delivery : this.records.values()) {
-			cancelled += delivery.letGo() ? 1 : 0;
+			cancelled += delivery.release() ? 1 : 0;
 		}
 		return cancelled;
 	}
@@ -120,7 +120,7 @@ public final class KeptCalls {
 	/** Writes a notice if one is due. Returns whether nothing is left to report. */
 	boolean report(HandoverChannel channel, long nowNanos) {
 		// A failed record is retried by the new owner.
-		this.records.values().forEach(Delivery::letGoIfIdle);
+		this.records.values().forEach(Delivery::releaseIfIdle);
 		if (!names((state) -> state == DeliveryState.IN_FLIGHT).isEmpty()) {
 			this.calledNanos = nowNanos;
 		}
@@ -132,7 +132,7 @@ public final class KeptCalls {
 		// The running records are read first, so that a record that is just being
 		// settled is not missing from both lists.
 		HandoverNotice current = new HandoverNotice(this.id,
-				names((state) -> !isSettled(state) && state != DeliveryState.LET_GO), names(KeptCalls::isSettled));
+				names((state) -> !isSettled(state) && state != DeliveryState.RELEASED), names(KeptCalls::isSettled));
 		boolean isStored = current.equals(this.sent) && this.answer.getNow(-1L) >= 0;
 		if (current.running().isEmpty() || nowNanos - this.startNanos >= LONG_NANOS) {
 			this.end.complete(null);
@@ -157,7 +157,7 @@ public final class KeptCalls {
 	}
 
 	private static boolean isSettled(DeliveryState state) {
-		return state == DeliveryState.SETTLED || state == DeliveryState.REDIRECTED;
+		return state == DeliveryState.SETTLED || state == DeliveryState.COPIED;
 	}
 
 	private List<String> names(Predicate<DeliveryState> which) {

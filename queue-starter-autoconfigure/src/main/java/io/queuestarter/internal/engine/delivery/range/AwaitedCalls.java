@@ -179,7 +179,7 @@ public final class AwaitedCalls {
 			boolean isSettled = this.settled.contains(wait.name());
 			if (isSettled || !mayBeRunning(wait.name())) {
 				this.parked.remove(delivery);
-				due.add(isSettled ? () -> delivery.settle(DeliveryState.BACKOFF)
+				due.add(isSettled ? () -> delivery.settle(DeliveryState.WAITING)
 						: () -> wait.dispatch().accept(delivery));
 			}
 		}

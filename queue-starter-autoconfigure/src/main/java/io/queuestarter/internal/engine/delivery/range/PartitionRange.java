@@ -228,7 +228,7 @@ public final class PartitionRange {
 	 * @param delivery ignored unless it was released
 	 */
 	public void forget(Delivery delivery) {
-		if (delivery.state() == DeliveryState.LET_GO) {
+		if (delivery.state() == DeliveryState.RELEASED) {
 			this.ledger.settle(delivery.sequence);
 		}
 	}

@@ -76,7 +76,7 @@ public final class RangeSplit {
 		OffsetRanges.Builder released = new OffsetRanges.Builder();
 		Delivery before = null;
 		for (Delivery delivery : this.returnable) {
-			if (delivery.letGoIfReturnable()) {
+			if (delivery.releaseIfReturnable()) {
 				// Includes the offsets without records between two neighbouring records,
 				// because they would otherwise split the run.
 				boolean isNext = before != null && before.sequence + 1 == delivery.sequence;

@@ -124,7 +124,7 @@ public final class Suspects {
 	}
 
 	private static boolean isParked(Delivery delivery) {
-		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(WaitReason.SUSPECT);
+		return delivery.state() == DeliveryState.WAITING && delivery.waitedFor(WaitReason.SUSPECT);
 	}
 
 	private void wake(Parked suspect) {

@@ -507,7 +507,7 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 0, 5));
 
-		assertThat(inFlight.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(inFlight.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(old.outstanding()).isZero();
 		assertThat(range(intake, P0)).isNotSameAs(old);
 		assertThat(ledger(intake, P0).settledAboveWatermark()).isEqualTo(OffsetRanges.EMPTY);
@@ -526,7 +526,7 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 9, 13));
 
-		assertThat(inFlight.state()).isEqualTo(DeliveryState.LET_GO);
+		assertThat(inFlight.state()).isEqualTo(DeliveryState.RELEASED);
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(5);
 		assertThat(fixture.handleAll(intake)).containsExactly(5L, 8L, 9L, 10L, 11L, 12L);
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(13);

@@ -48,12 +48,12 @@ class PartitionRangeTests {
 		PartitionRange range = Records.range(dispatcher);
 		Delivery waiting = range.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
 		Delivery gone = range.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);
-		gone.letGo();
+		gone.release();
 		range.forget(waiting);
 		range.forget(gone);
 		assertThat(range.ledger().advance()).isZero();
 
-		waiting.letGo();
+		waiting.release();
 		range.forget(waiting);
 
 		assertThat(range.ledger().advance()).isEqualTo(2);
