@@ -93,7 +93,7 @@ final class Handler {
 			answer(runs, call);
 			return;
 		}
-		call.awaitAnswer();
+		call.expectAsyncResult();
 		this.world.callsEnd = Math.max(this.world.callsEnd,
 				runs.stream().anyMatch((run) -> run.trip().extendsTimeout) ? this.world.millis() + millis : 0);
 		if (!hangs) {
@@ -135,7 +135,7 @@ final class Handler {
 		runs.forEach((run) -> run.trip().hasFailed |= millis >= Math.min(service.clientTimeout,
 				run.attempt().remaining().toMillis()));
 		watchTimeout(runs, Math.min(millis, service.clientTimeout));
-		call.awaitAnswer();
+		call.expectAsyncResult();
 		this.instance.timer.schedule(() -> {
 			if (millis > service.clientTimeout) {
 				this.world.rules.slots.timedOut(runs.get(0));

@@ -196,7 +196,8 @@ public final class PartitionUnblocker {
 		}
 		Attempt attempt = delivery.attempt();
 		return switch (delivery.state()) {
-			case IN_FLIGHT -> isWindowFull && attempt != null && !attempt.isShared() && attempt.isHalfOver(nowNanos);
+			case IN_FLIGHT ->
+				isWindowFull && attempt != null && !attempt.isInSharedCall() && attempt.isHalfOver(nowNanos);
 			case WAITING -> (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
 					: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;
 			case QUEUED -> delivery.hasFailed()

@@ -55,7 +55,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		Object result = (this.transactions != null)
 				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
 				: invoke(call, message, providedArgs);
-		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.isRefused();
+		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.hasEndedWithoutSuccess();
 		ResultKind given = this.kind.given(result);
 		switch (given) {
 			case RETURN -> {
@@ -66,7 +66,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				}
 			}
 			case ACKNOWLEDGMENT -> {
-				call.awaitAnswer();
+				call.expectAsyncResult();
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
 			}
 			case STAGE, MONO, JOB, ALL -> {
@@ -74,7 +74,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 					throw new NullPointerException(
 							getMethod() + " returned null instead of a CompletionStage, Mono or Job");
 				}
-				call.awaitAnswer();
+				call.expectAsyncResult();
 				await(call, given.toStage(result), isRolledBack, QueueThreads.likeCurrent());
 			}
 		}

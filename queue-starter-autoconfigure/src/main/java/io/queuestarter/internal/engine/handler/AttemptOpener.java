@@ -41,7 +41,7 @@ public record AttemptOpener(AttemptResultListener answers, TimeSource time, Supp
 			Attempt attempt = (circuit != null)
 					? delivery.start(this.answers, slot, this.time, this.timeout.get(), circuit) : null;
 			if (attempt != null) {
-				attempt.limit(this.maxTimeout);
+				attempt.setMaxTimeout(this.maxTimeout);
 			}
 			return attempt;
 		}

@@ -146,12 +146,12 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	@Override
-	public void undone() {
+	public void markUndone() {
 		this.undone = true;
 	}
 
 	@Override
-	public boolean isRefused() {
+	public boolean hasEndedWithoutSuccess() {
 		return false;
 	}
 
@@ -214,7 +214,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	@Override
-	public void awaitAnswer() {
+	public void expectAsyncResult() {
 		this.awaited = true;
 	}
 

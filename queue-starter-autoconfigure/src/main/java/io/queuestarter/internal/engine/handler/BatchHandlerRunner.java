@@ -71,14 +71,14 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 			else {
 				leftOut.add(taken.task());
 				// Release the slot now, not at the end of the batch.
-				this.opener.answers().notBegun(taken.slot());
+				this.opener.answers().slotUnused(taken.slot());
 			}
 		}
 		BatchCall call = new BatchCall(attempts, this.opener.answers());
 		call(call, attempts);
 		for (int index = 0; index < attempts.size(); index++) {
 			Attempt attempt = attempts.get(index);
-			if (attempt.freeSlot()) {
+			if (attempt.claimSlotIfEnded()) {
 				ended.add(begun.get(index));
 			}
 		}

@@ -61,7 +61,7 @@ public final class HandlerEnvironment {
 	 */
 	HandlerScope begin(Attempt attempt) {
 		HandlerScope scope = new HandlerScope(this, attempt, observe(attempt));
-		attempt.carry(scope);
+		attempt.attachScope(scope);
 		try {
 			scope.open();
 		}

@@ -54,7 +54,7 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 			if (attempt.isRolledBack()) {
 				this.opener.answers().failed(attempt, new RolledBackException());
 			}
-			else if (!attempt.isAwaited()) {
+			else if (!attempt.hasAsyncResult()) {
 				this.opener.answers().handled(attempt);
 			}
 		}
@@ -67,7 +67,7 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 			}
 			attempt.leave();
 		}
-		return attempt.freeSlot();
+		return attempt.claimSlotIfEnded();
 	}
 
 }

@@ -128,7 +128,7 @@ final class SendTransaction implements InvocationHandler {
 	}
 
 	private boolean commit(boolean isRollbackOnly) {
-		if (this.call.isRefused() || this.call.attempts().stream().allMatch(Attempt::isCutOff)) {
+		if (this.call.hasEndedWithoutSuccess() || this.call.attempts().stream().allMatch(Attempt::isCutOff)) {
 			return false;
 		}
 		if (isRollbackOnly) {
@@ -143,7 +143,7 @@ final class SendTransaction implements InvocationHandler {
 	private void end(boolean isCommitted) {
 		boolean isAborted = this.isUsed && !isCommitted;
 		if (isAborted) {
-			this.call.undone();
+			this.call.markUndone();
 		}
 		this.sends.ended(isAborted);
 		Producer<?, ?> used = this.producer;

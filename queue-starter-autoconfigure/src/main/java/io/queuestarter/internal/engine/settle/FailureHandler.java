@@ -57,7 +57,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 	 */
 	void timedOut(Attempt attempt, TimeoutException timeout, boolean isUnsent) {
 		long now = this.time.nanoTime();
-		RecordHistory history = historyOf(attempt, attempt.isShared(), now);
+		RecordHistory history = historyOf(attempt, attempt.isInSharedCall(), now);
 		if (history.isInFailedBatch()) {
 			ServiceHealth.mayHang(attempt);
 		}
@@ -134,7 +134,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 			failures.count(decision.count() == Count.AS_OUTAGE);
 		}
 		RequestState request = attempt.request();
-		if (request != null && request.isRetry()) {
+		if (request != null && request.countsAsRetry()) {
 			failures.countRetry();
 		}
 	}

@@ -64,7 +64,7 @@ final class OutcomeApplier {
 			attempt.concluded(AttemptOutcome.CANCELLED, ex);
 		}
 		finally {
-			if (attempt.freeSlot()) {
+			if (attempt.claimSlotIfEnded()) {
 				this.dispatcher.release(attempt.slot());
 			}
 		}

@@ -83,7 +83,7 @@ final class Refusals {
 	 * help.
 	 */
 	boolean runsAlone(Attempt attempt, Scope scope) {
-		return (scope == Scope.LANE) ? this.dispatcher.limit() == 1 && !attempt.isShared()
+		return (scope == Scope.LANE) ? this.dispatcher.limit() == 1 && !attempt.isInSharedCall()
 				: this.limits.inFlight(callerOf(attempt, scope)) == 1;
 	}
 

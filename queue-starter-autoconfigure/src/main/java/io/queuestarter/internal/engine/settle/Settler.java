@@ -217,7 +217,7 @@ public final class Settler implements AttemptResultListener {
 	}
 
 	@Override
-	public void notBegun(int slot) {
+	public void slotUnused(int slot) {
 		this.dispatcher.release(slot);
 	}
 

@@ -157,7 +157,7 @@ public final class StuckHandlers {
 			return true;
 		}
 		if (!handler.leaked && nowNanos - handler.sinceNanos >= this.graceNanos && this.leaked.get() < this.allowed
-				&& attempt.takeSlot()) {
+				&& attempt.claimSlot()) {
 			handler.leaked = true;
 			int lost = this.leaked.incrementAndGet();
 			this.dispatcher.release(attempt.slot());

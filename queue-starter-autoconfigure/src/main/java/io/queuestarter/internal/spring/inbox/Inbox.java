@@ -135,7 +135,7 @@ public final class Inbox implements AutoCloseable {
 			while (end == InboxTransaction.End.BEGIN_AGAIN);
 		}
 		catch (Throwable ex) {
-			call.undone();
+			call.markUndone();
 			throw ex;
 		}
 		finally {
@@ -172,7 +172,7 @@ public final class Inbox implements AutoCloseable {
 			return InboxTransaction.End.BEGIN_AGAIN;
 		}
 		handler.run();
-		if (call.isRefused()) {
+		if (call.hasEndedWithoutSuccess()) {
 			return InboxTransaction.End.ROLLBACK;
 		}
 		if (this.store instanceof JdbcInbox table) {

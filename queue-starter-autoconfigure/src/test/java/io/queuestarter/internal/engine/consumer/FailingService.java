@@ -274,7 +274,7 @@ final class FailingService {
 		int number = numberOf(record.topic(), record.partition(), record.offset());
 		this.calls++;
 		attempt.called();
-		attempt.awaitAnswer();
+		attempt.expectAsyncResult();
 		switch (this.outcomes.apply(number)) {
 			case SUCCEEDS -> later(10 + this.random.nextInt(20), () -> {
 				if (attempt.delivery().state() == DeliveryState.IN_FLIGHT && attempt.delivery().attempt() == attempt) {

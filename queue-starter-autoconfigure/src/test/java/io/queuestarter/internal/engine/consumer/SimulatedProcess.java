@@ -193,7 +193,7 @@ final class SimulatedProcess {
 		}
 		else {
 			this.simulation.note("%s begins", begun);
-			attempt.awaitAnswer();
+			attempt.expectAsyncResult();
 			this.calls.add(new Call(begun));
 		}
 	}
@@ -220,7 +220,7 @@ final class SimulatedProcess {
 		}
 		else {
 			this.simulation.note("%s begin", attempts);
-			call.awaitAnswer();
+			call.expectAsyncResult();
 			this.calls.add(batch);
 		}
 	}

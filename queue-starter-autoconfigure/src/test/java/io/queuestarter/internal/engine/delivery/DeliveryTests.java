@@ -340,10 +340,10 @@ class DeliveryTests {
 			begun.add(delivery);
 			Attempt attempt = start(delivery);
 			attempt.enter();
-			attempt.awaitAnswer();
+			attempt.expectAsyncResult();
 			attempt.claim();
 			attempt.leave();
-			return attempt.freeSlot();
+			return attempt.claimSlotIfEnded();
 		}, () -> {
 		}, DeliveryOrder.of(Ordering.PARTITION), null, null);
 		PartitionRange own = Records.range(dispatcher);

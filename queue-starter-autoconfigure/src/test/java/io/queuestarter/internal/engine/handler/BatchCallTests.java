@@ -122,12 +122,12 @@ class BatchCallTests {
 	@Test
 	void recordOfABatchOfOneIsNotShared() {
 		BatchCall one = enter(1);
-		assertThat(this.attempts.get(0).isShared()).isFalse();
+		assertThat(this.attempts.get(0).isInSharedCall()).isFalse();
 		one.leave();
 		this.attempts.clear();
 
 		BatchCall two = enter(2);
-		assertThat(this.attempts).allMatch(Attempt::isShared);
+		assertThat(this.attempts).allMatch(Attempt::isInSharedCall);
 		two.leave();
 	}
 

@@ -54,7 +54,7 @@ class SendTransactionsTests {
 			.isThrownBy(() -> new SendTransaction(new SendTransactions(producers), call)
 				.run(() -> new KafkaTemplate<>(producers).send("charges", "trip")));
 
-		then(call).should().undone();
+		then(call).should().markUndone();
 		then(settle).shouldHaveNoInteractions();
 	}
 

@@ -152,7 +152,7 @@ class InterventionsConcurrencyTests {
 		}
 		this.running.remove(key, delivery);
 		attempt.leave();
-		return attempt.freeSlot();
+		return attempt.claimSlotIfEnded();
 	}
 
 }

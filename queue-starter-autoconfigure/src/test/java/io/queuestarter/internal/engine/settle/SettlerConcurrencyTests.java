@@ -143,7 +143,7 @@ class SettlerConcurrencyTests {
 		attempt.enter();
 		this.attempts.add(attempt);
 		attempt.leave();
-		return attempt.freeSlot();
+		return attempt.claimSlotIfEnded();
 	}
 
 }

@@ -229,7 +229,7 @@ class SettlerTests {
 		assertThat(dispatch().state()).isEqualTo(DeliveryState.WAITING);
 
 		this.values = new ByteArrayDeserializer();
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		Delivery hanging = dispatch();
 		this.clock.advance(Duration.ofSeconds(30));
 		this.settler.look();
@@ -460,7 +460,7 @@ class SettlerTests {
 
 	@Test
 	void attemptWithinItsTimeIsNotTimedOut() {
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		Delivery delivery = dispatch();
 
 		this.clock.advance(Duration.ofSeconds(30).minusNanos(1));
@@ -571,7 +571,7 @@ class SettlerTests {
 	 */
 	@Test
 	void attemptIsMovedAsideOnlyAfterHalfOfItsTime() {
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		Delivery delivery = dispatch();
 
 		for (Destination destination : List.of(this.routes.side(delivery), this.routes.deadLetter(delivery))) {
@@ -589,7 +589,7 @@ class SettlerTests {
 	 */
 	@Test
 	void recordThatIsRetriedInsteadOfDeadLetteredTimesOutLikeOthers() {
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		this.range.queues().pause(true);
 		Delivery delivery = dispatch();
 		Destination letters = new Destination(Kind.DEAD_LETTER, "orders-dlq");
@@ -633,7 +633,7 @@ class SettlerTests {
 
 	@Test
 	void lastTimeoutDeadLetters() {
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		dispatch();
 
 		for (int attempt = 1; attempt <= 3; attempt++) {
@@ -649,7 +649,7 @@ class SettlerTests {
 
 	@Test
 	void timeoutsAreToldOnceInTenSeconds() {
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		try (LogLines lines = LogLines.of("io.queuestarter.failures", Level.INFO)) {
 			for (int record = 0; record < 3; record++) {
 				dispatch();
@@ -698,7 +698,7 @@ class SettlerTests {
 
 	@Test
 	void answerThatComesLaterKeepsItsSlotUntilItComes() {
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		Delivery delivery = dispatch();
 		assertThat(delivery.state()).isEqualTo(DeliveryState.IN_FLIGHT);
 		assertThat(this.dispatcher.inFlight()).isOne();
@@ -717,7 +717,7 @@ class SettlerTests {
 	@Test
 	void exceptionAfterAnAnswerChangesNothing() {
 		this.handler = (attempt) -> {
-			attempt.awaitAnswer();
+			attempt.expectAsyncResult();
 			attempt.ack();
 			throw new IllegalStateException("after the answer");
 		};
@@ -791,7 +791,7 @@ class SettlerTests {
 
 	@Test
 	void recordLetGoInFlightIsCountedAndItsAnswerIsLate() {
-		this.handler = Attempt::awaitAnswer;
+		this.handler = Attempt::expectAsyncResult;
 		Delivery delivery = dispatch();
 
 		delivery.release();
@@ -834,7 +834,7 @@ class SettlerTests {
 	@Test
 	void batchThatIsBusyAsAWholeKeepsItsDelay() {
 		this.handler = (attempt) -> {
-			attempt.awaitAnswer();
+			attempt.expectAsyncResult();
 			this.settler.failedTogether(attempt,
 					new IllegalStateException(new QueueBusyException(Duration.ofSeconds(7), null)));
 		};
@@ -851,7 +851,7 @@ class SettlerTests {
 		this.circuits = new Circuits(new OutageSettings("batch", null), breakers, null, this.clock);
 		this.handler = (attempt) -> {
 			if (this.attempts.size() <= 2) {
-				attempt.awaitAnswer();
+				attempt.expectAsyncResult();
 				this.settler.failedTogether(attempt, new IllegalStateException("batch"));
 			}
 		};
@@ -872,7 +872,7 @@ class SettlerTests {
 	@Test
 	void batchThatFailsAsAWholeMayNameTheDelay() {
 		this.handler = (attempt) -> {
-			attempt.awaitAnswer();
+			attempt.expectAsyncResult();
 			this.settler.failedTogether(attempt, new QueueRetryException(Duration.ofSeconds(7)));
 		};
 
@@ -885,7 +885,7 @@ class SettlerTests {
 	void recordThatItsBatchDidNotReachRunsAgainAtOnceWithTheSameNumber() {
 		this.handler = (attempt) -> {
 			if (this.attempts.size() == 1) {
-				attempt.awaitAnswer();
+				attempt.expectAsyncResult();
 				this.settler.notReached(attempt);
 			}
 		};
@@ -901,7 +901,7 @@ class SettlerTests {
 	@Test
 	void recordThatWasLetGoWhileItsBatchRanDoesNotRunAgain() {
 		this.handler = (attempt) -> {
-			attempt.awaitAnswer();
+			attempt.expectAsyncResult();
 			attempt.delivery().release();
 			this.settler.notReached(attempt);
 			this.settler.failedTogether(attempt, new IllegalStateException("batch"));
@@ -920,7 +920,7 @@ class SettlerTests {
 			if (this.attempts.size() == 1) {
 				attempt.enterBatch(() -> {
 				}, true);
-				attempt.awaitAnswer();
+				attempt.expectAsyncResult();
 			}
 		};
 		Delivery delivery = dispatch();

@@ -115,7 +115,7 @@ final class EngineArm implements Arm {
 			finally {
 				attempt.leave();
 			}
-			return attempt.freeSlot();
+			return attempt.claimSlotIfEnded();
 		}
 
 		@Override

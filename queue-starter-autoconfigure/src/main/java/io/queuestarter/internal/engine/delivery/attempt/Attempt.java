@@ -38,7 +38,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private static final AtomicIntegerFieldUpdater<Attempt> FREED = AtomicIntegerFieldUpdater.newUpdater(Attempt.class,
 			"freed");
 
-	private final AttemptResultListener answers;
+	private final AttemptResultListener resultListener;
 
 	private final int slot;
 
@@ -55,7 +55,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private volatile boolean cutOff;
 
 	/** Worker thread only. */
-	private boolean awaited;
+	private boolean hasAsyncResult;
 
 	/** Worker thread only. */
 	private boolean rolledBack;
@@ -64,7 +64,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private volatile boolean called;
 
 	/** Volatile; set by the worker before the handler runs. */
-	private volatile boolean shared;
+	private volatile boolean inSharedCall;
 
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
@@ -78,10 +78,10 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 */
 	private volatile @Nullable CallNotes notes;
 
-	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, AttemptResultListener answers,
-			int slot, TimeSource time, long timeoutNanos, Circuit circuit) {
+	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number,
+			AttemptResultListener resultListener, int slot, TimeSource time, long timeoutNanos, Circuit circuit) {
 		super(delivery, record, number, time, timeoutNanos);
-		this.answers = answers;
+		this.resultListener = resultListener;
 		this.slot = slot;
 		this.circuit = circuit;
 	}
@@ -125,29 +125,29 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * returned.
 	 * @return {@code true} if the caller must release the slot
 	 */
-	public boolean freeSlot() {
-		return hasLeft() && isDecided() && takeSlot();
+	public boolean claimSlotIfEnded() {
+		return hasLeft() && isDecided() && claimSlot();
 	}
 
 	/**
 	 * Claims the right to release the slot, even if the handler is stuck.
 	 * @return {@code true} if the caller must release the slot
 	 */
-	public boolean takeSlot() {
+	public boolean claimSlot() {
 		return FREED.compareAndSet(this, 0, 1);
 	}
 
 	@Override
-	public void awaitAnswer() {
-		this.awaited = true;
+	public void expectAsyncResult() {
+		this.hasAsyncResult = true;
 	}
 
 	/**
 	 * Whether the result arrives after the handler has returned. Worker thread only.
 	 * @return {@code false} if the handler's return is the result
 	 */
-	public boolean isAwaited() {
-		return this.awaited;
+	public boolean hasAsyncResult() {
+		return this.hasAsyncResult;
 	}
 
 	/**
@@ -180,32 +180,32 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void enter() {
 		super.enter();
-		this.answers.entered(this);
+		this.resultListener.entered(this);
 	}
 
 	@Override
 	public void leave() {
 		super.leave();
-		this.answers.left(this);
+		this.resultListener.left(this);
 	}
 
 	/**
 	 * The calling thread starts the handler for a batch. A timeout of this attempt alone
 	 * does not interrupt the thread.
 	 * @param cancellation runs when the attempt is cancelled
-	 * @param others whether the batch has more than one record
+	 * @param hasOtherRecords whether the batch has more than one record
 	 */
-	public void enterBatch(Runnable cancellation, boolean others) {
-		this.shared = others;
+	public void enterBatch(Runnable cancellation, boolean hasOtherRecords) {
+		this.inSharedCall = hasOtherRecords;
 		enteredBatch();
 		onCancel(cancellation);
-		this.answers.entered(this);
+		this.resultListener.entered(this);
 	}
 
 	/** The handler of the batch has returned. */
 	public void leaveBatch() {
 		leftBatch();
-		this.answers.left(this);
+		this.resultListener.left(this);
 	}
 
 	/**
@@ -213,14 +213,14 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * nothing about this record.
 	 * @return {@code false} if the handler was called with this record only
 	 */
-	public boolean isShared() {
-		return this.shared;
+	public boolean isInSharedCall() {
+		return this.inSharedCall;
 	}
 
 	/** Cancels the attempt, because its record was released unsettled. */
 	public void abandon() {
 		this.cutOff = true;
-		this.answers.abandoned(this);
+		this.resultListener.abandoned(this);
 		cancel();
 	}
 
@@ -269,28 +269,28 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	@Override
-	public void undone() {
+	public void markUndone() {
 		// An exception follows, which fails the attempt.
 	}
 
 	/** Reports that the record had already been processed. */
 	public void duplicate() {
-		this.answers.duplicate(this);
+		this.resultListener.duplicate(this);
 	}
 
 	/** Reports that a filter has dropped the record. */
 	public void filtered() {
-		this.answers.filtered(this);
+		this.resultListener.filtered(this);
 	}
 
 	/** Reports that the record must run in a later call. This attempt is not counted. */
 	public void postpone() {
-		this.answers.notReached(this);
+		this.resultListener.notReached(this);
 	}
 
 	@Override
 	public void handled() {
-		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.answers.handled(this)), this::rolledBack);
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.resultListener.handled(this)), this::rolledBack);
 	}
 
 	/**
@@ -318,7 +318,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void failed(Throwable error) {
-		this.answers.failed(this, error);
+		this.resultListener.failed(this, error);
 	}
 
 	@Override
@@ -344,12 +344,12 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void retryAfter(Duration delay) {
 		Duration left = delay.isNegative() ? Duration.ZERO : delay;
-		run(() -> this.answers.retryAfter(this, left));
+		run(() -> this.resultListener.retryAfter(this, left));
 	}
 
 	@Override
 	public void reject(String reason) {
-		run(() -> this.answers.rejected(this, reason));
+		run(() -> this.resultListener.rejected(this, reason));
 	}
 
 	/**

@@ -29,7 +29,7 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	private final TimeSource time;
 
 	/** Set by the worker before the handler is called. */
-	private Duration longest = Duration.ZERO;
+	private Duration maxTimeout = Duration.ZERO;
 
 	/** Volatile; set by the worker before the handler is called. */
 	private volatile AttemptScope scope = AttemptScope.NONE;
@@ -54,7 +54,7 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	 * @param attemptScope the scope; notified at once if the attempt already has an
 	 * outcome
 	 */
-	public void carry(AttemptScope attemptScope) {
+	public void attachScope(AttemptScope attemptScope) {
 		this.scope = attemptScope;
 		AttemptOutcome concluded = this.outcome;
 		if (concluded != null) {
@@ -80,7 +80,7 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	}
 
 	@Override
-	public boolean isRefused() {
+	public boolean hasEndedWithoutSuccess() {
 		AttemptOutcome decided = this.outcome;
 		return decided != null && decided != AttemptOutcome.ACKED;
 	}
@@ -155,8 +155,8 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	 * is called.
 	 * @param maxTimeout maximum duration of the attempt
 	 */
-	public void limit(Duration maxTimeout) {
-		this.longest = maxTimeout;
+	public void setMaxTimeout(Duration maxTimeout) {
+		this.maxTimeout = maxTimeout;
 	}
 
 	@Override
@@ -164,7 +164,7 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 		if (needed.isNegative()) {
 			throw new IllegalArgumentException("'time' must not be negative: " + needed);
 		}
-		return extend(this.time.nanoTime(), TimeUnit.NANOSECONDS.convert(needed), this.longest.toNanos());
+		return extend(this.time.nanoTime(), TimeUnit.NANOSECONDS.convert(needed), this.maxTimeout.toNanos());
 	}
 
 	@Override

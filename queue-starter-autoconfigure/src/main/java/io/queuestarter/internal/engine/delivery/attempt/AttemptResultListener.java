@@ -67,7 +67,7 @@ public interface AttemptResultListener {
 	 * records.
 	 * @param slot the slot, to be released
 	 */
-	default void notBegun(int slot) {
+	default void slotUnused(int slot) {
 	}
 
 	/**

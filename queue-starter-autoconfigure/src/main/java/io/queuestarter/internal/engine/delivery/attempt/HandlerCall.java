@@ -22,7 +22,7 @@ public interface HandlerCall {
 	void omit(Attempt attempt);
 
 	/** Notes that the handler's work was rolled back as a whole. Worker thread only. */
-	void undone();
+	void markUndone();
 
 	/**
 	 * Makes acknowledgements wait until the handler's transactional sends are committed.
@@ -36,7 +36,7 @@ public interface HandlerCall {
 	 * thread only.
 	 * @return {@code true} if the handler's work must be rolled back
 	 */
-	boolean isRefused();
+	boolean hasEndedWithoutSuccess();
 
 	/**
 	 * Confirms that the arguments were converted and the handler was called.
@@ -47,7 +47,7 @@ public interface HandlerCall {
 	 * Announces that the result arrives after the handler has returned. Worker thread
 	 * only.
 	 */
-	void awaitAnswer();
+	void expectAsyncResult();
 
 	/**
 	 * Sets the action that cancels the asynchronous result after a timeout or

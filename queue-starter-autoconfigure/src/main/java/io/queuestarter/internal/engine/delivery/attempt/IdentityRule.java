@@ -80,7 +80,7 @@ public record IdentityRule(String group, String part, String lane) {
 
 	/** Whether the identity of a record depends on its value. */
 	public boolean needsValue(ConsumerRecord<byte[], byte[]> record) {
-		return named(record) == null;
+		return identifyingPart(record) == null;
 	}
 
 	/** The id of a record from a topic with this role. */
@@ -88,7 +88,7 @@ public record IdentityRule(String group, String part, String lane) {
 		if (this.part.equals(LETTER)) {
 			return ofLetter(record, Origin.of(record, true), HeaderHistory.number(record, HeaderHistory.MERGES));
 		}
-		byte[] named = named(record);
+		byte[] named = identifyingPart(record);
 		return (named != null)
 				? hash(this.part + "\n" + role.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)
 				: hash(sourceOf(record, role.origin(record)), record.key(), record.value());
@@ -121,7 +121,7 @@ public record IdentityRule(String group, String part, String lane) {
 	 * The key or header value that identifies a record, or null if none is configured or
 	 * present.
 	 */
-	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {
+	private byte @Nullable [] identifyingPart(ConsumerRecord<byte[], byte[]> record) {
 		byte[] named = null;
 		if (this.part.equals(KEY)) {
 			named = record.key();

@@ -76,12 +76,12 @@ public abstract class Interruptible {
 	 * extended.
 	 * @return whether the task now has at least the requested time
 	 */
-	synchronized boolean extend(long nowNanos, long nanos, long mostNanos) {
+	synchronized boolean extend(long nowNanos, long nanos, long maxTotalNanos) {
 		long left = nanosLeft(nowNanos);
 		if (left <= 0 || this.cancelled) {
 			return false;
 		}
-		long granted = Math.max(left, Math.min(nanos, mostNanos - (nowNanos - this.startedNanos)));
+		long granted = Math.max(left, Math.min(nanos, maxTotalNanos - (nowNanos - this.startedNanos)));
 		this.deadlineNanos = nowNanos + granted;
 		return granted >= nanos;
 	}

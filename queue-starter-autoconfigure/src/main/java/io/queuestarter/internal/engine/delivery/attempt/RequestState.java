@@ -16,7 +16,7 @@ public final class RequestState {
 
 	private volatile @Nullable String obstacle;
 
-	private volatile boolean isRetry;
+	private volatile boolean countsAsRetry;
 
 	private volatile @Nullable Duration delay;
 
@@ -35,17 +35,18 @@ public final class RequestState {
 	 */
 	public void sent(boolean countsAsRetry) {
 		this.obstacle = null;
-		this.isRetry = countsAsRetry;
+		this.countsAsRetry = countsAsRetry;
 	}
 
 	/**
 	 * Notes the service's response.
 	 * @param countsAsRetry whether it raises {@link FailedAttempts#retries()}
-	 * @param wanted time until the next attempt, or {@code null} for the configured delay
+	 * @param requestedDelay time until the next attempt, or {@code null} for the
+	 * configured delay
 	 */
-	public void answered(boolean countsAsRetry, @Nullable Duration wanted) {
-		this.isRetry = countsAsRetry;
-		this.delay = wanted;
+	public void answered(boolean countsAsRetry, @Nullable Duration requestedDelay) {
+		this.countsAsRetry = countsAsRetry;
+		this.delay = requestedDelay;
 	}
 
 	/**
@@ -61,8 +62,8 @@ public final class RequestState {
 	 * that the service itself has caused.
 	 * @return {@code false} if the service did not get the record
 	 */
-	public boolean isRetry() {
-		return this.isRetry;
+	public boolean countsAsRetry() {
+		return this.countsAsRetry;
 	}
 
 	/**

@@ -54,17 +54,17 @@ class AttemptTests {
 		Attempt answeredFirst = start();
 		answeredFirst.enter();
 		answeredFirst.claim();
-		assertThat(answeredFirst.freeSlot()).isFalse();
+		assertThat(answeredFirst.claimSlotIfEnded()).isFalse();
 		answeredFirst.leave();
-		assertThat(answeredFirst.freeSlot()).isTrue();
-		assertThat(answeredFirst.freeSlot()).isFalse();
+		assertThat(answeredFirst.claimSlotIfEnded()).isTrue();
+		assertThat(answeredFirst.claimSlotIfEnded()).isFalse();
 
 		Attempt returnedFirst = start();
 		returnedFirst.enter();
 		returnedFirst.leave();
-		assertThat(returnedFirst.freeSlot()).isFalse();
+		assertThat(returnedFirst.claimSlotIfEnded()).isFalse();
 		returnedFirst.claim();
-		assertThat(returnedFirst.freeSlot()).isTrue();
+		assertThat(returnedFirst.claimSlotIfEnded()).isTrue();
 	}
 
 	@Test
@@ -73,10 +73,10 @@ class AttemptTests {
 		attempt.enter();
 		attempt.claim();
 
-		assertThat(attempt.takeSlot()).isTrue();
+		assertThat(attempt.claimSlot()).isTrue();
 
 		attempt.leave();
-		assertThat(attempt.freeSlot()).isFalse();
+		assertThat(attempt.claimSlotIfEnded()).isFalse();
 	}
 
 	@Test
