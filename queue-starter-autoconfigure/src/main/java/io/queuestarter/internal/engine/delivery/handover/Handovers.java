@@ -39,7 +39,7 @@ public final class Handovers {
 	/**
 	 * Interval without handovers. It can be long, because each handover wakes the task.
 	 */
-	private static final Duration WHILE_IDLE = Duration.ofDays(1);
+	private static final Duration IDLE_INTERVAL = Duration.ofDays(1);
 
 	private final String queue;
 
@@ -86,13 +86,13 @@ public final class Handovers {
 		return start(this.awaited, () -> new AwaitedCalls(mark, topicId, partition, this.time.nanoTime()));
 	}
 
-	private <T> @Nullable T start(List<T> side, Supplier<T> calls) {
+	private <T> @Nullable T start(List<T> handovers, Supplier<T> calls) {
 		RecurringTask exchange = this.task;
 		if (exchange == null) {
 			return null;
 		}
 		T added = calls.get();
-		side.add(added);
+		handovers.add(added);
 		exchange.wake();
 		return added;
 	}
@@ -131,7 +131,7 @@ public final class Handovers {
 			// Runs even if the channel throws, so that no record waits forever.
 			endWaits(reading);
 		}
-		return (this.kept.isEmpty() && this.awaited.isEmpty()) ? WHILE_IDLE : INTERVAL;
+		return (this.kept.isEmpty() && this.awaited.isEmpty()) ? IDLE_INTERVAL : INTERVAL;
 	}
 
 	private void endWaits(List<AwaitedCalls> all) {

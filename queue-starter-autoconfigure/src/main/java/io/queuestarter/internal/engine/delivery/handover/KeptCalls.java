@@ -40,7 +40,7 @@ public final class KeptCalls {
 	/**
 	 * Time after which the actions of {@link #onEndOrAfterAMinute} run at the latest.
 	 */
-	private static final long LONG_NANOS = TimeUnit.MINUTES.toNanos(1);
+	private static final long MAX_END_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final long startNanos;
 
@@ -58,22 +58,22 @@ public final class KeptCalls {
 	private volatile long position = -1;
 
 	/** The last notice that was sent. */
-	private @Nullable HandoverNotice sent;
+	private @Nullable HandoverNotice lastNotice;
 
 	/** Position of the last notice once it is stored, or -1 if its write failed. */
-	private CompletableFuture<Long> answer = CompletableFuture.completedFuture(-1L);
+	private CompletableFuture<Long> lastWrite = CompletableFuture.completedFuture(-1L);
 
 	private long sentNanos;
 
 	/** Last time at which a handler was running. */
-	private long calledNanos;
+	private long lastRunningNanos;
 
 	KeptCalls(String id, List<Delivery> unfinished, Function<TopicPartition, String> topicIds, boolean isLeaving,
 			long nowNanos) {
 		this.id = id;
 		this.startNanos = nowNanos;
 		this.isLeaving = isLeaving;
-		this.calledNanos = nowNanos;
+		this.lastRunningNanos = nowNanos;
 		for (Delivery delivery : unfinished) {
 			ConsumerRecord<byte[], byte[]> record = delivery.record();
 			if (record != null) {
@@ -122,10 +122,10 @@ public final class KeptCalls {
 		// A failed record is retried by the new owner.
 		this.records.values().forEach(Delivery::releaseIfIdle);
 		if (!names((state) -> state == DeliveryState.IN_FLIGHT).isEmpty()) {
-			this.calledNanos = nowNanos;
+			this.lastRunningNanos = nowNanos;
 		}
 		// Limits the wait for Kafka to store a dead letter, or the last notice.
-		boolean isOverdue = this.sent != null && nowNanos - this.calledNanos >= AwaitedCalls.SILENCE_NANOS;
+		boolean isOverdue = this.lastNotice != null && nowNanos - this.lastRunningNanos >= AwaitedCalls.SILENCE_NANOS;
 		if (isOverdue) {
 			cancel();
 		}
@@ -133,23 +133,23 @@ public final class KeptCalls {
 		// settled is not missing from both lists.
 		HandoverNotice current = new HandoverNotice(this.id,
 				names((state) -> !isSettled(state) && state != DeliveryState.RELEASED), names(KeptCalls::isSettled));
-		boolean isStored = current.equals(this.sent) && this.answer.getNow(-1L) >= 0;
-		if (current.running().isEmpty() || nowNanos - this.startNanos >= LONG_NANOS) {
+		boolean isStored = current.equals(this.lastNotice) && this.lastWrite.getNow(-1L) >= 0;
+		if (current.running().isEmpty() || nowNanos - this.startNanos >= MAX_END_WAIT_NANOS) {
 			this.end.complete(null);
 		}
-		if (current.running().isEmpty() && (isStored || isOverdue || this.sent == null)) {
+		if (current.running().isEmpty() && (isStored || isOverdue || this.lastNotice == null)) {
 			return true;
 		}
 		boolean isDue = !isStored || nowNanos - this.sentNanos >= RENEWAL_NANOS;
-		if (isDue && this.answer.isDone() && (this.sent != null || channel.isUsable(this.isLeaving))) {
-			this.sent = current;
+		if (isDue && this.lastWrite.isDone() && (this.lastNotice != null || channel.isUsable(this.isLeaving))) {
+			this.lastNotice = current;
 			this.sentNanos = nowNanos;
-			this.answer = channel.write(current).thenApply(this::written);
+			this.lastWrite = channel.write(current).thenApply(this::noteFirstPosition);
 		}
 		return false;
 	}
 
-	private Long written(Long at) {
+	private Long noteFirstPosition(Long at) {
 		if (this.position < 0) {
 			this.position = at;
 		}
