@@ -259,7 +259,7 @@ public class QueueDlqEndpoint {
 	}
 
 	private LetterDetail withOutcome(Queue queue, DeadLetter letter, boolean isResolved, SecurityContext user) {
-		Origin origin = Origin.written(letter.record());
+		Origin origin = Origin.ofCopy(letter.record());
 		RecordStatus.State state = isResolved ? RecordStatus.State.RESOLVED : RecordStatus.State.DEAD_LETTERED;
 		return new LetterRenderer(this.access.contents(queue, user, MAX_LENGTH_IN_DETAIL), rulesOf(queue)).of(letter,
 				isResolved, this.outcomes.of(queue, Map.of(origin, state)).get(origin));

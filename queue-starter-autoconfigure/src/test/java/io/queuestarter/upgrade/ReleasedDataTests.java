@@ -93,7 +93,7 @@ class ReleasedDataTests {
 
 	@Test
 	void partitionsOfAScheduleTopicKeepTheirWaits() {
-		assertThat(IntStream.range(0, 9).mapToLong((partition) -> Schedule.wait(partition).toSeconds()))
+		assertThat(IntStream.range(0, 9).mapToLong((partition) -> Schedule.waitTimeOf(partition).toSeconds()))
 			.containsExactly(0L, 10L, 40L, 160L, 640L, 2_560L, 10_240L, 40_960L, 0L);
 	}
 

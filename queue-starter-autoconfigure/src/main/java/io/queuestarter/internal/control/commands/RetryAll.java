@@ -131,7 +131,7 @@ public final class RetryAll {
 		RetryCutOff cutOff = this.queue.admission().retryCutOff(records.partition());
 		AtomicInteger count = new AtomicInteger();
 		records.forEach((delivery) -> {
-			boolean isCovered = delivery.range().role().marks() == TopicRole.Marks.NONE
+			boolean isCovered = delivery.range().role().addedHeaders() == TopicRole.AddedHeaders.NONE
 					|| cutOff.covers(delivery.offset(), delivery.timestamp());
 			if (isCovered && (includesAttempted || !delivery.isBegun())
 					&& this.queue.interventionsFor(delivery).endRetryDelay(delivery)) {

@@ -176,7 +176,7 @@ public final class OldCopies {
 
 	private void note(ConsumerRecord<byte[], byte[]> record, boolean isScheduleTopic, long finishedUntil) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-		Wait wait = new Wait(Origin.written(record), HeaderHistory.number(record, HeaderHistory.MERGES),
+		Wait wait = new Wait(Origin.ofCopy(record), HeaderHistory.number(record, HeaderHistory.MERGES),
 				HeaderHistory.number(record, HeaderHistory.ATTEMPTS));
 		boolean mayRun = Schedule.dueMillis(record, this.queue.time()) > finishedUntil || !isKnown(record);
 		if (mayRun && this.latest.size() >= MAX_RECORDS && !this.latest.containsKey(wait)) {
@@ -190,7 +190,7 @@ public final class OldCopies {
 		if (mayRun || this.latest.containsKey(wait)) {
 			this.latest.merge(wait,
 					new Copy(partition, record.offset(), record.timestamp(),
-							isScheduleTopic ? Schedule.wait(record.partition()).toMillis() : -1, mayRun),
+							isScheduleTopic ? Schedule.waitTimeOf(record.partition()).toMillis() : -1, mayRun),
 					BinaryOperator.maxBy(EARLIEST_FIRST));
 		}
 	}

@@ -89,7 +89,7 @@ final class ResetSources {
 		LongAdder count = new LongAdder();
 		try (CopyScanner scanner = new CopyScanner(cluster, SCAN_TIMEOUT)) {
 			scanner.read(topic, group, cluster.groups().commits(group), (copy) -> {
-				Origin origin = Origin.written(copy);
+				Origin origin = Origin.ofCopy(copy);
 				// On a cluster without leader epochs, the queue's own commits look like
 				// resets.
 				if (copy.leaderEpoch().isPresent() && origin.offset() < known

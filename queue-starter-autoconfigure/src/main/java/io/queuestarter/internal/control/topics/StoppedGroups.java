@@ -150,7 +150,7 @@ final class StoppedGroups {
 		scanner.read(topic, group, Map.of(), (copy) -> {
 			written.accumulate(copy.timestamp());
 			if (records.size() < MAX_RECORDS && Schedule.dueMillis(copy, this.queue.time()) > this.startMillis) {
-				records.add(Origin.written(copy));
+				records.add(Origin.ofCopy(copy));
 			}
 		});
 		return (written.get() > this.startMillis + DEPLOYMENT_MILLIS) ? 0 : records.size();

@@ -407,7 +407,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			send(copy.redirectTo(fallback, DeadLetterReason.TOO_LARGE));
 			return;
 		}
-		boolean merged = copy.delivery().range().role().isSecondChance();
+		boolean merged = copy.delivery().range().role().isMerge();
 		if (form == Form.BRIEF && dead && !merged && this.settings.onTooLarge() == TooLarge.STUB) {
 			send(copy, Form.STUB);
 			return;

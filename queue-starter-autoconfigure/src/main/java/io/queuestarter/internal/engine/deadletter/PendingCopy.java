@@ -173,8 +173,9 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 
 	private ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, Form form, CopySettings settings,
 			IntSupplier partitions, Instant timestamp, TimeSource time) {
-		CopyDetails details = new CopyDetails(record, this.delivery.range().role().marks() != TopicRole.Marks.NONE,
-				this.failure, this.delivery.history().mergesOf(record), this.delivery.range().ranges().topicId());
+		CopyDetails details = new CopyDetails(record,
+				this.delivery.range().role().addedHeaders() != TopicRole.AddedHeaders.NONE, this.failure,
+				this.delivery.history().mergesOf(record), this.delivery.range().ranges().topicId());
 		if (this.destination.kind() == Destination.Kind.FORWARD) {
 			return new Provenance(Origin.of(record, details.isFromOwnTopic()), details.merges()).copy(record,
 					this.destination.topic(), null, DeadLetterHeaders.forwarded(record), timestamp);
@@ -203,7 +204,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 			return DeadLetterHeaders.of(details, allowed, settings.queueId(), settings.group());
 		}
 		// A copy already has its origin, and perhaps an earlier failure.
-		return (this.delivery.range().role().marks() == TopicRole.Marks.CURRENT)
+		return (this.delivery.range().role().addedHeaders() == TopicRole.AddedHeaders.CURRENT)
 				? new RecordHeaders(details.record().headers().toArray())
 				: DeadLetterHeaders.withoutFailure(details, settings.group());
 	}

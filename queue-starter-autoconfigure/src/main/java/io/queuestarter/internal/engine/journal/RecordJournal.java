@@ -58,7 +58,7 @@ public final class RecordJournal {
 
 	/** Notes what a job has done with the dead letter of a record. */
 	public void ofJob(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
-		Origin origin = Origin.written(letter);
+		Origin origin = Origin.ofCopy(letter);
 		add(new JournalBlock.Key(new TopicPartition(origin.topic(), origin.partition()), origin.topicId(),
 				startOf(origin.offset()), 0, "", kind, null, action, true), origin.offset(), origin.timestamp());
 	}

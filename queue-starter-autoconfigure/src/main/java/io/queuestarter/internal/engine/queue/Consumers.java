@@ -171,7 +171,7 @@ final class Consumers implements ConsumerHost {
 
 	private TopicRole roleOf(String topic) {
 		TopicRole role = this.topics.sideTopics().role(topic);
-		return role.with(this.settings.properties().delay(),
+		return role.withDelayAndRank(this.settings.properties().delay(),
 				this.settings.properties().priority().rankOf(role.source()));
 	}
 

@@ -71,7 +71,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 				: attempt.circuit().workingNanos(nowNanos) - failures.firstNanos();
 		return new RecordHistory(failures.faults(), failures.outages(), Duration.ofNanos(failing),
 				Duration.ofNanos(failures.nanosSinceFirstRefusal(nowNanos)),
-				attempt.delivery().range().role().isSecondChance(), isOfBatch);
+				attempt.delivery().range().role().isMerge(), isOfBatch);
 	}
 
 	/** Time that a record from a side topic has already been failing, without pauses. */

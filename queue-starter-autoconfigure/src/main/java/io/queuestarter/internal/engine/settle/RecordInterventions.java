@@ -121,7 +121,7 @@ public final class RecordInterventions {
 	 */
 	void storeLongDelay(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
-		if (this.isOrdered || delivery.range().role().isSecondChance()) {
+		if (this.isOrdered || delivery.range().role().isMerge()) {
 			return;
 		}
 		long until = delivery.waitsUntil();

@@ -97,7 +97,7 @@ final class PendingResults {
 	private synchronized List<Attempt> earlierThan(Attempt later) {
 		return this.pending.isEmpty() ? List.of()
 				: this.pending.stream()
-					.filter((attempt) -> (attempt.delivery().range().role().isSecondChance()
+					.filter((attempt) -> (attempt.delivery().range().role().isMerge()
 							|| attempt.delivery().source().equals(later.delivery().source()))
 							&& attempt.startedNanos() - later.startedNanos() < 0 && attempt.delivery().awaitsResult())
 					.toList();

@@ -41,7 +41,7 @@ record StoredLetter(@Nullable String key, String reason, @Nullable String except
 	 */
 	static StoredLetter of(DeadLetter letter, @Nullable Object decodedKey, String lane, Queue queue) {
 		ConsumerRecord<byte[], byte[]> record = letter.record();
-		Origin origin = Origin.written(record);
+		Origin origin = Origin.ofCopy(record);
 		Object key = (decodedKey != null) ? decodedKey : record.key();
 		IdentityRule identities = queue.identities(lane);
 		return new StoredLetter(

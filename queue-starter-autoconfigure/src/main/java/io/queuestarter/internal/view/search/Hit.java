@@ -46,7 +46,7 @@ public record Hit(String place, Origin origin, boolean isFromOtherTopic, String 
 		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
 				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
 		Origin origin = Objects.requireNonNullElseGet(role.copiedFrom(record),
-				() -> Origin.at(record).inTopic(topicId));
+				() -> Origin.at(record).withTopicId(topicId));
 		return new Hit(positionOf(record), origin, origin.isFromOtherTopicThan(topicId), idOf(record, role, queue),
 				fate, excerpts);
 	}

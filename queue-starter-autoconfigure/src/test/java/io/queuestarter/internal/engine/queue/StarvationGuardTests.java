@@ -25,7 +25,8 @@ class StarvationGuardTests {
 
 	private final StarvationGuard turns = new StarvationGuard("previews",
 			new QueueProperties.Priority(Map.of("high", 10, "low", 1), Duration.ofMinutes(5)),
-			(topic) -> TopicRole.source(topic).with(Duration.ZERO, topic.equals("low") ? -9 : 0), List.of());
+			(topic) -> TopicRole.source(topic).withDelayAndRank(Duration.ZERO, topic.equals("low") ? -9 : 0),
+			List.of());
 
 	private long nanos;
 

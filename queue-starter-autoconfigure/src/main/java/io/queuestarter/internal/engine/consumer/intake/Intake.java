@@ -129,7 +129,7 @@ public final class Intake {
 	 * ranges}.
 	 */
 	private void openRanges(TopicPartition partition, Progress progress, PartitionRanges ranges) {
-		TopicRole role = this.roles.apply(partition.topic()).at(partition.partition());
+		TopicRole role = this.roles.apply(partition.topic()).forPartition(partition.partition());
 		ByteBudget budget = switch (role.buffer()) {
 			case COMMON -> this.flowControl.bytes();
 			case ASIDE -> this.sideBytes;

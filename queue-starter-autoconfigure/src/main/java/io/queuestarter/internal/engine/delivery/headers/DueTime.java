@@ -30,9 +30,9 @@ import io.queuestarter.internal.base.log.Text;
  */
 final class DueTime {
 
-	private static final int MOST_BYTES = 128;
+	private static final int MAX_BYTES = 128;
 
-	private static final int MOST_QUOTED = 50;
+	private static final int MAX_QUOTED_LENGTH = 50;
 
 	private static final String EXAMPLE = "2026-12-24T08:00:00Z";
 
@@ -130,12 +130,12 @@ final class DueTime {
 	/** The value as text. A value above the maximum length is cut, and stays invalid. */
 	private static String text(byte @Nullable [] value) {
 		return (value != null) ? LenientHeaders
-			.unquoted(new String(value, 0, Math.min(value.length, MOST_BYTES), StandardCharsets.UTF_8)) : "";
+			.unquoted(new String(value, 0, Math.min(value.length, MAX_BYTES), StandardCharsets.UTF_8)) : "";
 	}
 
 	static ConversionException invalid(byte @Nullable [] value, String expected, @Nullable Throwable cause) {
 		String text = text(value);
-		String quoted = (text.length() <= MOST_QUOTED) ? text : text.substring(0, MOST_QUOTED) + "...";
+		String quoted = (text.length() <= MAX_QUOTED_LENGTH) ? text : text.substring(0, MAX_QUOTED_LENGTH) + "...";
 		return new ConversionException("Header '" + QueueSchedule.HEADER + "' must be " + expected + ", but is '"
 				+ Text.printable(quoted) + "'", cause);
 	}

@@ -54,7 +54,7 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 				: Integer.toString(Math.floorMod(identity.hashCode(), SHORT_IDS), Character.MAX_RADIX);
 	}
 
-	public Origin inTopic(String id) {
+	public Origin withTopicId(String id) {
 		return new Origin(this.topic, this.partition, this.offset, this.timestamp, id);
 	}
 
@@ -68,10 +68,11 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 
 	/**
 	 * Reads where a record was first read, before any move or merge.
-	 * @param isOwn whether the record is from a topic that the queue itself writes
+	 * @param isFromOwnTopic whether the record is from a topic that the queue itself
+	 * writes
 	 */
-	public static Origin of(ConsumerRecord<?, ?> record, boolean isOwn) {
-		return Provenance.of(record, isOwn).origin();
+	public static Origin of(ConsumerRecord<?, ?> record, boolean isFromOwnTopic) {
+		return Provenance.of(record, isFromOwnTopic).origin();
 	}
 
 	/** The record's own position, whatever its headers say. */
@@ -93,7 +94,7 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	 * Reads the origin from the headers that the queue wrote when it copied the record.
 	 * Without valid headers, the result is the record's own position.
 	 */
-	public static Origin written(ConsumerRecord<?, ?> record) {
+	public static Origin ofCopy(ConsumerRecord<?, ?> record) {
 		ByteBuffer partition = number(record, KafkaHeaders.DLT_ORIGINAL_PARTITION, Integer.BYTES);
 		ByteBuffer offset = number(record, KafkaHeaders.DLT_ORIGINAL_OFFSET, Long.BYTES);
 		ByteBuffer timestamp = number(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, Long.BYTES);
@@ -110,7 +111,7 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	 * and timestamp, and loses the due time that the queue added for a retry.
 	 */
 	public static <K, V> ConsumerRecord<K, V> restore(ConsumerRecord<K, V> record) {
-		Origin origin = written(record);
+		Origin origin = ofCopy(record);
 		return new ConsumerRecord<>(origin.topic, origin.partition, origin.offset, origin.timestamp,
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
 				record.value(), new RecordHeaders(RetryState.withoutDueTime(record)), record.leaderEpoch());

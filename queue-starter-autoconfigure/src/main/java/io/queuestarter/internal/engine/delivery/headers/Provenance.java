@@ -36,28 +36,29 @@ public record Provenance(Origin origin, int merges) {
 	private static final Pattern TEXT = Pattern.compile("([^/]{1,249})/([0-9]{1,18})/([0-9]{1,9})");
 
 	/** A higher merge count in a record without a seal (format version 2) is ignored. */
-	private static final int MOST_UNSEALED = 1000;
+	private static final int MAX_UNSEALED_MERGES = 1000;
 
 	/**
 	 * Reads the provenance that a record has, or had, in its source topic.
-	 * @param isOwn whether the record is from a topic that the queue itself writes
+	 * @param isFromOwnTopic whether the record is from a topic that the queue itself
+	 * writes
 	 */
-	public static Provenance of(ConsumerRecord<?, ?> record, boolean isOwn) {
-		Origin place = isOwn ? Origin.written(record) : Origin.at(record);
+	public static Provenance of(ConsumerRecord<?, ?> record, boolean isFromOwnTopic) {
+		Origin position = isFromOwnTopic ? Origin.ofCopy(record) : Origin.at(record);
 		Origin claimed = Origin.claimed(record);
 		if (claimed == null) {
-			return new Provenance(place, 0);
+			return new Provenance(position, 0);
 		}
 		if (record.headers().lastHeader(SEAL) == null) {
-			return unsealed(record, place, claimed);
+			return unsealed(record, position, claimed);
 		}
 		Matcher seal = TEXT.matcher(Origin.text(record, SEAL));
-		String timestampType = isOwn ? Origin.text(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE)
+		String timestampType = isFromOwnTopic ? Origin.text(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE)
 				: record.timestampType().toString();
-		boolean fits = seal.matches() && seal.group(1).equals(place.topic())
-				&& (Long.parseLong(seal.group(2)) == place.timestamp()
+		boolean isSealValid = seal.matches() && seal.group(1).equals(position.topic())
+				&& (Long.parseLong(seal.group(2)) == position.timestamp()
 						|| timestampType.equals(TimestampType.LOG_APPEND_TIME.toString()));
-		return fits ? new Provenance(claimed, Integer.parseInt(seal.group(3))) : new Provenance(place, 0);
+		return isSealValid ? new Provenance(claimed, Integer.parseInt(seal.group(3))) : new Provenance(position, 0);
 	}
 
 	/**
@@ -66,13 +67,14 @@ public record Provenance(Origin origin, int merges) {
 	 * most one merge is counted, so that no producer can use up the limit of merges with
 	 * a header.
 	 */
-	private static Provenance unsealed(ConsumerRecord<?, ?> record, Origin place, Origin claimed) {
-		if (claimed.topic().equals(place.topic())) {
+	private static Provenance unsealed(ConsumerRecord<?, ?> record, Origin position, Origin claimed) {
+		if (claimed.topic().equals(position.topic())) {
 			int merges = HeaderHistory.number(record, HeaderHistory.MERGES);
-			return new Provenance(claimed, (merges <= MOST_UNSEALED) ? Math.min(merges, 1) : 0);
+			return new Provenance(claimed, (merges <= MAX_UNSEALED_MERGES) ? Math.min(merges, 1) : 0);
 		}
 		ByteBuffer forwarded = Origin.number(record, KafkaHeaders.ORIGINAL_TIMESTAMP, Long.BYTES);
-		return new Provenance((forwarded != null && forwarded.getLong() == claimed.timestamp()) ? claimed : place, 0);
+		return new Provenance((forwarded != null && forwarded.getLong() == claimed.timestamp()) ? claimed : position,
+				0);
 	}
 
 	/**

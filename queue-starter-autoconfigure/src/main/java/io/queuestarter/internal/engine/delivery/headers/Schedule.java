@@ -31,7 +31,7 @@ public final class Schedule {
 	 */
 	public static final int PARTITIONS = 8;
 
-	private static final long MOST_MILLIS = QueueSchedule.MAX_DELAY.toMillis();
+	private static final long MAX_DELAY_MILLIS = QueueSchedule.MAX_DELAY.toMillis();
 
 	/** Wait in partition 1; each further partition waits four times as long. */
 	private static final long STEP_MILLIS = 10_000;
@@ -76,7 +76,7 @@ public final class Schedule {
 				// clock.
 				due += time.skew().toMillis();
 			}
-			return (due - time.now().toEpochMilli() <= MOST_MILLIS) ? due : 0;
+			return (due - time.now().toEpochMilli() <= MAX_DELAY_MILLIS) ? due : 0;
 		}
 		catch (ConversionException ex) {
 			// The record runs at once, and check() then fails its attempt.
@@ -92,13 +92,13 @@ public final class Schedule {
 		// A record that is due in more than 30 days runs at once, in order to be
 		// rejected here. Comparing with half of that limit allows for clock differences.
 		if (LenientHeaders.isNamed(header.key(), QueueSchedule.HEADER)
-				&& DueTime.read(header.value()) > attempt.deadline().toEpochMilli() + MOST_MILLIS / 2) {
+				&& DueTime.read(header.value()) > attempt.deadline().toEpochMilli() + MAX_DELAY_MILLIS / 2) {
 			throw DueTime.invalid(header.value(), "at most 30 days ahead", null);
 		}
 	}
 
 	/** Time that each record waits in a partition of a schedule topic. */
-	public static Duration wait(int partition) {
+	public static Duration waitTimeOf(int partition) {
 		int step = partition % PARTITIONS;
 		return (step == 0) ? Duration.ZERO : Duration.ofMillis(STEP_MILLIS << (2 * (step - 1)));
 	}
@@ -121,7 +121,7 @@ public final class Schedule {
 	 */
 	public static int partition(long millis) {
 		int partition = PARTITIONS - 1;
-		while (partition > 0 && wait(partition).toMillis() + SPARE_MILLIS > millis) {
+		while (partition > 0 && waitTimeOf(partition).toMillis() + SPARE_MILLIS > millis) {
 			partition--;
 		}
 		return partition;

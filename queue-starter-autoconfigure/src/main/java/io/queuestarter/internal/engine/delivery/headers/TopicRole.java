@@ -52,7 +52,7 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 * have already reached it
 	 * @param newRank priority of the records, which also applies to copies
 	 */
-	public TopicRole with(Duration minimumAge, int newRank) {
+	public TopicRole withDelayAndRank(Duration minimumAge, int newRank) {
 		return new TopicRole(this.source, this.kind, holdsCopies() ? this.delay : minimumAge, newRank);
 	}
 
@@ -60,9 +60,9 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 * Returns the role of one partition. It differs from the topic's role only in a
 	 * schedule topic, where each partition has its own delay.
 	 */
-	public TopicRole at(int partition) {
+	public TopicRole forPartition(int partition) {
 		return (this.kind == Kind.SCHEDULED)
-				? new TopicRole(this.source, this.kind, Schedule.wait(partition), this.rank) : this;
+				? new TopicRole(this.source, this.kind, Schedule.waitTimeOf(partition), this.rank) : this;
 	}
 
 	private boolean holdsCopies() {
@@ -98,7 +98,7 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 * record is no copy.
 	 */
 	public @Nullable Origin copiedFrom(ConsumerRecord<?, ?> record) {
-		return holdsCopies() ? Origin.written(record) : null;
+		return holdsCopies() ? Origin.ofCopy(record) : null;
 	}
 
 	/**
@@ -123,11 +123,11 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 * Which headers the queue has added to the records, so that a further copy can reuse
 	 * them.
 	 */
-	public Marks marks() {
+	public AddedHeaders addedHeaders() {
 		return switch (this.kind) {
-			case SOURCE -> Marks.NONE;
-			case SIDE, SCHEDULED -> Marks.CURRENT;
-			case DEAD_LETTER -> Marks.ORIGIN;
+			case SOURCE -> AddedHeaders.NONE;
+			case SIDE, SCHEDULED -> AddedHeaders.CURRENT;
+			case DEAD_LETTER -> AddedHeaders.ORIGIN;
 		};
 	}
 
@@ -154,14 +154,14 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 * the end of an outage nor pause the queue. If they fail again, they are never
 	 * replaced by a stub (a dead letter without its value).
 	 */
-	public boolean isSecondChance() {
+	public boolean isMerge() {
 		return this.kind == Kind.DEAD_LETTER;
 	}
 
 	/**
 	 * Headers that the queue has added to a record.
 	 */
-	public enum Marks {
+	public enum AddedHeaders {
 
 		/**
 		 * The queue has added none. Headers with the queue's names come from the

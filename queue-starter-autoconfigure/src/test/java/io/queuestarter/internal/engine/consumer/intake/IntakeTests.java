@@ -717,8 +717,8 @@ class IntakeTests {
 		Intake intake() {
 			return new Intake(
 					new IntakeLimits(this.window, this.records, this.bytes, this.partitionRecords, this.partitionBytes),
-					(topic) -> TopicRole.source(topic).with(Duration.ZERO, this.rank), new LaneSorter(this.dispatcher),
-					this.common, this.counts, this.clock, this::tell);
+					(topic) -> TopicRole.source(topic).withDelayAndRank(Duration.ZERO, this.rank),
+					new LaneSorter(this.dispatcher), this.common, this.counts, this.clock, this::tell);
 		}
 
 		/** Starts the next record; its slot is free again at once. */

@@ -44,7 +44,7 @@ class PendingRecordEvictorTests {
 	private Duration delay = Duration.ZERO;
 
 	private final Intake intake = new Intake(new IntakeLimits(10_000, 10_000, BUFFER, 10_000, BUFFER / 2),
-			(topic) -> TopicRole.source(topic).with(this.delay, 0),
+			(topic) -> TopicRole.source(topic).withDelayAndRank(this.delay, 0),
 			new LaneSorter(new Dispatcher<Delivery>(1, 0, (worker) -> {
 			}, (delivery, slot) -> true, () -> {
 			})), new ByteBudget(BUFFER, () -> {

@@ -56,8 +56,8 @@ class ReadAheadTests {
 	private int rank;
 
 	private final Intake intake = new Intake(new IntakeLimits(100_000, 1000, BUFFER, 500, BUFFER / 2),
-			(topic) -> TopicRole.source(topic).with(Duration.ZERO, this.rank), new LaneSorter(this.dispatcher),
-			new ByteBudget(BUFFER, () -> {
+			(topic) -> TopicRole.source(topic).withDelayAndRank(Duration.ZERO, this.rank),
+			new LaneSorter(this.dispatcher), new ByteBudget(BUFFER, () -> {
 			}), new IntakeCounts(), this.clock, () -> {
 			});
 

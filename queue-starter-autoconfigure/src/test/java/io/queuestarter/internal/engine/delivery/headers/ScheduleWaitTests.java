@@ -23,7 +23,7 @@ class ScheduleWaitTests {
 			int writes = 0;
 			for (int partition = Schedule.partition(left); partition > 0; partition = Schedule.partition(left)) {
 				// A busy consumer reads the record up to a second too late.
-				left -= Schedule.wait(partition).toMillis() + random.nextInt(1000);
+				left -= Schedule.waitTimeOf(partition).toMillis() + random.nextInt(1000);
 				writes++;
 				assertThat(left).isPositive();
 			}
@@ -34,10 +34,10 @@ class ScheduleWaitTests {
 
 	@Test
 	void waitsGrowToHalfADay() {
-		assertThat(Schedule.wait(0)).isZero();
-		assertThat(Schedule.wait(1)).isEqualTo(Duration.ofSeconds(10));
-		assertThat(Schedule.wait(Schedule.PARTITIONS - 1)).isBetween(Duration.ofHours(11), Duration.ofHours(12));
-		assertThat(Schedule.wait(Schedule.PARTITIONS + 1)).isEqualTo(Schedule.wait(1));
+		assertThat(Schedule.waitTimeOf(0)).isZero();
+		assertThat(Schedule.waitTimeOf(1)).isEqualTo(Duration.ofSeconds(10));
+		assertThat(Schedule.waitTimeOf(Schedule.PARTITIONS - 1)).isBetween(Duration.ofHours(11), Duration.ofHours(12));
+		assertThat(Schedule.waitTimeOf(Schedule.PARTITIONS + 1)).isEqualTo(Schedule.waitTimeOf(1));
 	}
 
 }
