@@ -36,7 +36,7 @@ final class CommitMetadataDefragmenter {
 	 */
 	boolean defragment(PartitionRange range, long nowNanos) {
 		this.moving.removeIf((delivery) -> !delivery.isDropped() && delivery.waitsFor() != WaitReason.MOVE);
-		if (this.moving.isEmpty() && range.window().isFragmented()) {
+		if (this.moving.isEmpty() && range.window().isMetadataNearlyFull()) {
 			range.ledger().forEachOutstanding((delivery) -> {
 				if (this.moving.size() < MAX_CONCURRENT_MOVES && shouldMove(delivery)) {
 					this.moving.add(delivery);

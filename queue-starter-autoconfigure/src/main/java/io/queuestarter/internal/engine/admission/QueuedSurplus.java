@@ -63,7 +63,8 @@ final class QueuedSurplus {
 		boolean isCrowded = lane.tenantSurplus() != null && lane.tenantSurplus().isBufferCrowded();
 		Map<Delivery, AdmissionDecision> surplus = new LinkedHashMap<>();
 		for (PartitionRange range : ranges) {
-			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isCrowded || range.window().isTight())) {
+			if (this.rule.appliesTo(range) && !range.queues().isPaused()
+					&& (isCrowded || range.window().isSoonFull())) {
 				range.ledger().forEachOutstanding((delivery) -> {
 					AdmissionDecision decision = (delivery.context().index() == laneIndex && mayMove(delivery))
 							? this.rule.decide(delivery, lane, true, nowNanos) : null;

@@ -49,7 +49,7 @@ final class RefetchSelector {
 		boolean isMoved = PartitionUnblocker.isMoved(range);
 		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : (isMoved || this.dropsFailed);
 		return (this.isOrdered || isMoved || this.dropsFailed)
-				&& (range.memory().isNearlySpent() || (hidesOthers && range.window().isCrowded()));
+				&& (range.memory().isNearlySpent() || (hidesOthers && range.window().isMetadataHalfFull()));
 	}
 
 	/**

@@ -55,7 +55,7 @@ final class SlowLanes {
 		State lane = this.lanes.get(delivery.context().index());
 		Assessment assessment = lane.assessment;
 		return this.policy.isSurplus(lane, assessment, delivery,
-				assessment.delaysOthers() && delivery.range().window().isTight(), false, nowNanos);
+				assessment.delaysOthers() && delivery.range().window().isSoonFull(), false, nowNanos);
 	}
 
 	void compareIfDue(long nowNanos) {

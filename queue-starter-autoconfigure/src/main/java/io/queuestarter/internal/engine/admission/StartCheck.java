@@ -83,8 +83,8 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 	 */
 	private boolean waitsAfterAssignment(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		AwaitedCalls awaited = delivery.range().ranges().awaitedCalls();
-		return (awaited != null && !awaited.lets(delivery, record, this.parkedRecords::dispatch))
-				|| !delivery.range().suspects().lets(delivery, this.parkedRecords::dispatch);
+		return (awaited != null && !awaited.admitOrPark(delivery, record, this.parkedRecords::dispatch))
+				|| !delivery.range().suspects().admitOrPark(delivery, this.parkedRecords::dispatch);
 	}
 
 	/**

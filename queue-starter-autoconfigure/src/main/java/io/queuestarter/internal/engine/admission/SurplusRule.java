@@ -41,7 +41,7 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 	 * beside it anyway.
 	 */
 	boolean appliesTo(PartitionRange range) {
-		return !this.isOrdered && !range.isBacklog() && !PartitionUnblocker.isMoved(range);
+		return !this.isOrdered && !range.isGap() && !PartitionUnblocker.isMoved(range);
 	}
 
 	/**

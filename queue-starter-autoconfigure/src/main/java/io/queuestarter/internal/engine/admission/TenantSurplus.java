@@ -95,7 +95,7 @@ public final class TenantSurplus {
 	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
 		String tenant = delivery.tenant();
 		boolean isTooMany = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1) > this.maxUnfinished;
-		boolean isNearlyFull = isBufferCrowded() || delivery.range().window().isTight();
+		boolean isNearlyFull = isBufferCrowded() || delivery.range().window().isSoonFull();
 		if (!isTooMany && !isNearlyFull && !isOfSlowLane && !this.policy.isMoving(tenant)) {
 			return false;
 		}

@@ -126,7 +126,7 @@ public final class Delivery extends DeliveryHistory {
 	/** Lets a queued record wait until its content is fetched again. */
 	public void requestRefetch() {
 		if (park(DeliveryState.QUEUED, WaitReason.FETCH, NOT_KNOWN)) {
-			range().wanted().add(this);
+			range().refetchRequests().add(this);
 		}
 	}
 
@@ -152,7 +152,7 @@ public final class Delivery extends DeliveryHistory {
 	 * @return {@code false} if the record is not dropped; the action does not run then
 	 */
 	public boolean refetchThen(Runnable action) {
-		return onRestore(action) && range().wanted().add(this);
+		return onRestore(action) && range().refetchRequests().add(this);
 	}
 
 	/**

@@ -23,7 +23,7 @@ public record MemoryAllowance(long bytes, int records) {
 	 * spans so many offsets that the commit metadata could run out.
 	 */
 	public boolean exceeds(PartitionRange range, long usedBytes, long usedRecords) {
-		return usedBytes < this.bytes && (usedRecords < this.records || !range.window().isWide());
+		return usedBytes < this.bytes && (usedRecords < this.records || !range.window().exceedsHalfBitmap());
 	}
 
 }

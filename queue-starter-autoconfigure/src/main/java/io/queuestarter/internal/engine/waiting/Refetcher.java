@@ -171,7 +171,7 @@ public final class Refetcher {
 	}
 
 	private void noteWanted(PartitionRange range) {
-		for (Delivery next = range.wanted().poll(); next != null; next = range.wanted().poll()) {
+		for (Delivery next = range.refetchRequests().poll(); next != null; next = range.refetchRequests().poll()) {
 			if (next.isDropped() && next.isBegun() && !next.hasRestoreAction()) {
 				this.dueRetries.add(next);
 			}

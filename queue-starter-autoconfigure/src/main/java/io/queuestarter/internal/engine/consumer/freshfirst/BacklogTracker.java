@@ -80,7 +80,7 @@ final class BacklogTracker {
 	 * use up one of the limited number of gaps.
 	 */
 	boolean hasMovedOn(RangeSplit split) {
-		return split.from() > this.jumpedTo;
+		return split.gapStart() > this.jumpedTo;
 	}
 
 	/**
@@ -149,7 +149,7 @@ final class BacklogTracker {
 	private long countRemaining() {
 		PartitionRanges ranges = this.partition.ranges();
 		return ranges.isSplit()
-				? ranges.unread().count() + ranges.sum((range) -> range.isBacklog() ? range.outstanding() : 0) : 0;
+				? ranges.unread().count() + ranges.sum((range) -> range.isGap() ? range.outstanding() : 0) : 0;
 	}
 
 	/**

@@ -133,7 +133,7 @@ public final class FreshFirst {
 		partition.ranges()
 			.all()
 			.stream()
-			.filter(PartitionRange::isBacklog)
+			.filter(PartitionRange::isGap)
 			.forEach((gap) -> gap.queues().yieldToOthers(isFreshFirst));
 	}
 
@@ -161,11 +161,11 @@ public final class FreshFirst {
 		if (!split.fits()) {
 			// The commit metadata cannot describe the split before the waiting records
 			// have run. So admit no further records meanwhile.
-			rangeReader.hold(rangeReader.range().queues().isMoving());
+			rangeReader.hold(rangeReader.range().queues().hasUnpausedRecords());
 			partition.ranges().freshFirst(true, rangeReader.isHeld());
 		}
 		else if (tracker.hasMovedOn(split)
-				&& (rangeReader.nextPending() != null || split.from() < rangeReader.ledger().next() - 1)) {
+				&& (rangeReader.nextPending() != null || split.gapStart() < rangeReader.ledger().next() - 1)) {
 			splits.put(partition.id(), split);
 		}
 	}
@@ -185,10 +185,10 @@ public final class FreshFirst {
 			// that.
 			long position = this.positions.of(partition.id());
 			long expected = partition.reader().expectedPosition();
-			if (offset > split.from() && end.getValue() >= expected && (position < 0 || position >= expected)) {
+			if (offset > split.gapStart() && end.getValue() >= expected && (position < 0 || position >= expected)) {
 				LOGGER.info(
 						"Queue '{}' is behind in '{}': it continues at offset {}, and catches up from {} beside that",
-						this.queue.id(), partition.id(), offset, split.from());
+						this.queue.id(), partition.id(), offset, split.gapStart());
 				this.intake.jump(partition, split, offset);
 				Objects.requireNonNull(this.trackers.get(partition)).jumped(offset, this.time.now());
 				setOrder(partition, true);

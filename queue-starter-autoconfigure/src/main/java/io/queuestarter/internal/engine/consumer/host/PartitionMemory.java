@@ -65,7 +65,7 @@ public final class PartitionMemory {
 				|| !memory.commits.contains(OwnedPartition.fingerprintOf(committed))) {
 			return null;
 		}
-		Progress progress = memory.progress.from(committed.offset());
+		Progress progress = memory.progress.rewoundTo(committed.offset());
 		// After a revocation, the crash mark is read from the commit. Another owner may
 		// have crashed at once, and left a commit that equals an earlier commit of this
 		// instance.

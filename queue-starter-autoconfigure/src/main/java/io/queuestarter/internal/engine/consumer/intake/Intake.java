@@ -151,7 +151,7 @@ public final class Intake {
 	public void jump(OwnedPartition partition, RangeSplit rangeSplit, long offset) {
 		PartitionRanges ranges = partition.ranges();
 		boolean isPaused = ranges.last().queues().isPaused();
-		openRanges(partition.id(), rangeSplit.make(offset), ranges);
+		openRanges(partition.id(), rangeSplit.apply(offset), ranges);
 		ranges.all().forEach((range) -> range.queues().pause(isPaused));
 		partition.setReader(new RangeReader(ranges.last(), this.counts));
 		requireSeek(partition);

@@ -55,7 +55,7 @@ public final class PriorityTracker {
 			TopicRole role = partition.range().role();
 			if (role.rank() > highestRank && partition.usesQueueBuffer() && !paused.contains(partition.id())
 					&& !isBlocked(partition)
-					&& (partition.hasPending() || partition.range().isBacklog() || hasMore(partition.id()))) {
+					&& (partition.hasPending() || partition.range().isGap() || hasMore(partition.id()))) {
 				highestRank = role.rank();
 			}
 		}

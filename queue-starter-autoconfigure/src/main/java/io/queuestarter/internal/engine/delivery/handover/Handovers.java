@@ -137,7 +137,7 @@ public final class Handovers {
 	private void endWaits(List<AwaitedCalls> all) {
 		boolean isAnySilent = false;
 		for (AwaitedCalls calls : all) {
-			isAnySilent |= calls.giveUpSilent(this.time.nanoTime());
+			isAnySilent |= calls.expireSilentOwners(this.time.nanoTime());
 			calls.endWaits();
 			if (!calls.needsNotices()) {
 				this.awaited.remove(calls);

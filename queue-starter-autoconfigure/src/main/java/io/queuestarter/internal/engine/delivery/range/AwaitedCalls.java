@@ -114,7 +114,7 @@ public final class AwaitedCalls {
 	 * Returns whether a queued record may start. If not, the record is parked or settled.
 	 * @param dispatch queues the record again after its wait
 	 */
-	public boolean lets(Delivery delivery, ConsumerRecord<?, ?> record, Consumer<Delivery> dispatch) {
+	public boolean admitOrPark(Delivery delivery, ConsumerRecord<?, ?> record, Consumer<Delivery> dispatch) {
 		if (delivery.offset() > this.mark.lastOffset()) {
 			return true;
 		}
@@ -146,14 +146,14 @@ public final class AwaitedCalls {
 	public synchronized void add(NavigableMap<Long, HandoverNotice> notices, long end, long nowNanos) {
 		this.areNoticesKnown = true;
 		for (HandoverNotice notice : notices.tailMap(this.position).values()) {
-			this.settled.addAll(ownOf(notice.settled()));
-			this.running.put(notice.id(), new Running(ownOf(notice.running()), nowNanos));
+			this.settled.addAll(ofThisPartition(notice.settled()));
+			this.running.put(notice.id(), new Running(ofThisPartition(notice.running()), nowNanos));
 		}
 		this.position = Math.max(this.position, end);
 		this.running.values().removeIf((calls) -> calls.names().isEmpty());
 	}
 
-	private Set<String> ownOf(List<String> names) {
+	private Set<String> ofThisPartition(List<String> names) {
 		return names.stream().filter((name) -> name.startsWith(this.prefix)).collect(Collectors.toSet());
 	}
 
@@ -161,7 +161,7 @@ public final class AwaitedCalls {
 	 * Stops waiting for former owners of which no notice was read for ten seconds, and
 	 * returns whether there were any.
 	 */
-	public synchronized boolean giveUpSilent(long nowNanos) {
+	public synchronized boolean expireSilentOwners(long nowNanos) {
 		boolean isUnreadable = !this.areNoticesKnown && nowNanos - this.startNanos >= SILENCE_NANOS;
 		this.areNoticesKnown |= isUnreadable;
 		return this.running.values().removeIf((calls) -> nowNanos - calls.readNanos() >= SILENCE_NANOS) || isUnreadable;

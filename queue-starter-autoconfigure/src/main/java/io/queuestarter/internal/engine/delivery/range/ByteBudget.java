@@ -18,37 +18,37 @@ public final class ByteBudget {
 	private final long limit;
 
 	/** This budget's share of the heap: a second limit, which may change. */
-	private final LongSupplier share;
+	private final LongSupplier heapShare;
 
-	private final Runnable roomListener;
+	private final Runnable belowLimitListener;
 
 	private final AtomicLong held = new AtomicLong();
 
 	/**
 	 * Creates a budget.
 	 * @param limit maximum number of bytes
-	 * @param roomListener called when the bytes held fall below the limit; runs on the
-	 * releasing thread and must not block
+	 * @param belowLimitListener called when the bytes held fall below the limit; runs on
+	 * the releasing thread and must not block
 	 */
-	public ByteBudget(long limit, Runnable roomListener) {
-		this(limit, () -> Long.MAX_VALUE, roomListener);
+	public ByteBudget(long limit, Runnable belowLimitListener) {
+		this(limit, () -> Long.MAX_VALUE, belowLimitListener);
 	}
 
 	/**
 	 * Creates a budget with a second limit.
 	 * @param limit maximum number of bytes
-	 * @param share returns this budget's share of the heap; the lower limit applies
-	 * @param roomListener called when the bytes held fall below the limit
+	 * @param heapShare returns this budget's share of the heap; the lower limit applies
+	 * @param belowLimitListener called when the bytes held fall below the limit
 	 */
-	public ByteBudget(long limit, LongSupplier share, Runnable roomListener) {
+	public ByteBudget(long limit, LongSupplier heapShare, Runnable belowLimitListener) {
 		this.limit = limit;
-		this.share = share;
-		this.roomListener = roomListener;
+		this.heapShare = heapShare;
+		this.belowLimitListener = belowLimitListener;
 	}
 
 	/** The current limit in bytes. */
 	public long limit() {
-		return Math.min(this.limit, this.share.getAsLong());
+		return Math.min(this.limit, this.heapShare.getAsLong());
 	}
 
 	/**
@@ -60,8 +60,8 @@ public final class ByteBudget {
 	}
 
 	/** Whether a fraction of the limit, such as 0.9, is reached. */
-	boolean isSpent(double part) {
-		return this.held.get() >= limit() * part;
+	boolean isSpent(double fraction) {
+		return this.held.get() >= limit() * fraction;
 	}
 
 	/**
@@ -69,7 +69,7 @@ public final class ByteBudget {
 	 * less. Not even single records may be added then.
 	 */
 	public boolean isReserveSpent() {
-		return this.held.get() - limit() >= Math.min(RESERVE, this.share.getAsLong() / 2);
+		return this.held.get() - limit() >= Math.min(RESERVE, this.heapShare.getAsLong() / 2);
 	}
 
 	/** The bytes that are held. */
@@ -82,10 +82,10 @@ public final class ByteBudget {
 	}
 
 	void release(int bytes) {
-		long now = this.held.addAndGet(-bytes);
-		long most = limit();
-		if (now < most && now + bytes >= most) {
-			this.roomListener.run();
+		long remaining = this.held.addAndGet(-bytes);
+		long currentLimit = limit();
+		if (remaining < currentLimit && remaining + bytes >= currentLimit) {
+			this.belowLimitListener.run();
 		}
 	}
 

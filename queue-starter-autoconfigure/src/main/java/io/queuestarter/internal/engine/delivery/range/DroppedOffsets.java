@@ -62,7 +62,7 @@ public final class DroppedOffsets {
 	}
 
 	/** Whether removing an offset leaves two runs instead of one. */
-	boolean splits(long offset) {
+	boolean splitsRun(long offset) {
 		Map.Entry<Long, Long> run = this.runs.floorEntry(offset);
 		return run != null && run.getKey() < offset && run.getValue() > offset;
 	}
@@ -70,7 +70,7 @@ public final class DroppedOffsets {
 	/**
 	 * Number of dropped records that need no entry of their own in the commit metadata.
 	 */
-	int saved() {
+	int savedEntries() {
 		// A run counts as two entries, because the lengths of a long run take up to
 		// twice the bytes.
 		return Math.max(0, this.count - 2 * this.runs.size());

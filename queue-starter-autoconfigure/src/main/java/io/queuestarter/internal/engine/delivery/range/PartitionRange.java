@@ -36,7 +36,7 @@ public final class PartitionRange {
 
 	private final PartitionRanges ranges;
 
-	private final boolean isBacklog;
+	private final boolean isGap;
 
 	private final long start;
 
@@ -68,7 +68,7 @@ public final class PartitionRange {
 	 */
 	private final AtomicIntegerArray outstanding;
 
-	private final java.util.Queue<Delivery> wanted = new ConcurrentLinkedQueue<>();
+	private final java.util.Queue<Delivery> refetchRequests = new ConcurrentLinkedQueue<>();
 
 	private final AtomicInteger scheduled = new AtomicInteger();
 
@@ -78,28 +78,30 @@ public final class PartitionRange {
 	 * Creates the only range of a partition.
 	 * @param progress saved progress of the partition
 	 * @param capacity maximum number of tracked records
-	 * @param common byte budget of the whole queue
-	 * @param own byte budget of this partition
+	 * @param queueBudget byte budget of the whole queue
+	 * @param rangeBudget byte budget of this partition
 	 * @param headListener called when the record at the watermark is settled while the
 	 * ledger is full or a byte limit is reached; runs on the settling thread and must not
 	 * block
 	 */
 	public PartitionRange(TopicPartition partition, TopicRole role, Progress progress, int capacity,
-			AckedSetCodec codec, PartitionTasks queues, ByteBudget common, ByteBudget own, Runnable headListener) {
+			AckedSetCodec codec, PartitionTasks queues, ByteBudget queueBudget, ByteBudget rangeBudget,
+			Runnable headListener) {
 		this(partition, role, new Progress.Part(progress, Long.MAX_VALUE), capacity,
-				new PartitionRanges(codec, progress.mark()), queues, common, own, headListener);
+				new PartitionRanges(codec, progress.mark()), queues, queueBudget, rangeBudget, headListener);
 	}
 
 	/**
 	 * Creates a range, and adds it to the ranges of its partition. Consumer thread only.
 	 * @param part saved progress and end of the range
 	 * @param capacity maximum number of tracked records
-	 * @param common byte budget of the whole queue, or of all its gaps
-	 * @param own byte budget of this range
+	 * @param queueBudget byte budget of the whole queue, or of all its gaps
+	 * @param rangeBudget byte budget of this range
 	 * @param headListener see the other constructor
 	 */
 	public PartitionRange(TopicPartition partition, TopicRole role, Progress.Part part, int capacity,
-			PartitionRanges ranges, PartitionTasks queues, ByteBudget common, ByteBudget own, Runnable headListener) {
+			PartitionRanges ranges, PartitionTasks queues, ByteBudget queueBudget, ByteBudget rangeBudget,
+			Runnable headListener) {
 		Progress progress = part.progress();
 		this.partition = partition;
 		this.role = role;
@@ -109,9 +111,9 @@ public final class PartitionRange {
 		this.ranges = ranges;
 		this.start = progress.watermark();
 		this.end = part.end();
-		this.isBacklog = part.isGap();
+		this.isGap = part.isGap();
 		this.queues = queues;
-		this.memory = new RangeMemory(this, common, own);
+		this.memory = new RangeMemory(this, queueBudget, rangeBudget);
 		this.headListener = headListener;
 		this.outstanding = new AtomicIntegerArray(queues.lanes() + 1);
 		ranges.add(this);
@@ -168,8 +170,8 @@ public final class PartitionRange {
 	 * Whether the range began as a gap.
 	 * @return {@code true} if later records of the partition are read at the same time
 	 */
-	public boolean isBacklog() {
-		return this.isBacklog;
+	public boolean isGap() {
+		return this.isGap;
 	}
 
 	/**
@@ -178,7 +180,7 @@ public final class PartitionRange {
 	 * @return {@code false} once reading has passed its start, or without a leader epoch
 	 */
 	public boolean isUnconfirmed() {
-		return this.isBacklog && this.leaderEpoch >= 0 && this.ledger.next() == this.start;
+		return this.isGap && this.leaderEpoch >= 0 && this.ledger.next() == this.start;
 	}
 
 	/**
@@ -243,8 +245,8 @@ public final class PartitionRange {
 	 * Records whose dropped content must be fetched again now.
 	 * @return a queue that any thread fills and the consumer thread empties
 	 */
-	public java.util.Queue<Delivery> wanted() {
-		return this.wanted;
+	public java.util.Queue<Delivery> refetchRequests() {
+		return this.refetchRequests;
 	}
 
 	/** Counts the records that wait in memory for their scheduled time. */

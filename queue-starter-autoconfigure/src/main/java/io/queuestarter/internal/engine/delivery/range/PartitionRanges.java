@@ -41,7 +41,7 @@ import io.queuestarter.internal.engine.ledger.PartitionStamp;
  */
 public final class PartitionRanges {
 
-	private static final double MOST_OF_ROOM = 0.75;
+	private static final double MAX_METADATA_SHARE = 0.75;
 
 	private final AckedSetCodec codec;
 
@@ -73,7 +73,7 @@ public final class PartitionRanges {
 
 	private boolean isFreshFirst;
 
-	private boolean awaitsCut;
+	private boolean awaitsSplit;
 
 	/**
 	 * Creates the state of a newly assigned partition, which has no range yet.
@@ -166,7 +166,7 @@ public final class PartitionRanges {
 
 	/** The gaps that are not read to their end yet, the oldest first. */
 	public List<PartitionRange> gaps() {
-		return this.all.stream().filter((range) -> range.isBacklog() && range.ledger().next() < range.end()).toList();
+		return this.all.stream().filter((range) -> range.isGap() && range.ledger().next() < range.end()).toList();
 	}
 
 	/**
@@ -196,7 +196,7 @@ public final class PartitionRanges {
 	 * @return the progress at the last advance
 	 */
 	public Progress progress() {
-		return this.unacknowledged.limit(ofLedgers());
+		return this.unacknowledged.excludeFrom(ledgerProgress());
 	}
 
 	/** Settled records that must not be committed yet. Thread-safe. */
@@ -221,7 +221,7 @@ public final class PartitionRanges {
 	 * The combined progress of all ledgers, in which unacknowledged records count as
 	 * settled.
 	 */
-	private Progress ofLedgers() {
+	private Progress ledgerProgress() {
 		if (!isSplit()) {
 			return last().progress();
 		}
@@ -269,7 +269,7 @@ public final class PartitionRanges {
 			return null;
 		}
 		AckedSetCodec.Encoded metadata = isSplit()
-				? this.codec.encode(watermark, ofLedgers().above(), this.stamp, this.suspects.mark())
+				? this.codec.encode(watermark, ledgerProgress().above(), this.stamp, this.suspects.mark())
 				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark());
 		// This check must follow the reading of the ledger. An offset is noted as
 		// unacknowledged before it is settled, so none can be missed.
@@ -291,7 +291,7 @@ public final class PartitionRanges {
 	 */
 	public void freshFirst(boolean isOn, boolean isWaiting) {
 		this.isFreshFirst = isOn;
-		this.awaitsCut = isWaiting;
+		this.awaitsSplit = isWaiting;
 	}
 
 	/**
@@ -303,8 +303,8 @@ public final class PartitionRanges {
 	}
 
 	/** Whether reading is suspended until a split fits into the commit metadata. */
-	boolean awaitsCut() {
-		return this.awaitsCut;
+	boolean awaitsSplit() {
+		return this.awaitsSplit;
 	}
 
 	/**
@@ -344,14 +344,14 @@ public final class PartitionRanges {
 	 * Whether the commit metadata has space for a further record of a range.
 	 * @param open number of the range's unsettled records that may each need an entry
 	 */
-	boolean hasRoom(PartitionRange range, int open) {
+	boolean hasMetadataSpace(PartitionRange range, int open) {
 		if (!isSplit()) {
 			return this.codec.hasRoomFor(range.ledger(), open);
 		}
 		// A range without unsettled records may exceed its share if it holds the
 		// committed offset, or has settled offsets from an earlier commit ahead of it.
 		// Those offsets take less space only after the records between them have run.
-		return load(range, RangeWindow::open) <= 1
+		return metadataLoad(range, RangeWindow::neededEntries) <= 1
 				|| (open == 0 && (range.ledger().rangesAhead() > 0 || range == first()));
 	}
 
@@ -360,7 +360,7 @@ public final class PartitionRanges {
 	 * is full.
 	 * @param open returns the number of entries that a range may need
 	 */
-	double load(PartitionRange range, ToIntFunction<PartitionRange> open) {
+	double metadataLoad(PartitionRange range, ToIntFunction<PartitionRange> open) {
 		if (!isSplit()) {
 			return this.codec.load(range.ledger(), open.applyAsInt(range));
 		}
@@ -374,7 +374,8 @@ public final class PartitionRanges {
 			total += load;
 			lowest = Math.min(lowest, each.ledger().watermark());
 		}
-		return Math.min(this.codec.bitmapLoad(last.ledger().reach() - lowest), Math.max(own / MOST_OF_ROOM, total));
+		return Math.min(this.codec.bitmapLoad(last.ledger().reach() - lowest),
+				Math.max(own / MAX_METADATA_SHARE, total));
 	}
 
 }

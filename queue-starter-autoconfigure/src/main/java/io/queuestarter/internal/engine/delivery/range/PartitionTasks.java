@@ -99,7 +99,7 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	 * Whether waiting records will start by themselves, because the first record of some
 	 * lane is not paused.
 	 */
-	public boolean isMoving() {
+	public boolean hasUnpausedRecords() {
 		return this.own.stream()
 			.map(TaskQueue::first)
 			.anyMatch((first) -> first != null && first.waitsFor() != WaitReason.PAUSE);

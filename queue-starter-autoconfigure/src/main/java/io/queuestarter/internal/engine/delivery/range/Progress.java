@@ -37,7 +37,7 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	 * watermark from 50 to 40 lists the offsets 40 to 49 as settled.
 	 * @param offset the new watermark; ignored unless it is below the current watermark
 	 */
-	public Progress from(long offset) {
+	public Progress rewoundTo(long offset) {
 		if (offset >= this.watermark) {
 			return this;
 		}

@@ -19,31 +19,31 @@ public final class RangeMemory {
 	 */
 	private static final int HEADER_BYTES = 120;
 
-	private final ByteBudget common;
+	private final ByteBudget queueBudget;
 
-	private final ByteBudget own;
+	private final ByteBudget rangeBudget;
 
 	private final PartitionRange range;
 
-	RangeMemory(PartitionRange range, ByteBudget common, ByteBudget own) {
+	RangeMemory(PartitionRange range, ByteBudget queueBudget, ByteBudget rangeBudget) {
 		this.range = range;
-		this.common = common;
-		this.own = own;
+		this.queueBudget = queueBudget;
+		this.rangeBudget = rangeBudget;
 	}
 
 	public void take(int bytes) {
-		this.common.take(bytes);
-		this.own.take(bytes);
+		this.queueBudget.take(bytes);
+		this.rangeBudget.take(bytes);
 	}
 
 	public void release(int bytes) {
-		this.own.release(bytes);
-		this.common.release(bytes);
+		this.rangeBudget.release(bytes);
+		this.queueBudget.release(bytes);
 	}
 
 	/** The budget of this range alone. */
 	public ByteBudget bytes() {
-		return this.own;
+		return this.rangeBudget;
 	}
 
 	/**
@@ -61,23 +61,23 @@ public final class RangeMemory {
 	 * share. Paused partitions may not use the reserve.
 	 */
 	public boolean isOverReserve(ConsumerRecord<byte[], byte[]> record) {
-		return this.common.isSpent() && (this.common.isReserveSpent() || this.range.queues().isPaused())
+		return this.queueBudget.isSpent() && (this.queueBudget.isReserveSpent() || this.range.queues().isPaused())
 				&& sizeOf(record) > SMALL_BYTES;
 	}
 
 	boolean isSpent() {
-		return this.own.isSpent() || this.common.isSpent();
+		return this.rangeBudget.isSpent() || this.queueBudget.isSpent();
 	}
 
 	/**
 	 * Whether a byte limit is nearly reached.
 	 */
 	public boolean isNearlySpent() {
-		return isSpent(RangeWindow.NEARLY);
+		return isSpent(RangeWindow.NEARLY_FULL);
 	}
 
 	boolean isSpent(double share) {
-		return this.own.isSpent(share) || this.common.isSpent(share);
+		return this.rangeBudget.isSpent(share) || this.queueBudget.isSpent(share);
 	}
 
 	/**

@@ -25,7 +25,7 @@ public final class RangeSplit {
 	 * Maximum number of runs of consecutive released records. Each run takes space in the
 	 * commit metadata until the gap is read.
 	 */
-	private static final int MOST_RUNS = 256;
+	private static final int MAX_RUNS = 256;
 
 	private final PartitionRange range;
 
@@ -48,7 +48,7 @@ public final class RangeSplit {
 	 * Start of the gap.
 	 * @return the lowest offset that would be read later
 	 */
-	public long from() {
+	public long gapStart() {
 		return this.returnable.isEmpty() ? this.range.ledger().next() : this.returnable.get(0).offset();
 	}
 
@@ -63,7 +63,7 @@ public final class RangeSplit {
 			runs += (delivery.sequence != next) ? 1 : 0;
 			next = delivery.sequence + 1;
 		}
-		return runs <= MOST_RUNS;
+		return runs <= MAX_RUNS;
 	}
 
 	/**
@@ -71,7 +71,7 @@ public final class RangeSplit {
 	 * @param gapEnd offset at which the new last range begins
 	 * @return the progress from which the gap and the new last range start
 	 */
-	public Progress make(long gapEnd) {
+	public Progress apply(long gapEnd) {
 		PartitionLedger<Delivery> ledger = this.range.ledger();
 		OffsetRanges.Builder released = new OffsetRanges.Builder();
 		Delivery before = null;
@@ -87,11 +87,11 @@ public final class RangeSplit {
 		}
 		this.range.queues().dropEnded();
 		long reach = ledger.reach();
-		OffsetRanges left = OffsetRanges.union(List.of(released.build(), ledger.unread(reach)));
-		long watermark = left.isEmpty() ? reach : left.first(0);
+		OffsetRanges unread = OffsetRanges.union(List.of(released.build(), ledger.unread(reach)));
+		long watermark = unread.isEmpty() ? reach : unread.first(0);
 		this.range.endHere();
 		return new Progress(watermark,
-				new AckedSet(left.missing(watermark, reach), this.range.begunBefore(), List.of(gapEnd)),
+				new AckedSet(unread.missing(watermark, reach), this.range.begunBefore(), List.of(gapEnd)),
 				this.range.leaderEpoch());
 	}
 

@@ -16,15 +16,15 @@ package io.queuestarter.internal.engine.delivery.range;
  */
 public record RangeWindow(PartitionRange range) {
 
-	static final double NEARLY = 0.9;
+	static final double NEARLY_FULL = 0.9;
 
-	private static final double TIGHT = 0.75;
+	private static final double SOON_FULL = 0.75;
 
 	/**
 	 * Number of unsettled records that may each need an entry in the commit metadata.
 	 */
-	static int open(PartitionRange range) {
-		return Math.max(0, range.outstanding() - range.dropped().saved());
+	static int neededEntries(PartitionRange range) {
+		return Math.max(0, range.outstanding() - range.dropped().savedEntries());
 	}
 
 	/**
@@ -32,28 +32,29 @@ public record RangeWindow(PartitionRange range) {
 	 * might have no space for more settled offsets.
 	 */
 	public boolean isFull() {
-		return this.range.ledger().isFull() || !this.range.ranges().hasRoom(this.range, open(this.range));
+		return this.range.ledger().isFull()
+				|| !this.range.ranges().hasMetadataSpace(this.range, neededEntries(this.range));
 	}
 
 	/**
 	 * Whether the unsettled records may need more than half of the commit metadata.
 	 */
-	public boolean isCrowded() {
-		return this.range.ranges().load(this.range, RangeWindow::open) > 0.5;
+	public boolean isMetadataHalfFull() {
+		return this.range.ranges().metadataLoad(this.range, RangeWindow::neededEntries) > 0.5;
 	}
 
 	/**
 	 * Whether the commit metadata is so full that {@link #mayFetch} is about to refuse.
 	 */
-	public boolean isFragmented() {
-		return this.range.ranges().load(this.range, (each) -> open(each) / 3 * 4) > NEARLY;
+	public boolean isMetadataNearlyFull() {
+		return this.range.ranges().metadataLoad(this.range, (each) -> neededEntries(each) / 3 * 4) > NEARLY_FULL;
 	}
 
 	/**
 	 * Whether the offsets above the watermark need more than half of a bitmap.
 	 */
-	public boolean isWide() {
-		return this.range.ranges().load(this.range, (each) -> Integer.MAX_VALUE) > 0.5;
+	public boolean exceedsHalfBitmap() {
+		return this.range.ranges().metadataLoad(this.range, (each) -> Integer.MAX_VALUE) > 0.5;
 	}
 
 	/**
@@ -62,8 +63,8 @@ public record RangeWindow(PartitionRange range) {
 	 */
 	public int size() {
 		double load = this.range.ranges()
-			.load(this.range,
-					(each) -> Math.max(0, Math.min(open(each), each.outstanding() - each.queues().waiting())));
+			.metadataLoad(this.range,
+					(each) -> Math.max(0, Math.min(neededEntries(each), each.outstanding() - each.queues().waiting())));
 		return (int) Math.min(this.range.ledger().capacity(),
 				(load > 0) ? Math.max(1, Math.ceil(this.range.ledger().tracked() / load)) : Integer.MAX_VALUE);
 	}
@@ -72,16 +73,16 @@ public record RangeWindow(PartitionRange range) {
 	 * Whether the window is nearly full.
 	 */
 	public boolean isNearlyFull() {
-		return this.range.ledger().tracked() >= NEARLY * size();
+		return this.range.ledger().tracked() >= NEARLY_FULL * size();
 	}
 
 	/**
 	 * Whether the window or the memory will soon be full, or waiting records keep {@code
 	 * fresh-first} from splitting the range.
 	 */
-	public boolean isTight() {
-		return this.range.memory().isSpent(TIGHT) || isCrowded() || this.range.ranges().awaitsCut()
-				|| this.range.ledger().tracked() >= TIGHT * this.range.ledger().capacity();
+	public boolean isSoonFull() {
+		return this.range.memory().isSpent(SOON_FULL) || isMetadataHalfFull() || this.range.ranges().awaitsSplit()
+				|| this.range.ledger().tracked() >= SOON_FULL * this.range.ledger().capacity();
 	}
 
 	/**
@@ -90,12 +91,12 @@ public record RangeWindow(PartitionRange range) {
 	 * must be the first or last of its run of dropped records, so that it adds no run,
 	 * and few others may be about to run. That exception ensures that the partition
 	 * always makes progress.
-	 * @param isAlone whether hardly any other fetched record is about to run
+	 * @param hasFewFetched whether hardly any other fetched record is about to run
 	 */
-	public boolean mayFetch(long offset, boolean isAlone) {
+	public boolean mayFetch(long offset, boolean hasFewFetched) {
 		// While the range's offsets fit into a bitmap, there is space for any order.
-		return this.range.ranges().hasRoom(this.range, open(this.range) / 3 * 4)
-				|| (isAlone && !this.range.dropped().splits(offset));
+		return this.range.ranges().hasMetadataSpace(this.range, neededEntries(this.range) / 3 * 4)
+				|| (hasFewFetched && !this.range.dropped().splitsRun(offset));
 	}
 
 }

@@ -13,7 +13,7 @@ package io.queuestarter.internal.engine.delivery.range;
 public final class ScheduledMoves {
 
 	/** Usual time through the schedule topic and the side topic. */
-	private static final long WAY_MILLIS = 2_000;
+	private static final long ROUND_TRIP_MILLIS = 2_000;
 
 	private long lastDue;
 
@@ -29,8 +29,8 @@ public final class ScheduledMoves {
 			return nowMillis < this.followUntil;
 		}
 		this.lastDue = dueMillis;
-		if (dueMillis < nowMillis + WAY_MILLIS) {
-			this.followUntil = nowMillis + WAY_MILLIS;
+		if (dueMillis < nowMillis + ROUND_TRIP_MILLIS) {
+			this.followUntil = nowMillis + ROUND_TRIP_MILLIS;
 		}
 		return true;
 	}

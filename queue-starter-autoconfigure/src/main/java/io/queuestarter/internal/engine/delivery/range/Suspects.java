@@ -22,8 +22,8 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * {@link CrashMark}, by which the commits show the next owner how far that search has
  * come.
  * <p>
- * Workers call {@link #lets}. All else is <em>consumer thread only</em>, except where a
- * method says otherwise.
+ * Workers call {@link #admitOrPark}. All else is <em>consumer thread only</em>, except
+ * where a method says otherwise.
  */
 public final class Suspects {
 
@@ -49,7 +49,7 @@ public final class Suspects {
 	 * @param dispatch queues the record again after its wait; it must not let a retry
 	 * join a batch
 	 */
-	public boolean lets(Delivery delivery, Consumer<Delivery> dispatch) {
+	public boolean admitOrPark(Delivery delivery, Consumer<Delivery> dispatch) {
 		if (!isSuspect(delivery) || this.chosen.compareAndSet(delivery, null)) {
 			if (!this.hasStarted) {
 				this.hasStarted = true;
@@ -114,8 +114,12 @@ public final class Suspects {
 	}
 
 	/** The parked suspects that have waited longest, up to a maximum number. */
-	public List<Delivery> oldest(int most) {
-		return this.parked.stream().map(Parked::delivery).filter(Suspects::isParked).limit(Math.max(0, most)).toList();
+	public List<Delivery> oldest(int maxCount) {
+		return this.parked.stream()
+			.map(Parked::delivery)
+			.filter(Suspects::isParked)
+			.limit(Math.max(0, maxCount))
+			.toList();
 	}
 
 	/** Counts the suspects that wait. */

@@ -29,7 +29,7 @@ public final class UnacknowledgedOffsets {
 	 * With more runs than this, the last two are joined. The settled records between them
 	 * may then run again.
 	 */
-	private static final int MOST_RUNS = 500;
+	private static final int MAX_RUNS = 500;
 
 	/** The last offset of each run, by its first offset. */
 	@GuardedBy("this")
@@ -43,7 +43,7 @@ public final class UnacknowledgedOffsets {
 		Map.Entry<Long, Long> before = this.runs.floorEntry(offset);
 		long first = (before != null && before.getValue() >= offset - 1) ? before.getKey() : offset;
 		this.runs.merge(first, Objects.requireNonNullElse(this.runs.remove(offset + 1), offset), Math::max);
-		if (this.runs.size() > MOST_RUNS) {
+		if (this.runs.size() > MAX_RUNS) {
 			long last = this.runs.pollLastEntry().getValue();
 			this.runs.put(this.runs.lastKey(), last);
 		}
@@ -68,13 +68,13 @@ public final class UnacknowledgedOffsets {
 	 * Returns the progress with the unacknowledged offsets marked as unsettled. The
 	 * progress must have been read before this call.
 	 */
-	synchronized Progress limit(Progress progress) {
+	synchronized Progress excludeFrom(Progress progress) {
 		if (this.runs.isEmpty()) {
 			return progress;
 		}
 		OffsetRanges.Builder open = new OffsetRanges.Builder();
 		this.runs.forEach(open::add);
-		Progress all = progress.from(first());
+		Progress all = progress.rewoundTo(first());
 		AckedSet above = all.above();
 		long end = Math.max(all.watermark(), above.settled().end());
 		OffsetRanges settled = OffsetRanges.union(List.of(open.build(), above.settled().missing(all.watermark(), end)))

@@ -21,7 +21,7 @@ class DroppedOffsetsTests {
 
 		for (int step = 0; step < 5_000; step++) {
 			long offset = random.nextLong(60);
-			assertThat(dropped.splits(offset)).isEqualTo(model.containsAll(List.of(offset - 1, offset, offset + 1)));
+			assertThat(dropped.splitsRun(offset)).isEqualTo(model.containsAll(List.of(offset - 1, offset, offset + 1)));
 			if (random.nextInt(6) > 0) {
 				dropped.add(offset);
 				model.add(offset);
@@ -32,7 +32,7 @@ class DroppedOffsetsTests {
 			}
 
 			long runs = model.stream().filter((first) -> !model.contains(first - 1)).count();
-			assertThat(dropped.saved()).isEqualTo(Math.max(0, model.size() - 2 * runs));
+			assertThat(dropped.savedEntries()).isEqualTo(Math.max(0, model.size() - 2 * runs));
 		}
 	}
 

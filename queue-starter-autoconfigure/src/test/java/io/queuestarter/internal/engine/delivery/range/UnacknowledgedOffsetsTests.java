@@ -30,7 +30,7 @@ class UnacknowledgedOffsetsTests {
 			offsets.acknowledge(acknowledged);
 			model.headSet(acknowledged, true).clear();
 
-			Progress commit = offsets.limit(new Progress(records, AckedSet.EMPTY, 0));
+			Progress commit = offsets.excludeFrom(new Progress(records, AckedSet.EMPTY, 0));
 
 			Set<Long> again = LongStream.range(commit.watermark(), records)
 				.filter((offset) -> !commit.above().settled().contains(offset))
