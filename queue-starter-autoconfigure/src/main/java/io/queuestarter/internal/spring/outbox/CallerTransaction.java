@@ -54,7 +54,7 @@ public final class CallerTransaction {
 		if (!TransactionSynchronizationManager.isActualTransactionActive()) {
 			return "this thread has no database transaction. Call it within @Transactional, which applies only to calls from another bean. Or use the QueueTemplate to send at once";
 		}
-		if (!TransactionSynchronizationManager.isSynchronizationActive() || AfterCommit.isOver()) {
+		if (!TransactionSynchronizationManager.isSynchronizationActive() || AfterCommit.isInAfterCommitCallback()) {
 			return "the transaction has already ended. Call it before the commit, for example with TransactionPhase.BEFORE_COMMIT";
 		}
 		if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {

@@ -26,7 +26,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class AfterCommit {
 
 	/** Open transactions of the thread, the innermost first. */
-	private static final ThreadLocal<ArrayDeque<Open>> OPEN = ThreadLocal.withInitial(ArrayDeque::new);
+	private static final ThreadLocal<ArrayDeque<OpenTransaction>> OPEN = ThreadLocal.withInitial(ArrayDeque::new);
 
 	private AfterCommit() {
 	}
@@ -38,12 +38,12 @@ public final class AfterCommit {
 	 * unknown
 	 */
 	public static void run(Runnable acknowledgement, Runnable rolledBack) {
-		Consequence consequence = new Consequence(acknowledgement, rolledBack);
-		Open innermost = innermost();
+		PendingAcknowledgement pending = new PendingAcknowledgement(acknowledgement, rolledBack);
+		OpenTransaction innermost = innermost();
 		if ((innermost != null && innermost.transaction.isNested())
 				|| !TransactionSynchronizationManager.isSynchronizationActive()
 				|| !TransactionSynchronizationManager.isActualTransactionActive()) {
-			consequence.afterOpen();
+			pending.runOrDefer();
 			return;
 		}
 		TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
@@ -51,7 +51,7 @@ public final class AfterCommit {
 			@Override
 			public void afterCompletion(int status) {
 				if (status == STATUS_COMMITTED) {
-					consequence.afterOpen();
+					pending.runOrDefer();
 				}
 				else {
 					rolledBack.run();
@@ -63,7 +63,7 @@ public final class AfterCommit {
 
 	/** Notes that a transaction has begun on this thread. */
 	public static void begun(TransactionExecution transaction) {
-		OPEN.get().push(new Open(transaction, new ArrayList<>(), new AtomicBoolean()));
+		OPEN.get().push(new OpenTransaction(transaction, new ArrayList<>(), new AtomicBoolean()));
 	}
 
 	/**
@@ -72,8 +72,11 @@ public final class AfterCommit {
 	 * @param committed whether the transaction is known to have committed
 	 */
 	public static void ended(TransactionExecution transaction, boolean committed) {
-		ArrayDeque<Open> open = OPEN.get();
-		Open ended = open.stream().filter((candidate) -> candidate.transaction == transaction).findFirst().orElse(null);
+		ArrayDeque<OpenTransaction> open = OPEN.get();
+		OpenTransaction ended = open.stream()
+			.filter((candidate) -> candidate.transaction == transaction)
+			.findFirst()
+			.orElse(null);
 		if (ended == null) {
 			return;
 		}
@@ -81,12 +84,12 @@ public final class AfterCommit {
 		if (open.isEmpty()) {
 			OPEN.remove();
 		}
-		for (Consequence consequence : ended.consequences) {
+		for (PendingAcknowledgement pending : ended.acknowledgements) {
 			if (committed) {
-				consequence.afterOpen();
+				pending.runOrDefer();
 			}
 			else {
-				consequence.rolledBack.run();
+				pending.rolledBack.run();
 			}
 		}
 	}
@@ -97,12 +100,12 @@ public final class AfterCommit {
 	 * later records of this thread. That happens if a callback before the commit fails
 	 * with a {@code TransactionException}.
 	 */
-	private static @Nullable Open innermost() {
-		ArrayDeque<Open> open = OPEN.get();
-		Open innermost = open.peek();
+	private static @Nullable OpenTransaction innermost() {
+		ArrayDeque<OpenTransaction> open = OPEN.get();
+		OpenTransaction innermost = open.peek();
 		while (innermost != null && innermost.transaction.isCompleted()) {
 			open.remove();
-			innermost.consequences.forEach((consequence) -> consequence.rolledBack.run());
+			innermost.acknowledgements.forEach((pending) -> pending.rolledBack.run());
 			innermost = open.peek();
 		}
 		if (innermost == null) {
@@ -113,7 +116,7 @@ public final class AfterCommit {
 
 	/** Notes that a transaction of this thread begins its commit. */
 	public static void committing(TransactionExecution transaction) {
-		Open innermost = innermost();
+		OpenTransaction innermost = innermost();
 		if (innermost != null && innermost.transaction == transaction) {
 			innermost.isCommitting.set(true);
 		}
@@ -124,8 +127,8 @@ public final class AfterCommit {
 	 * which Spring still shows as active. Only the call stack distinguishes such a
 	 * callback from JPA's last flush during the commit.
 	 */
-	public static boolean isOver() {
-		Open innermost = innermost();
+	public static boolean isInAfterCommitCallback() {
+		OpenTransaction innermost = innermost();
 		return innermost != null && innermost.isCommitting.get()
 				&& StackWalker.getInstance()
 					.walk((frames) -> frames.map(StackWalker.StackFrame::getMethodName)
@@ -133,20 +136,21 @@ public final class AfterCommit {
 						.anyMatch("invokeAfterCommit"::equals));
 	}
 
-	private record Open(TransactionExecution transaction, List<Consequence> consequences, AtomicBoolean isCommitting) {
+	private record OpenTransaction(TransactionExecution transaction, List<PendingAcknowledgement> acknowledgements,
+			AtomicBoolean isCommitting) {
 
 	}
 
-	private record Consequence(Runnable acknowledgement, Runnable rolledBack) {
+	private record PendingAcknowledgement(Runnable acknowledgement, Runnable rolledBack) {
 
 		/**
 		 * Attaches the acknowledgement to the innermost open transaction, or runs it if
 		 * there is none.
 		 */
-		void afterOpen() {
-			Open open = innermost();
+		void runOrDefer() {
+			OpenTransaction open = innermost();
 			if (open != null) {
-				open.consequences.add(this);
+				open.acknowledgements.add(this);
 			}
 			else {
 				this.acknowledgement.run();

@@ -27,7 +27,7 @@ public final class HiddenRollback {
 	 * The driver's method that returns the transaction state without a request. It is
 	 * null without the driver or Spring JDBC.
 	 */
-	private static final @Nullable Method STATE = findState(HiddenRollback.class.getClassLoader());
+	private static final @Nullable Method GET_TRANSACTION_STATE = findState(HiddenRollback.class.getClassLoader());
 
 	private HiddenRollback() {
 	}
@@ -45,7 +45,7 @@ public final class HiddenRollback {
 	 * @throws RolledBackException if a connection cannot commit
 	 */
 	public static void checkCurrent() {
-		if (STATE != null) {
+		if (GET_TRANSACTION_STATE != null) {
 			for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
 				if (resource instanceof ConnectionHolder holder && holder.getConnectionHandle() != null) {
 					check(holder.getConnection());
@@ -61,10 +61,11 @@ public final class HiddenRollback {
 	 */
 	public static boolean check(Connection connection) {
 		try {
-			if (STATE == null || !connection.isWrapperFor(STATE.getDeclaringClass())) {
+			if (GET_TRANSACTION_STATE == null || !connection.isWrapperFor(GET_TRANSACTION_STATE.getDeclaringClass())) {
 				return false;
 			}
-			Object state = ReflectionUtils.invokeMethod(STATE, connection.unwrap(STATE.getDeclaringClass()));
+			Object state = ReflectionUtils.invokeMethod(GET_TRANSACTION_STATE,
+					connection.unwrap(GET_TRANSACTION_STATE.getDeclaringClass()));
 			if (String.valueOf(state).equals("FAILED")) {
 				throw failure();
 			}

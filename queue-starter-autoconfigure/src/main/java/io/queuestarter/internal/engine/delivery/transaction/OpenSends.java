@@ -29,7 +29,7 @@ public final class OpenSends {
 	 * @param sends the sends of the call, or {@code null} without Kafka transactions
 	 */
 	public static void after(@Nullable OpenSends sends, Runnable acknowledgement) {
-		if (sends == null || !sends.holds(acknowledgement)) {
+		if (sends == null || !sends.holdBack(acknowledgement)) {
 			acknowledgement.run();
 		}
 	}
@@ -37,7 +37,7 @@ public final class OpenSends {
 	/**
 	 * Keeps the acknowledgement while the call runs. Returns false if it may run now.
 	 */
-	private synchronized boolean holds(Runnable acknowledgement) {
+	private synchronized boolean holdBack(Runnable acknowledgement) {
 		if (!this.isEnded) {
 			this.waiting.add(acknowledgement);
 		}
