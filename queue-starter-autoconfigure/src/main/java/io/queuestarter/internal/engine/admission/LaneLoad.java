@@ -66,7 +66,7 @@ final class LaneLoad {
 		this.idleNanos = (nowNanos - this.busyNanos >= NEW_NANOS || this.lane.isPaused()) ? nowNanos : this.idleNanos;
 		this.started = Math.max(before, this.lane.settler().handledCount() + inFlight);
 		this.usage.update(inFlight, this.started - before, nowNanos);
-		this.waiting = dispatcher.waiting() + dispatcher.waitingForTurn();
+		this.waiting = dispatcher.waiting() + dispatcher.waitingForKey();
 		if (dispatcher.waiting() == 0 && inFlight < dispatcher.limit() && !this.lane.isPaused()) {
 			this.lastFreeSlotNanos = nowNanos;
 		}

@@ -250,7 +250,7 @@ public final class Delivery extends DeliveryHistory {
 		if (queue != null && (move(DeliveryState.COPY_FAILED, DeliveryState.QUEUED)
 				|| move(DeliveryState.COPYING, DeliveryState.QUEUED))) {
 			runReleaseAction();
-			queue.giveBack(this);
+			queue.resubmit(this);
 		}
 	}
 

@@ -44,7 +44,7 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 	 * listener has returned and finishes the work on another thread.
 	 */
 	@Override
-	public boolean isOver(Delivery delivery) {
+	public boolean isFinished(Delivery delivery) {
 		return delivery.isEnded() || delivery.awaitsResult();
 	}
 

@@ -14,7 +14,7 @@ package io.queuestarter.internal.engine.dispatch;
 final class BacklogShare {
 
 	/** The yielding queues get one in this many slots. */
-	private static final int PARTS = 5;
+	private static final int ONE_IN = 5;
 
 	private int running;
 
@@ -24,11 +24,11 @@ final class BacklogShare {
 	/**
 	 * Tasks of other queues that have started since the last task of a yielding queue.
 	 */
-	private int passed;
+	private int otherStarts;
 
 	void started(TaskQueue<?> queue) {
 		count(queue, 1);
-		this.passed = queue.yields ? 0 : Math.min(this.passed + 1, PARTS);
+		this.otherStarts = queue.yields ? 0 : Math.min(this.otherStarts + 1, ONE_IN);
 	}
 
 	void ended(TaskQueue<?> queue) {
@@ -42,7 +42,7 @@ final class BacklogShare {
 	}
 
 	/** Sets whether a queue yields, and counts its running tasks accordingly. */
-	void set(TaskQueue<?> queue, boolean yields) {
+	void setYielding(TaskQueue<?> queue, boolean yields) {
 		int tasks = queue.running;
 		count(queue, -tasks);
 		queue.yields = yields;
@@ -52,7 +52,8 @@ final class BacklogShare {
 	/** Whether a yielding queue should get the next slot. */
 	boolean isDue() {
 		int slots = this.running + 1;
-		return PARTS * (this.yielding + 1) <= slots || (PARTS * this.yielding < slots && this.passed >= PARTS - 1);
+		return ONE_IN * (this.yielding + 1) <= slots
+				|| (ONE_IN * this.yielding < slots && this.otherStarts >= ONE_IN - 1);
 	}
 
 }

@@ -34,17 +34,17 @@ final class BatchWorkers<T> {
 	private final BatchRunner<T> runner;
 
 	/** Signalled when tasks arrive or slots become free. */
-	private final Condition more;
+	private final Condition tasksOrSlotsAvailable;
 
 	/** Number of tasks that lingering workers can still add to their batches. */
-	private int open;
+	private int lingeringCapacity;
 
 	/** Number of further batches that may run now. */
 	private int permits;
 
-	private int atOnce;
+	private int maxConcurrentBatches;
 
-	BatchWorkers(SlotAllocator<T> allocator, Batching<T> batching, Condition more) {
+	BatchWorkers(SlotAllocator<T> allocator, Batching<T> batching, Condition tasksOrSlotsAvailable) {
 		if (batching.size() < 1) {
 			throw new IllegalArgumentException("'size' must be at least 1: " + batching.size());
 		}
@@ -52,13 +52,13 @@ final class BatchWorkers<T> {
 		this.size = batching.size();
 		this.lingerNanos = batching.lingerNanos();
 		this.runner = batching.runner();
-		this.more = more;
-		atOnce(batching.atOnce());
+		this.tasksOrSlotsAvailable = tasksOrSlotsAvailable;
+		maxConcurrentBatches(batching.maxConcurrentBatches());
 	}
 
-	void atOnce(int batches) {
-		this.permits += batches - this.atOnce;
-		this.atOnce = batches;
+	void maxConcurrentBatches(int batches) {
+		this.permits += batches - this.maxConcurrentBatches;
+		this.maxConcurrentBatches = batches;
 	}
 
 	/**
@@ -67,15 +67,15 @@ final class BatchWorkers<T> {
 	 * @param alone waiting tasks that need a worker each
 	 * @param together waiting tasks that can share batches
 	 */
-	int workers(int alone, int together, int free) {
-		int left = Math.min(free, Math.max(0, together - this.open));
-		return Math.min(Math.min(free, this.permits), alone + (left + this.size - 1) / this.size);
+	int workersNeeded(int alone, int together, int freeSlots) {
+		int left = Math.min(freeSlots, Math.max(0, together - this.lingeringCapacity));
+		return Math.min(Math.min(freeSlots, this.permits), alone + (left + this.size - 1) / this.size);
 	}
 
 	/** Wakes lingering workers. */
 	void signal() {
-		if (this.open > 0) {
-			this.more.signalAll();
+		if (this.lingeringCapacity > 0) {
+			this.tasksOrSlotsAvailable.signalAll();
 		}
 	}
 
@@ -110,9 +110,9 @@ final class BatchWorkers<T> {
 	 */
 	private List<TaskInSlot<T>> next(Collection<TaskInSlot<T>> ended, int reservations) {
 		List<TaskInSlot<T>> batch = new ArrayList<>();
-		boolean room = false;
+		boolean lowMarkReached = false;
 		boolean lingers = false;
-		int start;
+		int workersToStart;
 		this.allocator.lock.lock();
 		try {
 			this.allocator.ended(ended, reservations);
@@ -120,23 +120,23 @@ final class BatchWorkers<T> {
 			// permit.
 			this.permits += 1 - reservations;
 			TaskQueue<T> queue = (this.permits > 0 && this.allocator.mayTake())
-					? this.allocator.queues.nextBeside(this.open) : null;
+					? this.allocator.waitingTasks.nextForNewBatch(this.lingeringCapacity) : null;
 			if (queue != null) {
 				this.permits--;
-				room = take(queue, batch);
-				room |= queue.counted && fill(batch);
-				while (queue.batched && hasPlace(batch) && this.allocator.queues.again(queue)) {
+				lowMarkReached = take(queue, batch);
+				lowMarkReached |= queue.regular && fill(batch);
+				while (queue.batched && canAddTo(batch) && this.allocator.waitingTasks.repeatTurn(queue)) {
 					take(queue, batch);
 				}
-				lingers = queue.counted && waits(batch, this.lingerNanos);
-				this.open += lingers ? this.size - batch.size() : 0;
+				lingers = queue.regular && shouldLinger(batch, this.lingerNanos);
+				this.lingeringCapacity += lingers ? this.size - batch.size() : 0;
 			}
-			start = this.allocator.reserve();
+			workersToStart = this.allocator.reserveWorkers();
 		}
 		finally {
 			this.allocator.lock.unlock();
 		}
-		this.allocator.tell(room, start);
+		this.allocator.notifyAndStartWorkers(lowMarkReached, workersToStart);
 		if (lingers) {
 			linger(batch);
 		}
@@ -148,28 +148,28 @@ final class BatchWorkers<T> {
 		long left = this.lingerNanos;
 		boolean waits = true;
 		while (waits) {
-			boolean room;
-			int start;
+			boolean lowMarkReached;
+			int workersToStart;
 			this.allocator.lock.lock();
 			try {
 				int before = batch.size();
-				room = fill(batch);
-				if (batch.size() == before && waits(batch, left)) {
+				lowMarkReached = fill(batch);
+				if (batch.size() == before && shouldLinger(batch, left)) {
 					left = await(left);
-					room |= fill(batch);
+					lowMarkReached |= fill(batch);
 				}
-				waits = waits(batch, left);
-				this.open -= (waits ? batch.size() : this.size) - before;
-				start = this.allocator.reserve();
+				waits = shouldLinger(batch, left);
+				this.lingeringCapacity -= (waits ? batch.size() : this.size) - before;
+				workersToStart = this.allocator.reserveWorkers();
 			}
 			finally {
 				this.allocator.lock.unlock();
 			}
-			this.allocator.tell(room, start);
+			this.allocator.notifyAndStartWorkers(lowMarkReached, workersToStart);
 		}
 	}
 
-	private boolean waits(List<TaskInSlot<T>> batch, long nanos) {
+	private boolean shouldLinger(List<TaskInSlot<T>> batch, long nanos) {
 		return nanos > 0 && batch.size() < this.size && !this.allocator.isStopped()
 				&& !this.allocator.isWithheldFrom(batch.get(0).task());
 	}
@@ -177,7 +177,7 @@ final class BatchWorkers<T> {
 	/** Returns the remaining time; zero or less if the wait is over. */
 	private long await(long nanos) {
 		try {
-			return this.more.awaitNanos(nanos);
+			return this.tasksOrSlotsAvailable.awaitNanos(nanos);
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
@@ -191,40 +191,40 @@ final class BatchWorkers<T> {
 	 * @return whether so few tasks are left that the low-mark listener must be called
 	 */
 	private boolean fill(List<TaskInSlot<T>> batch) {
-		boolean room = false;
+		boolean lowMarkReached = false;
 		for (int member = 0; member < batch.size(); member++) {
-			follow(batch, batch.get(member).task());
+			addFollowers(batch, batch.get(member).task());
 		}
-		TaskQueue<T> queue = hasPlace(batch) ? this.allocator.queues.next(true) : null;
+		TaskQueue<T> queue = canAddTo(batch) ? this.allocator.waitingTasks.next(true) : null;
 		while (queue != null) {
-			room |= take(queue, batch);
-			follow(batch, batch.get(batch.size() - 1).task());
-			queue = hasPlace(batch) ? this.allocator.queues.next(true) : null;
+			lowMarkReached |= take(queue, batch);
+			addFollowers(batch, batch.get(batch.size() - 1).task());
+			queue = canAddTo(batch) ? this.allocator.waitingTasks.next(true) : null;
 		}
-		return room;
+		return lowMarkReached;
 	}
 
-	private boolean hasPlace(List<TaskInSlot<T>> batch) {
+	private boolean canAddTo(List<TaskInSlot<T>> batch) {
 		return batch.size() < this.size && this.allocator.mayTake();
 	}
 
 	/** Adds the next task of a queue, and returns whether a low mark was reached. */
 	private boolean take(TaskQueue<T> queue, List<TaskInSlot<T>> batch) {
 		batch.add(taken(this.allocator.take(queue)));
-		return this.allocator.queues.isRoom(queue);
+		return this.allocator.waitingTasks.isAtLowMark(queue);
 	}
 
 	/** Adds the tasks that wait for the key of {@code task}, as far as they fit. */
-	private void follow(List<TaskInSlot<T>> batch, T task) {
-		TaskInSlot<T> next = hasPlace(batch) ? follower(task) : null;
+	private void addFollowers(List<TaskInSlot<T>> batch, T task) {
+		TaskInSlot<T> next = canAddTo(batch) ? follower(task) : null;
 		while (next != null) {
 			batch.add(next);
-			next = hasPlace(batch) ? follower(task) : null;
+			next = canAddTo(batch) ? follower(task) : null;
 		}
 	}
 
 	private @Nullable TaskInSlot<T> follower(T task) {
-		int slot = this.allocator.takeBehind(task);
+		int slot = this.allocator.takeFollower(task);
 		return (slot != Slots.NONE) ? taken(slot) : null;
 	}
 

@@ -7,9 +7,9 @@ package io.queuestarter.internal.engine.dispatch;
  * @param size maximum number of tasks in a batch, at least 1
  * @param lingerNanos how long a worker waits for more tasks if its batch is not full
  * @param runner runs the batches
- * @param atOnce maximum number of batches that run at a time
+ * @param maxConcurrentBatches maximum number of batches that run at a time
  */
-public record Batching<T>(int size, long lingerNanos, BatchRunner<T> runner, int atOnce) {
+public record Batching<T>(int size, long lingerNanos, BatchRunner<T> runner, int maxConcurrentBatches) {
 
 	/** Creates settings in which only the slots limit how many batches run at a time. */
 	public Batching(int size, long lingerNanos, BatchRunner<T> runner) {

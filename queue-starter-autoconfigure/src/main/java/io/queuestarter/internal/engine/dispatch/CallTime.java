@@ -21,7 +21,7 @@ public record CallTime(double recentNanos, double usualNanos) {
 	private static final int FACTOR = 4;
 
 	/** Shorter calls never count as slow, because their differences are mostly noise. */
-	private static final long LEAST_SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+	private static final long MIN_SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
 	/**
 	 * Whether these calls are much quicker than the other calls, such as 20 ms against
@@ -35,7 +35,7 @@ public record CallTime(double recentNanos, double usualNanos) {
 	}
 
 	private static boolean isQuicker(double nanos, double otherNanos) {
-		return otherNanos >= LEAST_SLOW_NANOS && nanos * FACTOR < otherNanos;
+		return otherNanos >= MIN_SLOW_NANOS && nanos * FACTOR < otherNanos;
 	}
 
 }

@@ -33,14 +33,14 @@ public final class Dispatcher<T> {
 
 	final SlotAllocator<T> allocator;
 
-	private final Share retries;
+	private final SlotQuota retryQuota;
 
 	/** The quota of the queues that run only while no regular task waits. */
-	private final Share none = new Share(0);
+	private final SlotQuota zeroQuota = new SlotQuota(0);
 
 	/** Creates a dispatcher without key order, batches or tenants. */
-	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener) {
-		this(maxInFlight, lowMark, workers, runner, roomListener, null, null, null);
+	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable lowMarkListener) {
+		this(maxInFlight, lowMark, workers, runner, lowMarkListener, null, null, null);
 	}
 
 	/**
@@ -49,9 +49,9 @@ public final class Dispatcher<T> {
 	 * @param lowMark number of waiting tasks at which the listener is called
 	 * @param workers starts a worker; workers are started only for free slots
 	 * @param runner runs a task
-	 * @param roomListener called when the number of waiting tasks drops to the common low
-	 * mark or to that of a queue; runs on a worker or on the thread that closes a queue,
-	 * and must be fast
+	 * @param lowMarkListener called when the number of waiting tasks drops to the common
+	 * low mark or to that of a queue; runs on a worker or on the thread that closes a
+	 * queue, and must be fast
 	 * @param order which tasks must run one after the other, or {@code null}; tasks that
 	 * wait for their key do not count as waiting for a slot, and tasks with the same key
 	 * may share a batch
@@ -59,14 +59,14 @@ public final class Dispatcher<T> {
 	 * run each task alone
 	 * @param tenancy tenants of the tasks, or {@code null}
 	 */
-	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener,
+	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable lowMarkListener,
 			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Tenancy<T> tenancy) {
 		if (maxInFlight < 1) {
 			throw new IllegalArgumentException("'maxInFlight' must be at least 1: " + maxInFlight);
 		}
-		this.allocator = new SlotAllocator<>(maxInFlight, lowMark, workers, runner, roomListener, order, batching,
+		this.allocator = new SlotAllocator<>(maxInFlight, lowMark, workers, runner, lowMarkListener, order, batching,
 				tenancy);
-		this.retries = new Share(Math.max(1, maxInFlight / RETRY_SHARE));
+		this.retryQuota = new SlotQuota(Math.max(1, maxInFlight / RETRY_SHARE));
 	}
 
 	/**
@@ -83,7 +83,8 @@ public final class Dispatcher<T> {
 	 * @param rank its priority; its tasks run when no task of a higher rank waits
 	 */
 	public TaskQueue<T> open(int queueLowMark, int rank) {
-		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.COMMON, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.COMMON, new SlotQuota(Integer.MAX_VALUE),
+				rank);
 	}
 
 	/**
@@ -91,7 +92,7 @@ public final class Dispatcher<T> {
 	 * they do not stop the intake of new records.
 	 */
 	public TaskQueue<T> openUnbuffered(int rank) {
-		return new TaskQueue<>(this.allocator, -1, true, Buffer.NONE, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.allocator, -1, true, Buffer.NONE, new SlotQuota(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -99,14 +100,15 @@ public final class Dispatcher<T> {
 	 * {@link #backlog()}, not in {@link #buffered()}.
 	 */
 	public TaskQueue<T> openForBacklog(int queueLowMark, int rank) {
-		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.BACKLOG, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.BACKLOG, new SlotQuota(Integer.MAX_VALUE),
+				rank);
 	}
 
 	/**
 	 * Sets whether queues of a higher rank go first. Otherwise all queues take turns.
 	 */
-	public void rank(boolean isRanked) {
-		this.allocator.change(() -> this.allocator.queues.rank(isRanked));
+	public void useRanks(boolean isRanked) {
+		this.allocator.change(() -> this.allocator.waitingTasks.useRanks(isRanked));
 	}
 
 	/**
@@ -114,12 +116,12 @@ public final class Dispatcher<T> {
 	 * had a slot recently.
 	 */
 	public List<TenantLoad> tenants() {
-		return this.allocator.ofTenants(TenantsInTurn::loads, List.of());
+		return this.allocator.readTenants(TenantsInTurn::loads, List.of());
 	}
 
 	/** Number of free slots that are kept for small tenants; 0 without tenants. */
 	public int reserved() {
-		return this.allocator.ofTenants((tenants) -> tenants.used().reserved(), 0);
+		return this.allocator.readTenants((tenants) -> tenants.tenantSlots().reserved(), 0);
 	}
 
 	/** Refunds the rate limit for a task that got a slot but did not start after all. */
@@ -132,13 +134,14 @@ public final class Dispatcher<T> {
 	 * @param share maximum number of slots while regular tasks wait; with 0, its tasks
 	 * run only if no regular task waits
 	 */
-	public TaskQueue<T> openAside(int share) {
-		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, (share > 0) ? new Share(share) : this.none, 0);
+	public TaskQueue<T> openSecondary(int share) {
+		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE,
+				(share > 0) ? new SlotQuota(share) : this.zeroQuota, 0);
 	}
 
 	/** Opens a secondary queue for retries. All such queues share one quota of slots. */
 	public TaskQueue<T> openForRetries() {
-		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retries, 0);
+		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retryQuota, 0);
 	}
 
 	/**
@@ -147,7 +150,7 @@ public final class Dispatcher<T> {
 	 * are submitted together.
 	 */
 	public TaskQueue<T> openForReruns(int rank) {
-		TaskQueue<T> queue = new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retries, rank);
+		TaskQueue<T> queue = new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retryQuota, rank);
 		queue.batched = true;
 		return queue;
 	}
@@ -175,7 +178,7 @@ public final class Dispatcher<T> {
 	 * may run on a thread of the handler.
 	 */
 	public void catchUp() {
-		this.allocator.workers.start(this.allocator.locked(this.allocator::look));
+		this.allocator.workers.start(this.allocator.locked(this.allocator::refreshReserve));
 	}
 
 	/**
@@ -201,7 +204,7 @@ public final class Dispatcher<T> {
 	 * Number of tasks in regular queues that wait for a slot; may be slightly outdated.
 	 */
 	public int waiting() {
-		return this.allocator.queues.counted();
+		return this.allocator.waitingTasks.regular();
 	}
 
 	/**
@@ -209,7 +212,7 @@ public final class Dispatcher<T> {
 	 * how far polling runs ahead; may be slightly outdated.
 	 */
 	public int buffered() {
-		return this.allocator.queues.buffered();
+		return this.allocator.waitingTasks.buffered();
 	}
 
 	/**
@@ -217,14 +220,14 @@ public final class Dispatcher<T> {
 	 * {@code fresh-first}; may be slightly outdated.
 	 */
 	public int backlog() {
-		return this.allocator.queues.backlog();
+		return this.allocator.waitingTasks.backlog();
 	}
 
 	/**
 	 * Number of tasks that wait for another task with the same key; 0 without an order.
 	 */
-	public int waitingForTurn() {
-		return this.allocator.ofTurns(KeyOrdering::waiting);
+	public int waitingForKey() {
+		return this.allocator.readKeyOrdering(KeyOrdering::waiting);
 	}
 
 	/** Whether tasks with the same key must run one after the other. */
@@ -233,8 +236,8 @@ public final class Dispatcher<T> {
 	}
 
 	/** Number of keys with an unfinished task. */
-	int keysInTurn() {
-		return this.allocator.ofTurns(KeyOrdering::keys);
+	int activeKeys() {
+		return this.allocator.readKeyOrdering(KeyOrdering::keys);
 	}
 
 	/** Number of occupied slots. */
@@ -251,8 +254,8 @@ public final class Dispatcher<T> {
 		return this.allocator.batchSize();
 	}
 
-	public void batchesAtOnce(int count) {
-		this.allocator.change(() -> this.allocator.batchesAtOnce(count));
+	public void maxConcurrentBatches(int count) {
+		this.allocator.change(() -> this.allocator.maxConcurrentBatches(count));
 	}
 
 	/**
@@ -275,7 +278,7 @@ public final class Dispatcher<T> {
 	public void limit(int limit) {
 		this.allocator.change(() -> {
 			this.allocator.slots.limit(limit);
-			this.retries.limit(Math.max(1, limit / RETRY_SHARE));
+			this.retryQuota.limit(Math.max(1, limit / RETRY_SHARE));
 		});
 	}
 
@@ -289,7 +292,7 @@ public final class Dispatcher<T> {
 
 	/** Number of slots that a tenant occupies. */
 	public int inFlight(String tenant) {
-		return this.allocator.ofTenants((tenants) -> tenants.used().inFlight(tenant), 0);
+		return this.allocator.readTenants((tenants) -> tenants.tenantSlots().inFlight(tenant), 0);
 	}
 
 	/** Visits the tasks in flight. Tasks that start or end meanwhile may be missed. */

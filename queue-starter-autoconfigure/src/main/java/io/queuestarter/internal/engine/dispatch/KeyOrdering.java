@@ -28,64 +28,64 @@ final class KeyOrdering<T> {
 	private final TaskOrder<T> order;
 
 	/** Receives the tasks that may run. */
-	private final WaitingTasks<T> queues;
+	private final WaitingTasks<T> waitingTasks;
 
-	private final Map<Object, Turn<T>> turns = new HashMap<>();
+	private final Map<Object, KeyState<T>> keyStates = new HashMap<>();
 
 	/** Number of tasks that wait for their key. */
 	private int waiting;
 
-	KeyOrdering(TaskOrder<T> order, WaitingTasks<T> queues) {
+	KeyOrdering(TaskOrder<T> order, WaitingTasks<T> waitingTasks) {
 		this.order = order;
-		this.queues = queues;
+		this.waitingTasks = waitingTasks;
 	}
 
 	/** Adds tasks. Tasks that need not wait for their key go to their queue. */
 	void enter(TaskQueue<T> queue, Collection<? extends T> tasks) {
 		for (T task : tasks) {
-			if (enters(queue, task)) {
-				this.queues.add(queue, task);
+			if (tryAcquireKey(queue, task)) {
+				this.waitingTasks.add(queue, task);
 			}
 		}
 	}
 
 	/** Returns whether a task may be queued now. Otherwise it waits for its key. */
-	private boolean enters(TaskQueue<T> queue, T task) {
+	private boolean tryAcquireKey(TaskQueue<T> queue, T task) {
 		Object key = this.order.keyOf(task);
 		if (key == null) {
 			return true;
 		}
-		Turn<T> turn = this.turns.get(key);
-		if (turn == null) {
-			this.turns.put(key, new Turn<>(task));
+		KeyState<T> keyState = this.keyStates.get(key);
+		if (keyState == null) {
+			this.keyStates.put(key, new KeyState<>(task));
 			return true;
 		}
 		// A retried task still owns its key.
-		if (turn.task == task && turn.companionSlots == 0) {
+		if (keyState.task == task && keyState.companionSlots == 0) {
 			return true;
 		}
-		Companion<T> companion = turn.companion(task);
-		if (turn.task == task) {
-			turn.queue = queue;
+		Companion<T> companion = keyState.companion(task);
+		if (keyState.task == task) {
+			keyState.queue = queue;
 		}
 		else if (companion != null) {
 			companion.queue = queue;
 		}
 		else {
-			turn.followers().add(new Follower<>(queue, task));
+			keyState.followers().add(new Follower<>(queue, task));
 		}
-		waits(queue);
+		countWaiting(queue);
 		return false;
 	}
 
-	private void waits(TaskQueue<T> queue) {
-		queue.following++;
+	private void countWaiting(TaskQueue<T> queue) {
+		queue.waitingForKey++;
 		this.waiting++;
 	}
 
-	private void waitsNoLonger(TaskQueue<T> queue) {
+	private void uncountWaiting(TaskQueue<T> queue) {
 		if (!queue.closed) {
-			queue.following--;
+			queue.waitingForKey--;
 			this.waiting--;
 		}
 	}
@@ -97,65 +97,65 @@ final class KeyOrdering<T> {
 	 * @return the task that joined, or null if none may
 	 */
 	@Nullable Follower<T> join(T task, Predicate<T> mayStart) {
-		Turn<T> turn = turnOf(task);
-		if (turn == null || turn.followers == null || !turn.isAboutToRun()) {
+		KeyState<T> keyState = stateOf(task);
+		if (keyState == null || keyState.followers == null || !keyState.isAboutToRun()) {
 			return null;
 		}
-		Follower<T> next = turn.followers.peek();
+		Follower<T> next = keyState.followers.peek();
 		while (next != null && next.queue().closed) {
-			turn.followers.remove();
-			next = turn.followers.peek();
+			keyState.followers.remove();
+			next = keyState.followers.peek();
 		}
-		if (next == null || !next.queue().counted || next.queue().paused || !mayStart.test(next.task())) {
+		if (next == null || !next.queue().regular || next.queue().paused || !mayStart.test(next.task())) {
 			return null;
 		}
-		turn.followers.remove();
-		waitsNoLonger(next.queue());
-		turn.companions().add(new Companion<>(next.task()));
+		keyState.followers.remove();
+		uncountWaiting(next.queue());
+		keyState.companions().add(new Companion<>(next.task()));
 		return next;
 	}
 
 	/** A task got a slot. */
 	void taken(T task) {
-		Turn<T> turn = turnOf(task);
-		if (turn != null) {
-			turn.slots++;
-			turn.companionSlots += (turn.task != task) ? 1 : 0;
+		KeyState<T> keyState = stateOf(task);
+		if (keyState != null) {
+			keyState.slots++;
+			keyState.companionSlots += (keyState.task != task) ? 1 : 0;
 		}
 	}
 
 	/** A task released its slot. */
 	void freed(T task) {
-		Turn<T> turn = turnOf(task);
-		if (turn != null) {
-			turn.slots--;
-			turn.companionSlots -= (turn.task != task) ? 1 : 0;
-			start(passOn(turn));
+		KeyState<T> keyState = stateOf(task);
+		if (keyState != null) {
+			keyState.slots--;
+			keyState.companionSlots -= (keyState.task != task) ? 1 : 0;
+			enqueue(passKeyOn(keyState));
 		}
 	}
 
 	/** Passes the key on if the task is its owner and is finished. */
 	void ended(T task) {
-		Turn<T> turn = turnOf(task);
+		KeyState<T> keyState = stateOf(task);
 		// Companions wait for the owner, not the other way round.
-		if (turn != null && turn.task == task) {
-			start(passOn(turn));
+		if (keyState != null && keyState.task == task) {
+			enqueue(passKeyOn(keyState));
 		}
 	}
 
-	private void start(@Nullable Follower<T> next) {
+	private void enqueue(@Nullable Follower<T> next) {
 		if (next != null) {
-			this.queues.add(next.queue(), next.task());
+			this.waitingTasks.add(next.queue(), next.task());
 		}
 	}
 
 	/**
 	 * The state of a task's key, or null unless the task is the owner or a companion.
 	 */
-	private @Nullable Turn<T> turnOf(T task) {
+	private @Nullable KeyState<T> stateOf(T task) {
 		Object key = this.order.keyOf(task);
-		Turn<T> turn = (key != null) ? this.turns.get(key) : null;
-		return (turn != null && (turn.task == task || turn.companion(task) != null)) ? turn : null;
+		KeyState<T> keyState = (key != null) ? this.keyStates.get(key) : null;
+		return (keyState != null && (keyState.task == task || keyState.companion(task) != null)) ? keyState : null;
 	}
 
 	/**
@@ -163,36 +163,36 @@ final class KeyOrdering<T> {
 	 * else to the next follower. Tasks of closed queues are skipped.
 	 * @return the task to queue now, which may be the owner for its retry; or null
 	 */
-	private @Nullable Follower<T> passOn(Turn<T> turn) {
-		boolean over = this.order.isOver(turn.task);
+	private @Nullable Follower<T> passKeyOn(KeyState<T> keyState) {
+		boolean isFinished = this.order.isFinished(keyState.task);
 		// A finished owner keeps the key until all slots are free. An unfinished owner
 		// is queued only if it was submitted again and no companion still runs.
-		if (over ? turn.slots > 0 : turn.queue == null || turn.companionSlots > 0) {
+		if (isFinished ? keyState.slots > 0 : keyState.queue == null || keyState.companionSlots > 0) {
 			return null;
 		}
-		Companion<T> companion = over ? turn.nextCompanion() : null;
-		while (companion != null && over) {
-			again(turn.queue, turn.task);
-			turn.task = companion.task;
-			turn.queue = companion.queue;
-			over = this.order.isOver(companion.task);
-			companion = over ? turn.nextCompanion() : null;
+		Companion<T> companion = isFinished ? keyState.nextCompanion() : null;
+		while (companion != null && isFinished) {
+			endWaitForRetry(keyState.queue, keyState.task);
+			keyState.task = companion.task;
+			keyState.queue = companion.queue;
+			isFinished = this.order.isFinished(companion.task);
+			companion = isFinished ? keyState.nextCompanion() : null;
 		}
-		TaskQueue<T> queue = turn.queue;
-		turn.queue = null;
-		Follower<T> again = again(queue, turn.task);
-		if (!over) {
-			return again;
+		TaskQueue<T> queue = keyState.queue;
+		keyState.queue = null;
+		Follower<T> retry = endWaitForRetry(queue, keyState.task);
+		if (!isFinished) {
+			return retry;
 		}
-		Follower<T> next = poll(turn);
+		Follower<T> next = poll(keyState);
 		while (next != null && next.queue().closed) {
-			next = poll(turn);
+			next = poll(keyState);
 		}
 		if (next == null) {
-			this.turns.remove(this.order.keyOf(turn.task));
+			this.keyStates.remove(this.order.keyOf(keyState.task));
 			return null;
 		}
-		turn.task = next.task();
+		keyState.task = next.task();
 		return next;
 	}
 
@@ -200,38 +200,38 @@ final class KeyOrdering<T> {
 	 * Ends the wait of a task that must run again. Returns null if it did not wait or its
 	 * queue is closed.
 	 */
-	private @Nullable Follower<T> again(@Nullable TaskQueue<T> queue, T task) {
+	private @Nullable Follower<T> endWaitForRetry(@Nullable TaskQueue<T> queue, T task) {
 		if (queue == null) {
 			return null;
 		}
-		waitsNoLonger(queue);
+		uncountWaiting(queue);
 		return queue.closed ? null : new Follower<>(queue, task);
 	}
 
-	private @Nullable Follower<T> poll(Turn<T> turn) {
-		Follower<T> next = (turn.followers != null) ? turn.followers.poll() : null;
+	private @Nullable Follower<T> poll(KeyState<T> keyState) {
+		Follower<T> next = (keyState.followers != null) ? keyState.followers.poll() : null;
 		if (next != null) {
-			waitsNoLonger(next.queue());
+			uncountWaiting(next.queue());
 		}
 		return next;
 	}
 
 	/** Removes the tasks of a closed queue from the count. */
 	void closed(TaskQueue<T> queue) {
-		this.waiting -= queue.following;
-		queue.following = 0;
+		this.waiting -= queue.waitingForKey;
+		queue.waitingForKey = 0;
 	}
 
 	/** Number of keys with an unfinished task. */
 	int keys() {
-		return this.turns.size();
+		return this.keyStates.size();
 	}
 
 	/** Whether another task owns the key of a task. */
 	boolean isFollower(T task) {
 		Object key = this.order.keyOf(task);
-		Turn<T> turn = (key != null) ? this.turns.get(key) : null;
-		return turn != null && turn.task != task;
+		KeyState<T> keyState = (key != null) ? this.keyStates.get(key) : null;
+		return keyState != null && keyState.task != task;
 	}
 
 	int waiting() {
@@ -264,7 +264,7 @@ final class KeyOrdering<T> {
 	}
 
 	/** State of one key. */
-	private static final class Turn<T> {
+	private static final class KeyState<T> {
 
 		/** The task that owns the key. */
 		private T task;
@@ -286,7 +286,7 @@ final class KeyOrdering<T> {
 
 		private @Nullable ArrayDeque<Follower<T>> followers;
 
-		Turn(T task) {
+		KeyState(T task) {
 			this.task = task;
 		}
 

@@ -23,7 +23,7 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 	/**
 	 * The queues that have waiting tasks and are not paused; the next queue comes first.
 	 */
-	private final ArrayDeque<TaskQueue<T>> turn = new ArrayDeque<>();
+	private final ArrayDeque<TaskQueue<T>> ring = new ArrayDeque<>();
 
 	QueuesInTurn(int lowMark, BacklogShare share) {
 		super(lowMark, share);
@@ -43,9 +43,9 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 
 	private void added(TaskQueue<T> queue, int tasks) {
 		count(queue, tasks);
-		if (!queue.inTurn && !queue.paused) {
-			queue.inTurn = true;
-			this.turn.add(queue);
+		if (!queue.inRing && !queue.paused) {
+			queue.inRing = true;
+			this.ring.add(queue);
 		}
 	}
 
@@ -53,7 +53,7 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 	void include(TaskQueue<T> queue, boolean isIncluded) {
 		if (!isIncluded) {
 			count(queue, -queue.tasks.size());
-			leave(queue);
+			leaveRing(queue);
 		}
 		else if (!queue.tasks.isEmpty()) {
 			added(queue, queue.tasks.size());
@@ -61,19 +61,19 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 	}
 
 	@Override
-	void drop(TaskQueue<T> queue, Predicate<? super T> over) {
+	void drop(TaskQueue<T> queue, Predicate<? super T> shouldDrop) {
 		int before = queue.tasks.size();
-		queue.tasks.removeIf(over);
+		queue.tasks.removeIf(shouldDrop);
 		count(queue, queue.tasks.size() - before);
 		if (queue.tasks.isEmpty()) {
-			leave(queue);
+			leaveRing(queue);
 		}
 	}
 
-	private void leave(TaskQueue<T> queue) {
-		if (queue.inTurn) {
-			this.turn.remove(queue);
-			queue.inTurn = false;
+	private void leaveRing(TaskQueue<T> queue) {
+		if (queue.inRing) {
+			this.ring.remove(queue);
+			queue.inRing = false;
 		}
 	}
 
@@ -89,55 +89,55 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 
 	@Override
 	@Nullable TaskQueue<T> next() {
-		if (isUneven()) {
-			return removeFirst(this::hasShareLeft);
+		if (hasPrecedences()) {
+			return removeFirst(this::hasQuotaLeft);
 		}
-		TaskQueue<T> queue = this.turn.poll();
-		while (queue != null && !hasShareLeft(queue)) {
-			this.turn.add(queue);
-			queue = this.turn.poll();
+		TaskQueue<T> queue = this.ring.poll();
+		while (queue != null && !hasQuotaLeft(queue)) {
+			this.ring.add(queue);
+			queue = this.ring.poll();
 		}
 		return queue;
 	}
 
 	@Override
-	@Nullable TaskQueue<T> next(boolean ofCounted) {
-		if (startable(ofCounted) == 0) {
+	@Nullable TaskQueue<T> next(boolean ofRegular) {
+		if (startable(ofRegular) == 0) {
 			return null;
 		}
-		if (isUneven()) {
-			return removeFirst((queue) -> queue.counted == ofCounted);
+		if (hasPrecedences()) {
+			return removeFirst((queue) -> queue.regular == ofRegular);
 		}
-		TaskQueue<T> queue = this.turn.remove();
-		while (queue.counted != ofCounted) {
-			this.turn.add(queue);
-			queue = this.turn.remove();
+		TaskQueue<T> queue = this.ring.remove();
+		while (queue.regular != ofRegular) {
+			this.ring.add(queue);
+			queue = this.ring.remove();
 		}
 		return queue;
 	}
 
 	/** Removes the eligible queue with the highest precedence from the ring. */
-	private @Nullable TaskQueue<T> removeFirst(Predicate<TaskQueue<T>> may) {
+	private @Nullable TaskQueue<T> removeFirst(Predicate<TaskQueue<T>> isEligible) {
 		TaskQueue<T> first = null;
-		for (TaskQueue<T> queue : this.turn) {
-			if ((first == null || goesBefore(queue, first)) && may.test(queue)) {
+		for (TaskQueue<T> queue : this.ring) {
+			if ((first == null || goesBefore(queue, first)) && isEligible.test(queue)) {
 				first = queue;
 			}
 		}
 		if (first != null) {
-			this.turn.remove(first);
+			this.ring.remove(first);
 		}
 		return first;
 	}
 
 	@Override
 	void forEachNext(ObjIntConsumer<? super T> visitor) {
-		this.turn.forEach((queue) -> visitor.accept(queue.tasks.element(), queue.rank));
+		this.ring.forEach((queue) -> visitor.accept(queue.tasks.element(), queue.rank));
 	}
 
 	@Override
-	boolean again(TaskQueue<T> queue) {
-		return hasShareLeft(queue) && this.turn.removeLastOccurrence(queue);
+	boolean repeatTurn(TaskQueue<T> queue) {
+		return hasQuotaLeft(queue) && this.ring.removeLastOccurrence(queue);
 	}
 
 	/** Takes the first task of a queue and moves the queue to the end of the ring. */
@@ -145,10 +145,10 @@ final class QueuesInTurn<T> extends WaitingTasks<T> {
 	T take(TaskQueue<T> queue) {
 		T task = queue.tasks.remove();
 		if (queue.tasks.isEmpty()) {
-			queue.inTurn = false;
+			queue.inRing = false;
 		}
 		else {
-			this.turn.add(queue);
+			this.ring.add(queue);
 		}
 		count(queue, -1);
 		return task;

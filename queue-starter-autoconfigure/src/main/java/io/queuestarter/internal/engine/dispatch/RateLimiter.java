@@ -26,9 +26,9 @@ public final class RateLimiter<T> {
 	 * The balance holds the rate of this many seconds, so that a late refill loses
 	 * nothing.
 	 */
-	private static final double SAVED_SECONDS = 0.25;
+	private static final double BURST_SECONDS = 0.25;
 
-	private static final double NANOS = 1_000_000_000;
+	private static final double NANOS_PER_SECOND = 1_000_000_000;
 
 	private final List<Dispatcher<T>> dispatchers = new CopyOnWriteArrayList<>();
 
@@ -49,7 +49,7 @@ public final class RateLimiter<T> {
 	@GuardedBy("this")
 	private int turn;
 
-	/** Time since the last call of {@link #need()}. */
+	/** Time since the last call of {@link #takeDemand()}. */
 	@GuardedBy("this")
 	private double watchedSeconds;
 
@@ -75,8 +75,8 @@ public final class RateLimiter<T> {
 	}
 
 	/** Applies this limiter to a dispatcher that has no other. */
-	public void limit(Dispatcher<T> dispatcher) {
-		dispatcher.allocator.change(() -> dispatcher.allocator.slots.throttle(this));
+	public void attach(Dispatcher<T> dispatcher) {
+		dispatcher.allocator.change(() -> dispatcher.allocator.slots.rateLimiter(this));
 		this.dispatchers.add(dispatcher);
 	}
 
@@ -84,13 +84,13 @@ public final class RateLimiter<T> {
 	 * Removes this limiter from a dispatcher.
 	 * @param next the limiter that replaces it, or {@code null}
 	 */
-	public void release(Dispatcher<T> dispatcher, @Nullable RateLimiter<T> next) {
+	public void detach(Dispatcher<T> dispatcher, @Nullable RateLimiter<T> next) {
 		this.dispatchers.remove(dispatcher);
 		if (next != null) {
-			next.limit(dispatcher);
+			next.attach(dispatcher);
 		}
 		else {
-			dispatcher.allocator.change(() -> dispatcher.allocator.slots.throttle(null));
+			dispatcher.allocator.change(() -> dispatcher.allocator.slots.rateLimiter(null));
 		}
 	}
 
@@ -101,7 +101,7 @@ public final class RateLimiter<T> {
 	 * @return 1 if tasks waited for the rate at least half of the time, otherwise the
 	 * fraction that they used
 	 */
-	public synchronized double need() {
+	public synchronized double takeDemand() {
 		double need = (2 * this.waitedSeconds >= this.watchedSeconds) ? 1 : this.usedSeconds / this.watchedSeconds;
 		this.watchedSeconds = 0;
 		this.waitedSeconds = 0;
@@ -110,7 +110,7 @@ public final class RateLimiter<T> {
 	}
 
 	/** Number of tasks that may start now. */
-	int left() {
+	int available() {
 		return (this.bytes.get() > 0) ? (int) Math.max(0, Math.min(Integer.MAX_VALUE, this.tasks.get())) : 0;
 	}
 
@@ -147,23 +147,24 @@ public final class RateLimiter<T> {
 	 * index advances only if an empty balance now allows a start, so that no dispatcher
 	 * loses its turn to a refill that allows none.
 	 */
-	private synchronized int fill(double share, long nowNanos, boolean isWanted) {
-		boolean wasEmpty = left() == 0;
-		double seconds = Math.max(0, nowNanos - this.filledNanos) / NANOS;
+	private synchronized int fill(double share, long nowNanos, boolean hasWaitingTasks) {
+		boolean wasEmpty = available() == 0;
+		double seconds = Math.max(0, nowNanos - this.filledNanos) / NANOS_PER_SECOND;
 		this.filledNanos = Math.max(this.filledNanos, nowNanos);
-		double usedTasks = this.tasks.fill(this.rate.records() * (share * seconds), saved(this.rate.records(), share));
-		double usedBytes = this.bytes.fill(this.rate.bytes() * (share * seconds), saved(this.rate.bytes(), share));
+		double usedTasks = this.tasks.fill(this.rate.records() * (share * seconds),
+				maxBalance(this.rate.records(), share));
+		double usedBytes = this.bytes.fill(this.rate.bytes() * (share * seconds), maxBalance(this.rate.bytes(), share));
 		this.watchedSeconds += seconds;
-		this.waitedSeconds += (wasEmpty && isWanted) ? seconds : 0;
+		this.waitedSeconds += (wasEmpty && hasWaitingTasks) ? seconds : 0;
 		this.usedSeconds += Math.max(usedTasks / this.rate.records(), usedBytes / this.rate.bytes());
-		if (wasEmpty && left() > 0) {
+		if (wasEmpty && available() > 0) {
 			this.turn = (this.turn + 1) % Math.max(1, this.dispatchers.size());
 		}
 		return this.turn;
 	}
 
-	private static double saved(double perSecond, double share) {
-		return Math.max(1, perSecond * share * SAVED_SECONDS);
+	private static double maxBalance(double perSecond, double share) {
+		return Math.max(1, perSecond * share * BURST_SECONDS);
 	}
 
 	/**
@@ -185,10 +186,10 @@ public final class RateLimiter<T> {
 		private double filled;
 
 		/** Adds an amount, and returns how much was used since the last fill. */
-		double fill(double amount, double most) {
+		double fill(double amount, double max) {
 			double used = Math.max(0, this.filled - get());
-			add(amount, most);
-			this.filled = Math.min(this.filled - used + amount, most);
+			add(amount, max);
+			this.filled = Math.min(this.filled - used + amount, max);
 			return used;
 		}
 
@@ -196,9 +197,9 @@ public final class RateLimiter<T> {
 			return Double.longBitsToDouble(this.bits.get());
 		}
 
-		void add(double amount, double most) {
+		void add(double amount, double max) {
 			this.bits.updateAndGet(
-					(before) -> Double.doubleToRawLongBits(Math.min(Double.longBitsToDouble(before) + amount, most)));
+					(before) -> Double.doubleToRawLongBits(Math.min(Double.longBitsToDouble(before) + amount, max)));
 		}
 
 	}

@@ -23,7 +23,7 @@ final class SingleTaskWorkers<T> implements Runnable {
 	public void run() {
 		int slot = next(Slots.NONE, 1);
 		while (slot != Slots.NONE) {
-			slot = next(ends(slot) ? slot : Slots.NONE, 0);
+			slot = next(runTask(slot) ? slot : Slots.NONE, 0);
 		}
 	}
 
@@ -31,7 +31,7 @@ final class SingleTaskWorkers<T> implements Runnable {
 	 * Runs the task in a slot. Returns false if the task continues asynchronously and
 	 * keeps the slot.
 	 */
-	private boolean ends(int slot) {
+	private boolean runTask(int slot) {
 		try {
 			return this.runner.run(this.allocator.slots.task(slot), slot);
 		}
@@ -48,22 +48,22 @@ final class SingleTaskWorkers<T> implements Runnable {
 	 * reserved until now; otherwise 0
 	 * @return the slot of the next task, or {@link Slots#NONE}
 	 */
-	private int next(int ended, int reservations) {
+	private int next(int finishedSlot, int reservations) {
 		int slot;
-		int start;
-		boolean room;
+		int workersToStart;
+		boolean lowMarkReached;
 		this.allocator.lock.lock();
 		try {
-			this.allocator.ended(ended, reservations);
-			TaskQueue<T> queue = this.allocator.mayTake() ? this.allocator.queues.next() : null;
+			this.allocator.ended(finishedSlot, reservations);
+			TaskQueue<T> queue = this.allocator.mayTake() ? this.allocator.waitingTasks.next() : null;
 			slot = (queue != null) ? this.allocator.take(queue) : Slots.NONE;
-			start = this.allocator.reserve();
-			room = queue != null && this.allocator.queues.isRoom(queue);
+			workersToStart = this.allocator.reserveWorkers();
+			lowMarkReached = queue != null && this.allocator.waitingTasks.isAtLowMark(queue);
 		}
 		finally {
 			this.allocator.lock.unlock();
 		}
-		this.allocator.tell(room, start);
+		this.allocator.notifyAndStartWorkers(lowMarkReached, workersToStart);
 		return slot;
 	}
 

@@ -32,7 +32,7 @@ final class SlotAllocator<T> {
 
 	final ReentrantLock lock = new BriefLock();
 
-	final WaitingTasks<T> queues;
+	final WaitingTasks<T> waitingTasks;
 
 	/** The same object as {@code waitingTasks} if tasks have tenants, otherwise null. */
 	private final @Nullable TenantsInTurn<T> tenants;
@@ -48,22 +48,22 @@ final class SlotAllocator<T> {
 	private boolean paused;
 
 	/** Is called when so few tasks wait that the consumer should add more. */
-	private final Runnable roomListener;
+	private final Runnable lowMarkListener;
 
 	/** Guarded by the lock; null if tasks are not ordered. */
-	private final @Nullable KeyOrdering<T> turns;
+	private final @Nullable KeyOrdering<T> keyOrdering;
 
 	/** Null if every task runs alone. */
 	private final @Nullable BatchWorkers<T> batches;
 
-	SlotAllocator(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener,
+	SlotAllocator(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable lowMarkListener,
 			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Tenancy<T> tenancy) {
 		BacklogShare backlog = new BacklogShare();
 		this.slots = new Slots<>(maxInFlight, backlog);
 		this.tenants = (tenancy != null) ? new TenantsInTurn<>(lowMark, backlog, this.slots, tenancy) : null;
-		this.queues = (this.tenants != null) ? this.tenants : new QueuesInTurn<>(lowMark, backlog);
-		this.roomListener = roomListener;
-		this.turns = (order != null) ? new KeyOrdering<>(order, this.queues) : null;
+		this.waitingTasks = (this.tenants != null) ? this.tenants : new QueuesInTurn<>(lowMark, backlog);
+		this.lowMarkListener = lowMarkListener;
+		this.keyOrdering = (order != null) ? new KeyOrdering<>(order, this.waitingTasks) : null;
 		this.batches = (batching != null) ? new BatchWorkers<>(this, batching, this.lock.newCondition()) : null;
 		this.workers = new Workers(this.lock, workers,
 				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
@@ -88,9 +88,9 @@ final class SlotAllocator<T> {
 		return (this.batches != null) ? this.batches.size() : 1;
 	}
 
-	void batchesAtOnce(int count) {
+	void maxConcurrentBatches(int count) {
 		if (this.batches != null) {
-			this.batches.atOnce(count);
+			this.batches.maxConcurrentBatches(count);
 		}
 	}
 
@@ -102,30 +102,30 @@ final class SlotAllocator<T> {
 
 	/** Releases a slot. Takes the lock. */
 	void release(int slot) {
-		int start;
+		int workersToStart;
 		this.lock.lock();
 		try {
 			free(slot);
 			signalFollowers();
-			start = reserve();
+			workersToStart = reserveWorkers();
 		}
 		finally {
 			this.lock.unlock();
 		}
-		this.workers.tryStart(start);
+		this.workers.tryStart(workersToStart);
 	}
 
 	/**
 	 * Reads a number from the key ordering, or 0 if tasks are not ordered. Takes the
 	 * lock.
 	 */
-	int ofTurns(ToIntFunction<KeyOrdering<T>> number) {
-		KeyOrdering<T> order = this.turns;
+	int readKeyOrdering(ToIntFunction<KeyOrdering<T>> number) {
+		KeyOrdering<T> order = this.keyOrdering;
 		return (order != null) ? locked(() -> number.applyAsInt(order)) : 0;
 	}
 
 	boolean isOrdered() {
-		return this.turns != null;
+		return this.keyOrdering != null;
 	}
 
 	/** Takes the lock. */
@@ -133,7 +133,7 @@ final class SlotAllocator<T> {
 		this.lock.lock();
 		try {
 			if (!isStopped()) {
-				this.queues.forEachNext(visitor);
+				this.waitingTasks.forEachNext(visitor);
 			}
 		}
 		finally {
@@ -143,31 +143,31 @@ final class SlotAllocator<T> {
 
 	/** Drops the waiting tasks of a queue; running tasks continue. Takes the lock. */
 	void close(TaskQueue<T> queue) {
-		boolean room;
-		int start;
+		boolean lowMarkReached;
+		int workersToStart;
 		this.lock.lock();
 		try {
-			if (this.turns != null) {
-				this.turns.closed(queue);
+			if (this.keyOrdering != null) {
+				this.keyOrdering.closed(queue);
 			}
 			queue.closed = true;
-			room = this.queues.clear(queue);
+			lowMarkReached = this.waitingTasks.clear(queue);
 			// Tasks of the closed queue may have kept tasks of a lower priority out of
 			// the slots that are reserved for small tenants.
-			start = (this.tenants != null) ? reserve() : 0;
+			workersToStart = (this.tenants != null) ? reserveWorkers() : 0;
 		}
 		finally {
 			this.lock.unlock();
 		}
-		tell(room, start);
+		notifyAndStartWorkers(lowMarkReached, workersToStart);
 	}
 
 	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
-		if (this.turns == null) {
-			this.queues.add(queue, tasks);
+		if (this.keyOrdering == null) {
+			this.waitingTasks.add(queue, tasks);
 		}
 		else {
-			this.turns.enter(queue, tasks);
+			this.keyOrdering.enter(queue, tasks);
 			signalFollowers();
 		}
 	}
@@ -177,14 +177,14 @@ final class SlotAllocator<T> {
 	 * slot.
 	 */
 	private void signalFollowers() {
-		if (this.turns != null) {
+		if (this.keyOrdering != null) {
 			signalLingering();
 		}
 	}
 
 	/** Lets the next task with the same key run. Takes the lock. */
 	void ended(T task) {
-		KeyOrdering<T> order = this.turns;
+		KeyOrdering<T> order = this.keyOrdering;
 		if (order != null) {
 			change(() -> order.ended(task));
 		}
@@ -195,7 +195,7 @@ final class SlotAllocator<T> {
 		if (this.paused) {
 			return Obstacle.PAUSE;
 		}
-		if (this.turns != null && this.turns.isFollower(task)) {
+		if (this.keyOrdering != null && this.keyOrdering.isFollower(task)) {
 			return Obstacle.KEY;
 		}
 		if (this.tenants != null && this.tenants.isAtLimit(this.tenants.tenantOf(task))) {
@@ -217,13 +217,13 @@ final class SlotAllocator<T> {
 	 * Reads a value from the tenants, or returns {@code otherwise} without tenants. Takes
 	 * the lock.
 	 */
-	<R> R ofTenants(Function<TenantsInTurn<T>, R> question, R otherwise) {
+	<R> R readTenants(Function<TenantsInTurn<T>, R> reader, R otherwise) {
 		if (this.tenants == null) {
 			return otherwise;
 		}
 		this.lock.lock();
 		try {
-			return question.apply(this.tenants);
+			return reader.apply(this.tenants);
 		}
 		finally {
 			this.lock.unlock();
@@ -242,7 +242,7 @@ final class SlotAllocator<T> {
 		this.slots.refund(task);
 		TenantsInTurn<T> all = this.tenants;
 		if (all != null) {
-			locked(() -> all.used().change(all.tenantOf(task), 0, -1));
+			locked(() -> all.tenantSlots().change(all.tenantOf(task), 0, -1));
 		}
 	}
 
@@ -250,11 +250,11 @@ final class SlotAllocator<T> {
 	 * Recalculates the slots that are reserved for small tenants.
 	 * @return the number of workers that the caller must start
 	 */
-	int look() {
+	int refreshReserve() {
 		if (this.tenants != null) {
-			this.tenants.used().look();
+			this.tenants.tenantSlots().updateReserve();
 		}
-		return reserve();
+		return reserveWorkers();
 	}
 
 	/** Reads a number under the lock. */
@@ -270,16 +270,16 @@ final class SlotAllocator<T> {
 
 	/** Changes state under the lock, then starts workers for tasks that may run now. */
 	void change(Runnable change) {
-		int start;
+		int workersToStart;
 		this.lock.lock();
 		try {
 			change.run();
-			start = reserve();
+			workersToStart = reserveWorkers();
 		}
 		finally {
 			this.lock.unlock();
 		}
-		this.workers.tryStart(start);
+		this.workers.tryStart(workersToStart);
 	}
 
 	/** Whether the dispatcher is stopped or paused, and so starts no tasks. */
@@ -296,7 +296,7 @@ final class SlotAllocator<T> {
 	 * @param reservations 1 if the worker has just started, otherwise 0
 	 */
 	void ended(int slot, int reservations) {
-		this.workers.arrived(reservations);
+		this.workers.removeReservations(reservations);
 		if (slot != Slots.NONE) {
 			free(slot);
 		}
@@ -304,7 +304,7 @@ final class SlotAllocator<T> {
 
 	/** Releases the slots of several finished tasks. */
 	void ended(Collection<TaskInSlot<T>> runs, int reservations) {
-		this.workers.arrived(reservations);
+		this.workers.removeReservations(reservations);
 		runs.forEach((run) -> free(run.slot()));
 	}
 
@@ -312,25 +312,25 @@ final class SlotAllocator<T> {
 	 * Calls the listener and starts workers, as decided under the lock. The caller must
 	 * not hold the lock.
 	 */
-	void tell(boolean room, int start) {
-		if (room) {
-			this.roomListener.run();
+	void notifyAndStartWorkers(boolean lowMarkReached, int workersToStart) {
+		if (lowMarkReached) {
+			this.lowMarkListener.run();
 		}
-		this.workers.tryStart(start);
+		this.workers.tryStart(workersToStart);
 	}
 
 	/**
 	 * Takes the next task with the same key, if it may join the batch of the given task.
 	 * @return its slot, or {@link Slots#NONE}
 	 */
-	int takeBehind(T task) {
-		KeyOrdering.Follower<T> next = (this.turns != null) ? this.turns.join(task, this::mayStart) : null;
+	int takeFollower(T task) {
+		KeyOrdering.Follower<T> next = (this.keyOrdering != null) ? this.keyOrdering.join(task, this::mayStart) : null;
 		return (next != null) ? occupy(next.queue(), next.task()) : Slots.NONE;
 	}
 
 	/** Takes the next task of a queue and occupies a slot. */
 	int take(TaskQueue<T> queue) {
-		return occupy(queue, this.queues.take(queue));
+		return occupy(queue, this.waitingTasks.take(queue));
 	}
 
 	private int occupy(TaskQueue<T> queue, T task) {
@@ -338,8 +338,8 @@ final class SlotAllocator<T> {
 		if (this.tenants != null) {
 			this.tenants.occupied(task, 1);
 		}
-		if (this.turns != null) {
-			this.turns.taken(task);
+		if (this.keyOrdering != null) {
+			this.keyOrdering.taken(task);
 		}
 		return slot;
 	}
@@ -349,8 +349,8 @@ final class SlotAllocator<T> {
 		if (this.tenants != null) {
 			this.tenants.occupied(task, -1);
 		}
-		if (this.turns != null) {
-			this.turns.freed(task);
+		if (this.keyOrdering != null) {
+			this.keyOrdering.freed(task);
 		}
 	}
 
@@ -359,7 +359,7 @@ final class SlotAllocator<T> {
 	 * @return the number of workers that the caller must start after it has released the
 	 * lock
 	 */
-	int reserve() {
+	int reserveWorkers() {
 		return isStopped() ? 0 : this.workers.reserve(workersWanted());
 	}
 
@@ -368,16 +368,16 @@ final class SlotAllocator<T> {
 		if (free == 0) {
 			return 0;
 		}
-		int counted = this.queues.startable(true);
-		int uncounted = this.queues.startable(false);
-		BatchWorkers<T> together = this.batches;
-		if (together == null) {
-			return Math.min(counted + uncounted, free);
+		int regular = this.waitingTasks.startable(true);
+		int secondary = this.waitingTasks.startable(false);
+		BatchWorkers<T> batchWorkers = this.batches;
+		if (batchWorkers == null) {
+			return Math.min(regular + secondary, free);
 		}
-		if (counted > 0) {
-			together.signal();
+		if (regular > 0) {
+			batchWorkers.signal();
 		}
-		return together.workers(uncounted, counted, free);
+		return batchWorkers.workersNeeded(secondary, regular, free);
 	}
 
 }

@@ -19,12 +19,12 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 	static final SlotReserve NONE = new SlotReserve(1, false, 0, false);
 
 	/** At least one in this many slots is reserved. */
-	private static final int PARTS = 16;
+	private static final int ONE_IN = 16;
 
 	/**
 	 * Below this limit nothing is reserved, because even one slot would be a large part.
 	 */
-	private static final int LEAST_SLOTS = 4;
+	private static final int MIN_LIMIT = 4;
 
 	/** A tenant that would reach its share by growing this much counts as large. */
 	private static final double GROWTH = 1.1;
@@ -53,13 +53,13 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 	/** Number of slots for the small tenants, used or not. */
 	int slots(int limit) {
 		if (this.hasSmall && !this.isSlow) {
-			return limit / PARTS;
+			return limit / ONE_IN;
 		}
-		if (!this.hasSmall || limit < LEAST_SLOTS) {
+		if (!this.hasSmall || limit < MIN_LIMIT) {
 			return 0;
 		}
-		int least = Math.max(1, limit / PARTS);
-		return (int) Math.min(limit - 1.0, Math.max(least, this.usedBySmall + least / 2.0));
+		int minReserve = Math.max(1, limit / ONE_IN);
+		return (int) Math.min(limit - 1.0, Math.max(minReserve, this.usedBySmall + minReserve / 2.0));
 	}
 
 	/**

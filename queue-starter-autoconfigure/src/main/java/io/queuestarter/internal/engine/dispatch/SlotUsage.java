@@ -61,24 +61,24 @@ public final class SlotUsage {
 
 	/** Tasks started per second, over the last seconds. */
 	public double perSecond() {
-		return this.recent.starts * TimeUnit.SECONDS.toNanos(1) / this.recent.fadingNanos;
+		return this.recent.starts * TimeUnit.SECONDS.toNanos(1) / this.recent.decayNanos;
 	}
 
 	private static final class Average {
 
 		/** After this time, a value has 1/e of its weight. */
-		private final long fadingNanos;
+		private final long decayNanos;
 
 		private double slots;
 
 		private double starts;
 
-		Average(long fadingNanos) {
-			this.fadingNanos = fadingNanos;
+		Average(long decayNanos) {
+			this.decayNanos = decayNanos;
 		}
 
 		void add(long nanos, int inFlight, long started) {
-			double kept = Math.exp(-(double) nanos / this.fadingNanos);
+			double kept = Math.exp(-(double) nanos / this.decayNanos);
 			this.slots = this.slots * kept + inFlight * (1 - kept);
 			this.starts = this.starts * kept + started;
 		}
@@ -88,7 +88,7 @@ public final class SlotUsage {
 		 * {@code decayNanos}.
 		 */
 		double nanosPerTask() {
-			return this.slots * this.fadingNanos / Math.max(Double.MIN_NORMAL, Math.max(this.starts, this.slots));
+			return this.slots * this.decayNanos / Math.max(Double.MIN_NORMAL, Math.max(this.starts, this.slots));
 		}
 
 	}

@@ -34,12 +34,12 @@ final class Slots<T> {
 	private int limit;
 
 	/** Null if tasks may start at any rate. */
-	private volatile @Nullable RateLimiter<T> throttle;
+	private volatile @Nullable RateLimiter<T> rateLimiter;
 
-	private final BacklogShare backlog;
+	private final BacklogShare backlogShare;
 
-	Slots(int size, BacklogShare backlog) {
-		this.backlog = backlog;
+	Slots(int size, BacklogShare backlogShare) {
+		this.backlogShare = backlogShare;
 		this.tasks = new AtomicReferenceArray<>(size);
 		this.owners = newOwners(size);
 		this.freeSlots = new int[size];
@@ -95,8 +95,8 @@ final class Slots<T> {
 	/** Number of slots that may be occupied now. */
 	int available() {
 		int available = unused();
-		RateLimiter<T> limits = this.throttle;
-		return (limits != null) ? Math.min(available, limits.left()) : available;
+		RateLimiter<T> limiter = this.rateLimiter;
+		return (limiter != null) ? Math.min(available, limiter.available()) : available;
 	}
 
 	int limit() {
@@ -107,20 +107,20 @@ final class Slots<T> {
 		this.limit = newLimit;
 	}
 
-	void throttle(@Nullable RateLimiter<T> limits) {
-		this.throttle = limits;
+	void rateLimiter(@Nullable RateLimiter<T> limiter) {
+		this.rateLimiter = limiter;
 	}
 
 	/** Whether only the rate keeps waiting tasks from starting. */
 	boolean isThrottled() {
-		return this.throttle != null && occupied() < this.limit;
+		return this.rateLimiter != null && occupied() < this.limit;
 	}
 
 	/** Refunds the rate limit for a task that did not start after all. Needs no lock. */
 	void refund(T task) {
-		RateLimiter<T> limits = this.throttle;
-		if (limits != null) {
-			limits.refund(task);
+		RateLimiter<T> limiter = this.rateLimiter;
+		if (limiter != null) {
+			limiter.refund(task);
 		}
 	}
 
@@ -129,11 +129,11 @@ final class Slots<T> {
 		int slot = this.freeSlots[--this.free];
 		this.tasks.set(slot, task);
 		this.owners[slot] = queue;
-		queue.share.occupied();
-		this.backlog.started(queue);
-		RateLimiter<T> limits = this.throttle;
-		if (limits != null) {
-			limits.started(task);
+		queue.quota.occupied();
+		this.backlogShare.started(queue);
+		RateLimiter<T> limiter = this.rateLimiter;
+		if (limiter != null) {
+			limiter.started(task);
 		}
 		return slot;
 	}
@@ -144,8 +144,8 @@ final class Slots<T> {
 		if (task == null) {
 			throw new IllegalStateException("Slot " + slot + " is already free");
 		}
-		this.owners[slot].share.freed();
-		this.backlog.ended(this.owners[slot]);
+		this.owners[slot].quota.freed();
+		this.backlogShare.ended(this.owners[slot]);
 		this.freeSlots[this.free++] = slot;
 		return task;
 	}

@@ -20,6 +20,6 @@ public interface TaskOrder<T> {
 	 * Whether a task is finished and will not be submitted again. The next task with its
 	 * key may then run.
 	 */
-	boolean isOver(T task);
+	boolean isFinished(T task);
 
 }

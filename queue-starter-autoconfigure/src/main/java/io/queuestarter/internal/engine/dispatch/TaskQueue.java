@@ -33,7 +33,7 @@ public final class TaskQueue<T> {
 	final Buffer buffer;
 
 	/** Whether the queue is in the ring of queues with waiting tasks. */
-	boolean inTurn;
+	boolean inRing;
 
 	volatile boolean closed;
 
@@ -47,7 +47,7 @@ public final class TaskQueue<T> {
 	 * Whether this is a regular queue, whose tasks may use all slots and share batches.
 	 * Other queues, such as that of the retries, are secondary.
 	 */
-	final boolean counted;
+	final boolean regular;
 
 	/**
 	 * Whether its tasks share batches with each other, although the queue is secondary.
@@ -56,13 +56,13 @@ public final class TaskQueue<T> {
 	boolean batched;
 
 	/** Limits the slots of a secondary queue while regular tasks wait. */
-	final Share share;
+	final SlotQuota quota;
 
 	/** Priority; queues with the highest number go first. */
 	final int rank;
 
 	/** Number of its tasks that wait for their key. */
-	int following;
+	int waitingForKey;
 
 	/**
 	 * Whether other queues go first; see {@link #yieldToOthers}. Written under the lock,
@@ -73,12 +73,12 @@ public final class TaskQueue<T> {
 	/** Number of its tasks that have a slot. */
 	int running;
 
-	TaskQueue(SlotAllocator<T> allocator, int lowMark, boolean counted, Buffer buffer, Share share, int rank) {
+	TaskQueue(SlotAllocator<T> allocator, int lowMark, boolean regular, Buffer buffer, SlotQuota quota, int rank) {
 		this.allocator = allocator;
 		this.lowMark = lowMark;
-		this.counted = counted;
+		this.regular = regular;
 		this.buffer = buffer;
-		this.share = share;
+		this.quota = quota;
 		this.rank = rank;
 	}
 
@@ -88,19 +88,19 @@ public final class TaskQueue<T> {
 	 * @param added the tasks, in the order in which they should run
 	 */
 	public void submit(Collection<? extends T> added) {
-		int start;
+		int workersToStart;
 		this.allocator.lock.lock();
 		try {
 			if (this.closed || added.isEmpty()) {
 				return;
 			}
 			this.allocator.add(this, added);
-			start = this.allocator.reserve();
+			workersToStart = this.allocator.reserveWorkers();
 		}
 		finally {
 			this.allocator.lock.unlock();
 		}
-		this.allocator.workers.start(start);
+		this.allocator.workers.start(workersToStart);
 	}
 
 	/** Adds one task, like {@link #submit(Collection)}. */
@@ -112,7 +112,7 @@ public final class TaskQueue<T> {
 	 * Adds a task that must run again. If no worker can be started,
 	 * {@link Dispatcher#catchUp()} tries again.
 	 */
-	public void giveBack(T task) {
+	public void resubmit(T task) {
 		try {
 			submit(task);
 		}
@@ -133,7 +133,7 @@ public final class TaskQueue<T> {
 	public @Nullable T first() {
 		this.allocator.lock.lock();
 		try {
-			return this.allocator.queues.first(this);
+			return this.allocator.waitingTasks.first(this);
 		}
 		finally {
 			this.allocator.lock.unlock();
@@ -142,7 +142,7 @@ public final class TaskQueue<T> {
 
 	/** Number of tasks that wait for a slot, or for the limit of their tenant. */
 	public int waiting() {
-		return this.allocator.locked(() -> this.allocator.queues.size(this));
+		return this.allocator.locked(() -> this.allocator.waitingTasks.size(this));
 	}
 
 	/**
@@ -150,7 +150,7 @@ public final class TaskQueue<T> {
 	 * limit do not count.
 	 */
 	public int buffered() {
-		return this.allocator.locked(() -> this.allocator.queues.sizeBelowLimit(this));
+		return this.allocator.locked(() -> this.allocator.waitingTasks.sizeBelowLimit(this));
 	}
 
 	/** The first reason that keeps a submitted task from getting a slot. */
@@ -166,18 +166,18 @@ public final class TaskQueue<T> {
 
 	/**
 	 * Drops waiting tasks.
-	 * @param over selects the tasks to drop; called under the lock
+	 * @param shouldDrop selects the tasks to drop; called under the lock
 	 */
-	public void drop(Predicate<? super T> over) {
-		this.allocator.change(() -> this.allocator.queues.drop(this, over));
+	public void drop(Predicate<? super T> shouldDrop) {
+		this.allocator.change(() -> this.allocator.waitingTasks.drop(this, shouldDrop));
 	}
 
 	/** Pauses or continues the queue. Its running tasks continue. */
 	public void pause(boolean isPaused) {
 		if (isPaused != this.paused) {
-			AtomicBoolean room = new AtomicBoolean();
-			this.allocator.change(() -> room.set(this.allocator.queues.pause(this, isPaused)));
-			this.allocator.tell(room.get(), 0);
+			AtomicBoolean lowMarkReached = new AtomicBoolean();
+			this.allocator.change(() -> lowMarkReached.set(this.allocator.waitingTasks.pause(this, isPaused)));
+			this.allocator.notifyAndStartWorkers(lowMarkReached.get(), 0);
 		}
 	}
 
@@ -197,7 +197,7 @@ public final class TaskQueue<T> {
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {
-			this.allocator.change(() -> this.allocator.queues.yieldToOthers(this, isYielding));
+			this.allocator.change(() -> this.allocator.waitingTasks.yieldToOthers(this, isYielding));
 		}
 	}
 

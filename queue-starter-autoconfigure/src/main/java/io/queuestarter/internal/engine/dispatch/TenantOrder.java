@@ -40,7 +40,7 @@ final class TenantOrder<T> {
 			waiter = new Waiter<>();
 			waiter.turn = turn;
 			this.byStart.put(tasks.tenant, waiter);
-			enter(waiter, inFlight);
+			addToBucket(waiter, inFlight);
 		}
 		waiter.queues.add(tasks);
 		count(waiter, count);
@@ -58,12 +58,12 @@ final class TenantOrder<T> {
 		}
 		if (waiter.queues.isEmpty()) {
 			this.byStart.remove(tasks.tenant);
-			leave(waiter);
+			removeFromBucket(waiter);
 		}
 	}
 
 	/** Puts a tenant behind the others, and its queue behind its other queues. */
-	void hadTurn(TenantTasks<T> tasks, long turn) {
+	void moveToEnd(TenantTasks<T> tasks, long turn) {
 		Waiter<T> waiter = Objects.requireNonNull(this.byStart.remove(tasks.tenant));
 		this.byStart.put(tasks.tenant, waiter);
 		waiter.turn = turn;
@@ -75,19 +75,19 @@ final class TenantOrder<T> {
 	void reorder(String tenant, int inFlight) {
 		Waiter<T> waiter = this.byStart.get(tenant);
 		if (waiter != null) {
-			leave(waiter);
-			enter(waiter, inFlight);
+			removeFromBucket(waiter);
+			addToBucket(waiter, inFlight);
 		}
 	}
 
-	private void enter(Waiter<T> waiter, int inFlight) {
+	private void addToBucket(Waiter<T> waiter, int inFlight) {
 		waiter.inFlight = inFlight;
 		Bucket<T> bucket = this.bySlots.computeIfAbsent(inFlight, (same) -> new Bucket<>());
 		bucket.waiters.add(waiter);
 		bucket.tasks += waiter.tasks;
 	}
 
-	private void leave(Waiter<T> waiter) {
+	private void removeFromBucket(Waiter<T> waiter) {
 		Bucket<T> bucket = bucketOf(waiter);
 		bucket.waiters.remove(waiter);
 		bucket.tasks -= waiter.tasks;
@@ -135,8 +135,8 @@ final class TenantOrder<T> {
 	int startable(int bound) {
 		int sum = 0;
 		for (Map.Entry<Integer, Bucket<T>> entry : this.bySlots.entrySet()) {
-			long room = (long) Math.max(0, bound - entry.getKey()) * entry.getValue().waiters.size();
-			sum += (int) Math.min(entry.getValue().tasks, room);
+			long allowedStarts = (long) Math.max(0, bound - entry.getKey()) * entry.getValue().waiters.size();
+			sum += (int) Math.min(entry.getValue().tasks, allowedStarts);
 		}
 		return sum;
 	}

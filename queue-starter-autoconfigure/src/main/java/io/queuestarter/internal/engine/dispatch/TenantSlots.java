@@ -35,7 +35,7 @@ final class TenantSlots {
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
 	/** Maximum number of remembered tenants that have no task in flight. */
-	private static final int MOST_IDLE = 256;
+	private static final int MAX_IDLE_TENANTS = 256;
 
 	private final Slots<?> slots;
 
@@ -92,17 +92,17 @@ final class TenantSlots {
 		Iterator<Map.Entry<String, Long>> longest = this.idle.entrySet().iterator();
 		while (longest.hasNext()) {
 			Map.Entry<String, Long> next = longest.next();
-			if (this.idle.size() <= MOST_IDLE && nowNanos - next.getValue() < RECENT_NANOS) {
+			if (this.idle.size() <= MAX_IDLE_TENANTS && nowNanos - next.getValue() < RECENT_NANOS) {
 				return;
 			}
 			SlotUsage usage = Objects.requireNonNull(this.tenants.remove(next.getKey())).usage;
-			this.forgotten.at(nowNanos).addSlots(needOf(usage.at(nowNanos)));
+			this.forgotten.at(nowNanos).addSlots(slotsNeeded(usage.at(nowNanos)));
 			longest.remove();
 		}
 	}
 
 	/** Recalculates the reserve from the usage. Call it several times a second. */
-	void look() {
+	void updateReserve() {
 		long now = this.nanoTime.getAsLong();
 		forgetIdle(now);
 		List<SlotUsage> all = this.tenants.values().stream().map((tenant) -> tenant.usage.at(now)).toList();
@@ -110,7 +110,7 @@ final class TenantSlots {
 			.max(Comparator.comparingDouble(SlotUsage::slots))
 			.map((usage) -> usage.callTime().recentNanos())
 			.orElse(0.0);
-		this.reserve = SlotReserve.of(all.stream().mapToDouble(this::needOf).sorted().toArray(),
+		this.reserve = SlotReserve.of(all.stream().mapToDouble(this::slotsNeeded).sorted().toArray(),
 				this.forgotten.at(now).slots(), this.slots.limit(), this.largestNanos >= SLOW_NANOS);
 	}
 
@@ -119,7 +119,7 @@ final class TenantSlots {
 	 * the largest tenant has slow calls that take over twice as long. Then its average
 	 * slots must be kept free between two bursts.
 	 */
-	private double needOf(SlotUsage usage) {
+	private double slotsNeeded(SlotUsage usage) {
 		boolean isKept = this.largestNanos >= SLOW_NANOS && 2 * usage.callTime().recentNanos() < this.largestNanos;
 		if (isKept) {
 			return usage.slots();

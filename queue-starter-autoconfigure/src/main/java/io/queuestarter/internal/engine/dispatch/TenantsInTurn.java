@@ -36,7 +36,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	private final Slots<T> slots;
 
-	private final TenantSlots used;
+	private final TenantSlots tenantSlots;
 
 	/** Limits of the tenants whose service is busy. */
 	private final Map<String, Integer> ownLimits = new HashMap<>();
@@ -45,7 +45,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	private final Map<TaskQueue<T>, Content<T>> contents = new LinkedHashMap<>();
 
 	/** The order of the waiting tenants in each category. Paused queues are left out. */
-	private final Map<Standing, TenantOrder<T>> orders = new LinkedHashMap<>();
+	private final Map<QueueCategory, TenantOrder<T>> orders = new LinkedHashMap<>();
 
 	/**
 	 * A sequence number for arrivals and starts. It breaks ties between tenants of
@@ -60,21 +60,21 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	 * Whether the last start brought a tenant to its limit, so that its waiting tasks no
 	 * longer count towards the record buffer.
 	 */
-	private boolean hasMadeRoom;
+	private boolean hasFreedBuffer;
 
 	TenantsInTurn(int lowMark, BacklogShare share, Slots<T> slots, Tenancy<T> tenancy) {
 		super(lowMark, share);
 		this.tenancy = tenancy;
 		this.slots = slots;
-		this.used = new TenantSlots(slots, tenancy.nanoTime());
+		this.tenantSlots = new TenantSlots(slots, tenancy.nanoTime());
 	}
 
-	TenantSlots used() {
-		return this.used;
+	TenantSlots tenantSlots() {
+		return this.tenantSlots;
 	}
 
 	List<TenantLoad> loads() {
-		return this.used
+		return this.tenantSlots
 			.loads((tenant) -> this.orders.values().stream().mapToInt((order) -> order.waiting(tenant)).sum());
 	}
 
@@ -91,7 +91,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	 * limit.
 	 */
 	private int slotsOf(String tenant) {
-		int inFlight = this.used.inFlight(tenant);
+		int inFlight = this.tenantSlots.inFlight(tenant);
 		Integer limit = this.ownLimits.get(tenant);
 		return (limit != null && inFlight >= limit) ? Integer.MAX_VALUE : inFlight;
 	}
@@ -112,7 +112,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	/** A tenant may take a free slot if it has fewer slots than this number. */
 	private int bound() {
-		return Math.min(this.tenancy.maxInFlight(), this.used.bound());
+		return Math.min(this.tenancy.maxInFlight(), this.tenantSlots.bound());
 	}
 
 	/**
@@ -122,7 +122,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	void occupied(T task, int change) {
 		String tenant = tenantOf(task);
 		boolean wasAtLimit = isAtLimit(tenant);
-		this.used.change(tenant, change, Math.max(0, change));
+		this.tenantSlots.change(tenant, change, Math.max(0, change));
 		reorder(tenant, wasAtLimit);
 	}
 
@@ -134,10 +134,11 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		for (TenantOrder<T> order : this.orders.values()) {
 			order.reorder(tenant, inFlight);
 			if (crossesLimit) {
-				order.tasksOf(tenant).forEach((own) -> countAtLimit(own.queue, change * own.tasks.size()));
+				order.tasksOf(tenant)
+					.forEach((tenantTasks) -> countAtLimit(tenantTasks.queue, change * tenantTasks.tasks.size()));
 			}
 		}
-		this.hasMadeRoom = buffered() + backlog() < before;
+		this.hasFreedBuffer = buffered() + backlog() < before;
 	}
 
 	private void countAtLimit(TaskQueue<T> queue, int change) {
@@ -146,8 +147,8 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	@Override
-	boolean isRoom(TaskQueue<T> queue) {
-		return this.hasMadeRoom || super.isRoom(queue);
+	boolean isAtLowMark(TaskQueue<T> queue) {
+		return this.hasFreedBuffer || super.isAtLowMark(queue);
 	}
 
 	@Override
@@ -158,63 +159,65 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	@Override
 	void add(TaskQueue<T> queue, T task) {
 		Content<T> content = this.contents.computeIfAbsent(queue, (same) -> new Content<>());
-		TenantTasks<T> own = content.byTenant.computeIfAbsent(tenantOf(task), (name) -> new TenantTasks<>(name, queue));
-		own.tasks.add(task);
+		TenantTasks<T> tenantTasks = content.byTenant.computeIfAbsent(tenantOf(task),
+				(name) -> new TenantTasks<>(name, queue));
+		tenantTasks.tasks.add(task);
 		content.size++;
-		order(own, 1, false);
+		updateOrder(tenantTasks, 1, false);
 	}
 
 	@Override
-	void drop(TaskQueue<T> queue, Predicate<? super T> over) {
-		for (TenantTasks<T> own : List.copyOf(tasksOf(queue))) {
-			int before = own.tasks.size();
-			if (own.tasks.removeIf(over)) {
-				removed(own, before - own.tasks.size());
+	void drop(TaskQueue<T> queue, Predicate<? super T> shouldDrop) {
+		for (TenantTasks<T> tenantTasks : List.copyOf(tasksOf(queue))) {
+			int before = tenantTasks.tasks.size();
+			if (tenantTasks.tasks.removeIf(shouldDrop)) {
+				removed(tenantTasks, before - tenantTasks.tasks.size());
 			}
 		}
 	}
 
-	private void removed(TenantTasks<T> own, int count) {
-		order(own, -count, own.tasks.isEmpty());
-		Content<T> content = contentOf(own.queue);
+	private void removed(TenantTasks<T> tenantTasks, int count) {
+		updateOrder(tenantTasks, -count, tenantTasks.tasks.isEmpty());
+		Content<T> content = contentOf(tenantTasks.queue);
 		content.size -= count;
-		if (own.tasks.isEmpty()) {
-			content.byTenant.remove(own.tenant);
+		if (tenantTasks.tasks.isEmpty()) {
+			content.byTenant.remove(tenantTasks.tenant);
 		}
 		if (content.size == 0) {
-			this.contents.remove(own.queue);
+			this.contents.remove(tenantTasks.queue);
 		}
 	}
 
 	@Override
 	void include(TaskQueue<T> queue, boolean isIncluded) {
-		tasksOf(queue).forEach((own) -> order(own, isIncluded ? own.tasks.size() : -own.tasks.size(), !isIncluded));
+		tasksOf(queue).forEach((tenantTasks) -> updateOrder(tenantTasks,
+				isIncluded ? tenantTasks.tasks.size() : -tenantTasks.tasks.size(), !isIncluded));
 	}
 
 	/**
 	 * Adds tasks to the order of their category and to the counts. A negative change
 	 * removes them.
 	 */
-	private void order(TenantTasks<T> own, int change, boolean removesAll) {
-		if (own.queue.paused) {
+	private void updateOrder(TenantTasks<T> tenantTasks, int change, boolean removesAll) {
+		if (tenantTasks.queue.paused) {
 			return;
 		}
-		Standing standing = Standing.of(own.queue);
-		TenantOrder<T> order = this.orders.computeIfAbsent(standing, (same) -> new TenantOrder<>());
+		QueueCategory category = QueueCategory.of(tenantTasks.queue);
+		TenantOrder<T> order = this.orders.computeIfAbsent(category, (same) -> new TenantOrder<>());
 		if (change > 0) {
-			order.add(own, change, slotsOf(own.tenant), this.turns++);
+			order.add(tenantTasks, change, slotsOf(tenantTasks.tenant), this.turns++);
 		}
 		else {
-			order.remove(own, -change, removesAll);
+			order.remove(tenantTasks, -change, removesAll);
 		}
 		if (order.isEmpty()) {
-			this.orders.remove(standing);
+			this.orders.remove(category);
 		}
-		if (isAtLimit(own.tenant)) {
-			contentOf(own.queue).atLimit += change;
+		if (isAtLimit(tenantTasks.tenant)) {
+			contentOf(tenantTasks.queue).atLimit += change;
 		}
 		else {
-			count(own.queue, change);
+			count(tenantTasks.queue, change);
 		}
 	}
 
@@ -240,9 +243,9 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	@Override
 	@Nullable T first(TaskQueue<T> queue) {
 		return tasksOf(queue).stream()
-			.filter((own) -> !isAtLimit(own.tenant))
+			.filter((tenantTasks) -> !isAtLimit(tenantTasks.tenant))
 			.findFirst()
-			.map((own) -> own.tasks.element())
+			.map((tenantTasks) -> tenantTasks.tasks.element())
 			.orElse(null);
 	}
 
@@ -257,15 +260,15 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	@Override
-	int startable(boolean ofCounted) {
-		if (super.startable(ofCounted) == 0) {
+	int startable(boolean ofRegular) {
+		if (super.startable(ofRegular) == 0) {
 			return 0;
 		}
 		int bound = bound();
 		int lowestRank = lowestRank(bound);
 		int sum = 0;
-		for (Map.Entry<Standing, TenantOrder<T>> order : this.orders.entrySet()) {
-			if (order.getKey().isCounted() == ofCounted && order.getKey().rank >= lowestRank) {
+		for (Map.Entry<QueueCategory, TenantOrder<T>> order : this.orders.entrySet()) {
+			if (order.getKey().isRegular() == ofRegular && order.getKey().rank >= lowestRank) {
 				sum += order.getValue().startable(bound);
 			}
 		}
@@ -278,9 +281,9 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	 */
 	private int lowestRank(int bound) {
 		int lowest = Integer.MIN_VALUE;
-		for (Map.Entry<Standing, TenantOrder<T>> order : this.orders.entrySet()) {
+		for (Map.Entry<QueueCategory, TenantOrder<T>> order : this.orders.entrySet()) {
 			int fewest = order.getValue().fewestSlots();
-			if (isRanked() && order.getKey().isCounted() && fewest >= bound && fewest < this.tenancy.maxInFlight()) {
+			if (isRanked() && order.getKey().isRegular() && fewest >= bound && fewest < this.tenancy.maxInFlight()) {
 				lowest = Math.max(lowest, order.getKey().rank);
 			}
 		}
@@ -289,17 +292,17 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 
 	@Override
 	@Nullable TaskQueue<T> next() {
-		return choose(this::hasShareLeft);
+		return choose(this::hasQuotaLeft);
 	}
 
 	@Override
-	@Nullable TaskQueue<T> next(boolean ofCounted) {
-		return choose((queue) -> queue.counted == ofCounted);
+	@Nullable TaskQueue<T> next(boolean ofRegular) {
+		return choose((queue) -> queue.regular == ofRegular);
 	}
 
 	@Override
-	boolean again(TaskQueue<T> queue) {
-		return hasShareLeft(queue) && choose(queue::equals) != null;
+	boolean repeatTurn(TaskQueue<T> queue) {
+		return hasQuotaLeft(queue) && choose(queue::equals) != null;
 	}
 
 	/**
@@ -307,7 +310,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	 * bottleneck, tenants take turns by starts, because a quick tenant would always have
 	 * the fewest slots and use up the rate.
 	 */
-	private @Nullable TaskQueue<T> choose(Predicate<TaskQueue<T>> may) {
+	private @Nullable TaskQueue<T> choose(Predicate<TaskQueue<T>> isEligible) {
 		boolean isByStart = this.slots.isRateScarcer();
 		int bound = bound();
 		int lowestRank = lowestRank(bound);
@@ -316,7 +319,7 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 			if (order.fewestSlots() < bound) {
 				TenantTasks<T> next = isByStart ? order.nextByStart(bound) : order.nextBySlots();
 				if (next.queue.rank >= lowestRank && (best == null || isBetter(next, best, isByStart))
-						&& may.test(next.queue)) {
+						&& isEligible.test(next.queue)) {
 					best = next;
 				}
 			}
@@ -329,24 +332,24 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		if (goesBefore(one.queue, other.queue) || goesBefore(other.queue, one.queue)) {
 			return goesBefore(one.queue, other.queue);
 		}
-		int more = isByStart ? 0 : this.used.inFlight(one.tenant) - this.used.inFlight(other.tenant);
+		int more = isByStart ? 0 : this.tenantSlots.inFlight(one.tenant) - this.tenantSlots.inFlight(other.tenant);
 		return (more != 0) ? more < 0 : orderOf(one).turnOf(one.tenant) < orderOf(other).turnOf(other.tenant);
 	}
 
-	private TenantOrder<T> orderOf(TenantTasks<T> own) {
-		return Objects.requireNonNull(this.orders.get(Standing.of(own.queue)));
+	private TenantOrder<T> orderOf(TenantTasks<T> tenantTasks) {
+		return Objects.requireNonNull(this.orders.get(QueueCategory.of(tenantTasks.queue)));
 	}
 
 	@Override
 	T take(TaskQueue<T> queue) {
-		TenantTasks<T> own = Objects.requireNonNull(this.chosen);
+		TenantTasks<T> tenantTasks = Objects.requireNonNull(this.chosen);
 		this.chosen = null;
-		orderOf(own).hadTurn(own, this.turns++);
+		orderOf(tenantTasks).moveToEnd(tenantTasks, this.turns++);
 		Map<String, TenantTasks<T>> ofQueue = contentOf(queue).byTenant;
-		ofQueue.remove(own.tenant);
-		ofQueue.put(own.tenant, own);
-		T task = own.tasks.remove();
-		removed(own, 1);
+		ofQueue.remove(tenantTasks.tenant);
+		ofQueue.put(tenantTasks.tenant, tenantTasks);
+		T task = tenantTasks.tasks.remove();
+		removed(tenantTasks, 1);
 		return task;
 	}
 
@@ -358,13 +361,14 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	 * @param rank priority of the queues
 	 * @param yields whether they let new records go first
 	 */
-	private record Standing(@Nullable Object kind, int rank, boolean yields) {
+	private record QueueCategory(@Nullable Object kind, int rank, boolean yields) {
 
-		static Standing of(TaskQueue<?> queue) {
-			return new Standing(queue.counted ? null : queue.batched ? queue : queue.share, queue.rank, queue.yields);
+		static QueueCategory of(TaskQueue<?> queue) {
+			return new QueueCategory(queue.regular ? null : queue.batched ? queue : queue.quota, queue.rank,
+					queue.yields);
 		}
 
-		boolean isCounted() {
+		boolean isRegular() {
 			return this.kind == null;
 		}
 

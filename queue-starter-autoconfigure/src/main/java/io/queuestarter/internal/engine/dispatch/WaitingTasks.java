@@ -22,7 +22,7 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 
 	private final int lowMark;
 
-	private final BacklogShare share;
+	private final BacklogShare backlogShare;
 
 	/** Whether queues of a higher rank go first. */
 	private boolean ranked;
@@ -31,7 +31,7 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	private int waiting;
 
 	/** Waiting tasks in regular queues. Written under the lock, read without it. */
-	private volatile int counted;
+	private volatile int regular;
 
 	/**
 	 * Waiting tasks that count towards the common record buffer. Written under the lock,
@@ -48,8 +48,8 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	/** Number of waiting tasks in queues that yield. */
 	private int yielding;
 
-	WaitingTasks(int lowMark, BacklogShare share) {
-		this.share = share;
+	WaitingTasks(int lowMark, BacklogShare backlogShare) {
+		this.backlogShare = backlogShare;
 		this.lowMark = lowMark;
 	}
 
@@ -58,7 +58,7 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	abstract void add(TaskQueue<T> queue, T task);
 
 	/** Drops matching tasks of a queue. */
-	abstract void drop(TaskQueue<T> queue, Predicate<? super T> over);
+	abstract void drop(TaskQueue<T> queue, Predicate<? super T> shouldDrop);
 
 	/**
 	 * Adds the tasks of a queue to the rotation and the counts, or removes them. The
@@ -89,12 +89,12 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	 * Next queue in turn among only the regular or only the secondary queues, or null.
 	 * Quotas are not checked.
 	 */
-	abstract @Nullable TaskQueue<T> next(boolean ofCounted);
+	abstract @Nullable TaskQueue<T> next(boolean ofRegular);
 
 	/**
 	 * Gives the queue whose task was just taken another turn, if its quota allows that.
 	 */
-	abstract boolean again(TaskQueue<T> queue);
+	abstract boolean repeatTurn(TaskQueue<T> queue);
 
 	/** Takes a task of the queue whose turn it is. */
 	abstract T take(TaskQueue<T> queue);
@@ -102,20 +102,20 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	/**
 	 * Next queue in turn for a new batch. Regular queues are skipped if all their tasks
 	 * fit into batches that are still waiting to be filled.
-	 * @param left number of tasks that those batches can still take
+	 * @param lingeringCapacity number of tasks that those batches can still take
 	 */
-	final @Nullable TaskQueue<T> nextBeside(int left) {
-		return (startable(true) > left) ? next() : next(false);
+	final @Nullable TaskQueue<T> nextForNewBatch(int lingeringCapacity) {
+		return (startable(true) > lingeringCapacity) ? next() : next(false);
 	}
 
 	/** Number of regular or of secondary tasks that may take a free slot. */
-	int startable(boolean ofCounted) {
-		return ofCounted ? this.counted : this.waiting - this.counted;
+	int startable(boolean ofRegular) {
+		return ofRegular ? this.regular : this.waiting - this.regular;
 	}
 
 	/** Number of waiting tasks in regular queues. Needs no lock. */
-	final int counted() {
-		return this.counted;
+	final int regular() {
+		return this.regular;
 	}
 
 	/** Number of waiting tasks that count towards the common buffer. Needs no lock. */
@@ -136,7 +136,7 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		if (!wasPaused) {
 			include(queue, false);
 		}
-		this.share.set(queue, yields);
+		this.backlogShare.setYielding(queue, yields);
 		if (!wasPaused) {
 			include(queue, true);
 		}
@@ -168,12 +168,12 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 	}
 
 	/** Whether the last task taken brought the queue or the total to its low mark. */
-	boolean isRoom(TaskQueue<T> queue) {
+	boolean isAtLowMark(TaskQueue<T> queue) {
 		return sizeBelowLimit(queue) == queue.lowMark
 				|| ((queue.buffer == TaskQueue.Buffer.BACKLOG) ? this.backlog : this.buffered) == this.lowMark;
 	}
 
-	final void rank(boolean isRanked) {
+	final void useRanks(boolean isRanked) {
 		this.ranked = isRanked;
 	}
 
@@ -181,12 +181,12 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		return this.ranked;
 	}
 
-	final boolean hasShareLeft(TaskQueue<T> queue) {
-		return !queue.share.isUsedUp() || startable(true) == 0;
+	final boolean hasQuotaLeft(TaskQueue<T> queue) {
+		return !queue.quota.isUsedUp() || startable(true) == 0;
 	}
 
 	/** Whether some of the waiting queues go before others. */
-	final boolean isUneven() {
+	final boolean hasPrecedences() {
 		return this.ranked || (this.yielding > 0 && this.yielding < this.waiting);
 	}
 
@@ -198,7 +198,7 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		if (this.ranked && queue.rank != other.rank) {
 			return queue.rank > other.rank;
 		}
-		return queue.yields != other.yields && queue.yields == this.share.isDue();
+		return queue.yields != other.yields && queue.yields == this.backlogShare.isDue();
 	}
 
 	/**
@@ -210,8 +210,8 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 			return;
 		}
 		this.waiting += change;
-		if (queue.counted) {
-			this.counted += change;
+		if (queue.regular) {
+			this.regular += change;
 		}
 		if (queue.buffer == TaskQueue.Buffer.COMMON) {
 			this.buffered += change;

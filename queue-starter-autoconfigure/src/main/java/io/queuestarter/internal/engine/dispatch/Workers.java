@@ -16,7 +16,7 @@ final class Workers {
 	 * takes a task starts the next one. A few workers can therefore process many short
 	 * tasks.
 	 */
-	private static final int MOST_ON_THE_WAY = 8;
+	private static final int MAX_RESERVED = 8;
 
 	private final ReentrantLock lock;
 
@@ -39,7 +39,7 @@ final class Workers {
 	 * @return number of workers to start
 	 */
 	int reserve(int wanted) {
-		int count = Math.min(MOST_ON_THE_WAY, wanted) - this.reserved;
+		int count = Math.min(MAX_RESERVED, wanted) - this.reserved;
 		if (count <= 0) {
 			return 0;
 		}
@@ -48,7 +48,7 @@ final class Workers {
 	}
 
 	/** Removes the reservations of workers that now run, or could not be started. */
-	void arrived(int reservations) {
+	void removeReservations(int reservations) {
 		this.reserved -= reservations;
 	}
 
@@ -65,7 +65,7 @@ final class Workers {
 			if (started < count) {
 				this.lock.lock();
 				try {
-					arrived(count - started);
+					removeReservations(count - started);
 				}
 				finally {
 					this.lock.unlock();

@@ -36,7 +36,7 @@ public interface Gate {
 
 	/** Returns a record of a batch to its queue without an attempt. */
 	default void giveBack(Delivery delivery) {
-		Objects.requireNonNull(delivery.queue()).giveBack(delivery);
+		Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 	}
 
 }

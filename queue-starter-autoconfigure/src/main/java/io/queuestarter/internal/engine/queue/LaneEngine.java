@@ -299,7 +299,7 @@ public final class LaneEngine {
 		this.workerContext = context;
 		this.concurrency = consumers;
 		if (this.settings.concurrency() > 0) {
-			this.dispatcher.batchesAtOnce(consumers);
+			this.dispatcher.maxConcurrentBatches(consumers);
 		}
 	}
 

@@ -226,7 +226,7 @@ public abstract class QueueFigures {
 	 * @return the number; 0 if the queue is unordered
 	 */
 	public int waitingForTurn() {
-		return lanes().sum((engine) -> engine.dispatcher().waitingForTurn());
+		return lanes().sum((engine) -> engine.dispatcher().waitingForKey());
 	}
 
 	/**

@@ -58,7 +58,7 @@ final class StarvationGuard {
 	}
 
 	private void rank(boolean isRanked) {
-		this.engines.forEach((engine) -> engine.dispatcher().rank(isRanked));
+		this.engines.forEach((engine) -> engine.dispatcher().useRanks(isRanked));
 	}
 
 	/** Whether records of all topics take turns, because some have waited too long. */

@@ -202,7 +202,7 @@ public final class RecordInterventions {
 		return take(delivery, false, ANY, new QueueException(why, null), () -> {
 			boolean isQueued = delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED);
 			if (isQueued) {
-				queue.giveBack(delivery);
+				queue.resubmit(delivery);
 			}
 			return isQueued;
 		});

@@ -191,7 +191,7 @@ final class ServiceHealth {
 	private int noteUnanswered(Attempt attempt, long nowNanos) {
 		boolean isNew = attempt.attempt() == 1 && !this.limit.isOvertaken(attempt.startedNanos(), nowNanos);
 		int unanswered = attempt.circuit().withoutSuccess().addUnanswered(isNew ? 1 : 0);
-		return (this.dispatcher.waitingForTurn() > 0) ? unanswered : 0;
+		return (this.dispatcher.waitingForKey() > 0) ? unanswered : 0;
 	}
 
 	/**
@@ -210,7 +210,7 @@ final class ServiceHealth {
 		// its move counts again only if it failed in an outage, because bad records are
 		// moved together and would look like an outage.
 		if (failures.isEmpty() ? failures.isCounted() && !failures.hasOutage() : failures.hasTimedOut()) {
-			boolean blocks = this.dispatcher.waitingForTurn() > 0;
+			boolean blocks = this.dispatcher.waitingForKey() > 0;
 			outage.ofAll().timedOutAgain(blocks, took, working);
 			if (tenant != null) {
 				outage.of(tenant).timedOutAgain(false, took, working);

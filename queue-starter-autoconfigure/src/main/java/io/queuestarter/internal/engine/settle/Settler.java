@@ -181,7 +181,7 @@ public final class Settler implements AttemptResultListener {
 			Delivery delivery = attempt.delivery();
 			delivery.failedAttempts().excludeLastAttempt();
 			if (delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED)) {
-				Objects.requireNonNull(delivery.queue()).giveBack(delivery);
+				Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 			}
 		});
 	}

@@ -233,7 +233,7 @@ public final class CallerLimits {
 		else if (delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 			this.admitted
 				.computeIfAbsent(Objects.requireNonNull(delivery.queue()).rank(), this.dispatcher::openUnbuffered)
-				.giveBack(delivery);
+				.resubmit(delivery);
 		}
 	}
 

@@ -288,7 +288,7 @@ public final class ParkedRecords {
 			// In the task queue of its partition, a retry would join a batch. So if an
 			// operator has paused its source partition, StartCheck parks it instead.
 			boolean isOwn = isFirst || (isPaused && !isPaused(delivery.source()));
-			((own != null && isOwn) ? own : this.due).giveBack(delivery);
+			((own != null && isOwn) ? own : this.due).resubmit(delivery);
 		}
 		return !isPaused && !isPaused(delivery.source());
 	}

@@ -93,7 +93,7 @@ final class RefetchQueue {
 
 	static void wake(Delivery delivery) {
 		if (delivery.waitedFor(WaitReason.FETCH) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
-			Objects.requireNonNull(delivery.queue()).giveBack(delivery);
+			Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 		}
 	}
 

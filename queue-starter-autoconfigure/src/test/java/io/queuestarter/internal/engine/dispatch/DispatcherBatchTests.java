@@ -94,7 +94,7 @@ class DispatcherBatchTests {
 	@Test
 	void tasksOfQueuesAsideRunAloneAndKeepNobodyElseFromWorking() {
 		Dispatcher<String> dispatcher = dispatcher(100, 0, 4, null);
-		TaskQueue<String> aside = dispatcher.openAside(50);
+		TaskQueue<String> aside = dispatcher.openSecondary(50);
 
 		aside.submit(tasks("again", 3));
 		assertThat(this.workers).hasSize(3);
@@ -201,7 +201,7 @@ class DispatcherBatchTests {
 			awaitInFlight(dispatcher, 1);
 
 			onAside.set(() -> queue.submit("b"));
-			dispatcher.openAside(1).submit("again");
+			dispatcher.openSecondary(1).submit("again");
 			awaitInFlight(dispatcher, 2);
 			queue.submit("c");
 
@@ -248,7 +248,7 @@ class DispatcherBatchTests {
 			}), null);
 			CountDownLatch submitted = new CountDownLatch(4);
 			for (int submitter = 0; submitter < 4; submitter++) {
-				TaskQueue<String> queue = (submitter == 3) ? dispatcher.openAside(2) : dispatcher.open(2);
+				TaskQueue<String> queue = (submitter == 3) ? dispatcher.openSecondary(2) : dispatcher.open(2);
 				String prefix = submitter + "-";
 				threads.execute(() -> {
 					for (int number = 0; number < 5_000; number++) {
@@ -276,8 +276,8 @@ class DispatcherBatchTests {
 		work();
 
 		assertThat(this.ran).containsExactly(List.of("a0", "a1", "a2", "b0"), List.of("c0", "b1"));
-		assertThat(dispatcher.waitingForTurn()).isZero();
-		assertThat(dispatcher.keysInTurn()).isZero();
+		assertThat(dispatcher.waitingForKey()).isZero();
+		assertThat(dispatcher.activeKeys()).isZero();
 	}
 
 	/** Others look for tasks between the answer of a run and the end of its slots. */
@@ -293,7 +293,7 @@ class DispatcherBatchTests {
 			for (KeyedTask task : tasks) {
 				task.over = runs.size() > 2;
 				if (!task.over) {
-					Objects.requireNonNull(queue.get()).giveBack(task);
+					Objects.requireNonNull(queue.get()).resubmit(task);
 				}
 			}
 			work();
@@ -307,7 +307,7 @@ class DispatcherBatchTests {
 		work();
 
 		assertThat(runs).containsExactly("[k-0, k-1]", "[k-0]", "[k-0]", "[k-1, k-2]", "[k-3]");
-		assertThat(dispatcher.waitingForTurn()).isZero();
+		assertThat(dispatcher.waitingForKey()).isZero();
 	}
 
 	@Test
@@ -341,7 +341,7 @@ class DispatcherBatchTests {
 			}
 
 			@Override
-			public boolean isOver(String task) {
+			public boolean isFinished(String task) {
 				return true;
 			}
 
@@ -396,7 +396,7 @@ class DispatcherBatchTests {
 			this.dispatcher = new Dispatcher<>(1 + random.nextInt(8), 0, this.workers::add, (task, slot) -> true,
 					() -> {
 					}, KeyedTask.ORDER, new Batching<>(1 + random.nextInt(5), 0, this::run), null);
-			this.again = this.dispatcher.openAside(2);
+			this.again = this.dispatcher.openSecondary(2);
 			for (int partition = 0; partition < 2; partition++) {
 				this.queues.add(this.dispatcher.open(0));
 				this.tasks.add(new ArrayList<>());
@@ -445,7 +445,7 @@ class DispatcherBatchTests {
 			}
 			switch (this.random.nextInt(4)) {
 				case 0 -> this.failed.add(task);
-				case 1 -> this.queues.get(this.tasks.get(0).contains(task) ? 0 : 1).giveBack(task);
+				case 1 -> this.queues.get(this.tasks.get(0).contains(task) ? 0 : 1).resubmit(task);
 				default -> end(task);
 			}
 		}
@@ -542,8 +542,8 @@ class DispatcherBatchTests {
 				release();
 			}
 			assertThat(this.tasks).allMatch(List::isEmpty);
-			assertThat(this.dispatcher.waitingForTurn()).isZero();
-			assertThat(this.dispatcher.keysInTurn()).isZero();
+			assertThat(this.dispatcher.waitingForKey()).isZero();
+			assertThat(this.dispatcher.activeKeys()).isZero();
 			assertThat(this.dispatcher.inFlight()).isZero();
 		}
 

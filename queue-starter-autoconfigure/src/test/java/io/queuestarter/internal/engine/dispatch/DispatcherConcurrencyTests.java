@@ -145,7 +145,7 @@ class DispatcherConcurrencyTests {
 			for (int i = 0; i < 3; i++) {
 				this.queues.add(this.dispatcher.open(1));
 			}
-			this.queues.add(this.dispatcher.openAside(Integer.MAX_VALUE));
+			this.queues.add(this.dispatcher.openSecondary(Integer.MAX_VALUE));
 		}
 
 		void run() throws Exception {

@@ -45,7 +45,7 @@ class DispatcherLincheckTests {
 
 		private final TaskQueue<Integer> first = withOneSlotOccupied();
 
-		private final TaskQueue<Integer> second = this.dispatcher.openAside(Integer.MAX_VALUE);
+		private final TaskQueue<Integer> second = this.dispatcher.openSecondary(Integer.MAX_VALUE);
 
 		private TaskQueue<Integer> withOneSlotOccupied() {
 			TaskQueue<Integer> queue = this.dispatcher.open(0);

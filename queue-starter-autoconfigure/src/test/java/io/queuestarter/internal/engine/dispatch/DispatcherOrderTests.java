@@ -42,7 +42,7 @@ class DispatcherOrderTests {
 		KeyedTask second = submit("a", 1);
 		work();
 		assertThat(this.started).containsExactly(first);
-		assertThat(this.dispatcher.waitingForTurn()).isOne();
+		assertThat(this.dispatcher.waitingForKey()).isOne();
 		assertThat(this.dispatcher.waiting()).isZero();
 
 		first.over = true;
@@ -52,7 +52,7 @@ class DispatcherOrderTests {
 		work();
 
 		assertThat(this.started).containsExactly(first, second);
-		assertThat(this.dispatcher.waitingForTurn()).isZero();
+		assertThat(this.dispatcher.waitingForKey()).isZero();
 	}
 
 	@Test
@@ -386,8 +386,8 @@ class DispatcherOrderTests {
 				release(true);
 			}
 			assertThat(this.tasks).allMatch(List::isEmpty);
-			assertThat(this.dispatcher.waitingForTurn()).isZero();
-			assertThat(this.dispatcher.keysInTurn()).isZero();
+			assertThat(this.dispatcher.waitingForKey()).isZero();
+			assertThat(this.dispatcher.activeKeys()).isZero();
 		}
 
 	}

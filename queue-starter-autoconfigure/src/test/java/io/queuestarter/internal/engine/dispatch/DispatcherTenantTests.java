@@ -93,7 +93,7 @@ class DispatcherTenantTests {
 	@Test
 	void lowerRankGetsNoReservedSlot() {
 		TaskQueue<String> high = open(16, 99);
-		this.dispatcher.rank(true);
+		this.dispatcher.useRanks(true);
 		submit(high, "quick", 1);
 		end("quick");
 		submit(high, "slow", 20);
@@ -167,14 +167,15 @@ class DispatcherTenantTests {
 			SplittableRandom random = new SplittableRandom(seed);
 			int limit = 1 + random.nextInt(12);
 			List<TaskQueue<String>> queues = List.of(open(1 + random.nextInt(20), limit), this.dispatcher.open(0, -1),
-					this.dispatcher.openUnbuffered(0), this.dispatcher.openForRetries(), this.dispatcher.openAside(0));
+					this.dispatcher.openUnbuffered(0), this.dispatcher.openForRetries(),
+					this.dispatcher.openSecondary(0));
 			Map<String, TaskQueue<String>> waiting = new HashMap<>();
 			for (int step = 0; step < 200; step++) {
 				change(queues.get(random.nextInt(queues.size())), waiting, random);
 				forgetStarted(waiting);
 				long counted = waiting.entrySet()
 					.stream()
-					.filter((task) -> task.getValue().counted && !task.getValue().isPaused()
+					.filter((task) -> task.getValue().regular && !task.getValue().isPaused()
 							&& inFlight(tenantOf(task.getKey())) < limit)
 					.count();
 				assertThat(this.dispatcher.waiting()).as("seed %d", seed).isEqualTo(counted);
@@ -199,7 +200,7 @@ class DispatcherTenantTests {
 		switch (random.nextInt(12)) {
 			case 0 -> queue.pause(random.nextBoolean());
 			case 1 -> queue.yieldToOthers(random.nextBoolean());
-			case 2 -> this.dispatcher.rank(random.nextBoolean());
+			case 2 -> this.dispatcher.useRanks(random.nextBoolean());
 			case 3 -> queue.drop((task) -> task.hashCode() % 3 == 0 && waiting.remove(task) != null);
 			case 4 -> pass(random.nextInt(20));
 			case 5, 6 -> submit(queue, tenant, 1 + random.nextInt(6)).forEach((task) -> waiting.put(task, queue));

@@ -40,7 +40,7 @@ class DispatcherTests {
 		}, () -> {
 		});
 		TaskQueue<String> fresh = dispatcher.open(0);
-		TaskQueue<String> aside = dispatcher.openAside(1);
+		TaskQueue<String> aside = dispatcher.openSecondary(1);
 		aside.submit(List.of("r1", "r2", "r3", "r4"));
 		fresh.submit(List.of("f1", "f2", "f3", "f4"));
 
@@ -124,7 +124,7 @@ class DispatcherTests {
 		Dispatcher<String> dispatcher = dispatcher(1, 0);
 		TaskQueue<String> first = dispatcher.open(0);
 		TaskQueue<String> second = dispatcher.open(0);
-		TaskQueue<String> aside = dispatcher.openAside(Integer.MAX_VALUE);
+		TaskQueue<String> aside = dispatcher.openSecondary(Integer.MAX_VALUE);
 
 		first.submit(List.of("a1", "a2", "a3"));
 		second.submit(List.of("b1", "b2"));
@@ -308,7 +308,7 @@ class DispatcherTests {
 	@Test
 	void tasksAsideAreNotCountedAsWaiting() {
 		Dispatcher<String> dispatcher = dispatcher(1, 0);
-		TaskQueue<String> aside = dispatcher.openAside(Integer.MAX_VALUE);
+		TaskQueue<String> aside = dispatcher.openSecondary(Integer.MAX_VALUE);
 		aside.submit(List.of("detached", "a", "b"));
 		assertThat(dispatcher.waiting()).isZero();
 		assertThat(aside.waiting()).isEqualTo(3);

@@ -72,7 +72,7 @@ class KeyOrderingLincheckTests {
 
 		private final Dispatcher<Task> dispatcher = dispatcher();
 
-		private final TaskQueue<Task> retries = this.dispatcher.openAside(1);
+		private final TaskQueue<Task> retries = this.dispatcher.openSecondary(1);
 
 		private volatile TaskQueue<Task> queue = withThreeTasks();
 
@@ -211,9 +211,9 @@ class KeyOrderingLincheckTests {
 					throw new IllegalStateException(task + " was forgotten");
 				}
 			}
-			if (this.dispatcher.waitingForTurn() != 0 || this.dispatcher.keysInTurn() != 0) {
-				throw new IllegalStateException(this.dispatcher.waitingForTurn() + " wait for their turn, "
-						+ this.dispatcher.keysInTurn() + " have it");
+			if (this.dispatcher.waitingForKey() != 0 || this.dispatcher.activeKeys() != 0) {
+				throw new IllegalStateException(this.dispatcher.waitingForKey() + " wait for their turn, "
+						+ this.dispatcher.activeKeys() + " have it");
 			}
 		}
 
@@ -252,7 +252,7 @@ class KeyOrderingLincheckTests {
 			}
 
 			@Override
-			public boolean isOver(Task task) {
+			public boolean isFinished(Task task) {
 				return task.over;
 			}
 

@@ -16,7 +16,7 @@ final class KeyedTask {
 		}
 
 		@Override
-		public boolean isOver(KeyedTask task) {
+		public boolean isFinished(KeyedTask task) {
 			return task.over;
 		}
 

@@ -43,14 +43,14 @@ class ResizeTests {
 		});
 		Dispatcher<Integer> dispatcher = new Dispatcher<>(4, 0, threads, this::run, () -> {
 		}, null, isBatched ? batching : null, null);
-		ConcurrencyLimit pace = new ConcurrencyLimit(dispatcher, isAdaptive, 0);
+		ConcurrencyLimit concurrencyLimit = new ConcurrencyLimit(dispatcher, isAdaptive, 0);
 		TaskQueue<Integer> queue = dispatcher.open(0);
 		Random random = new Random(1);
 		try {
 			for (int step = 0; step < TASKS / 100; step++) {
 				queue.submit(IntStream.range(100 * step, 100 * step + 100).boxed().toList());
 				int most = 1 + random.nextInt(1 + step / 4);
-				pace.resize(most);
+				concurrencyLimit.resize(most);
 				assertThat(dispatcher.limit()).isBetween(isAdaptive ? 1 : most, most);
 			}
 

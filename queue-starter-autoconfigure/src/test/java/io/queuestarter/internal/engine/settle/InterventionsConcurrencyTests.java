@@ -115,7 +115,7 @@ class InterventionsConcurrencyTests {
 		assertThat(range.ledger().advance()).isEqualTo(RECORDS);
 		range.queues().pause(false);
 		QueueApp.eventually().until(() -> dispatcher.inFlight() == 0 && dispatcher.waiting() == 0);
-		assertThat(dispatcher.waitingForTurn()).isZero();
+		assertThat(dispatcher.waitingForKey()).isZero();
 		pool.shutdown();
 	}
 

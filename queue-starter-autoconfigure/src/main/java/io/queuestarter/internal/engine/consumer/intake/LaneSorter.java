@@ -81,7 +81,7 @@ public final class LaneSorter {
 		Function<Dispatcher<Delivery>, TaskQueue<Delivery>> own = (lane) -> isGap
 				? lane.openForBacklog(lowMark, role.rank()) : lane.open(lowMark, role.rank());
 		return new PartitionTasks(open(true, isMoved ? (lane) -> lane.openUnbuffered(role.rank()) : own),
-				open(this.hasZones, (lane) -> lane.openAside(0)), open(isMoved, Dispatcher::openForRetries));
+				open(this.hasZones, (lane) -> lane.openSecondary(0)), open(isMoved, Dispatcher::openForRetries));
 	}
 
 	private List<TaskQueue<Delivery>> open(boolean isNeeded,

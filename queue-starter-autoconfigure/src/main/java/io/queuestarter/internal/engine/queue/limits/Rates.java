@@ -52,10 +52,10 @@ public final class Rates {
 		Limit before = (limit != null) ? changed.put(dispatcher, limit) : changed.remove(dispatcher);
 		this.limits = changed;
 		if (before != null && !before.equals(limit)) {
-			before.throttle().release(dispatcher, (limit != null) ? limit.throttle() : null);
+			before.throttle().detach(dispatcher, (limit != null) ? limit.throttle() : null);
 		}
 		else if (before == null && limit != null) {
-			limit.throttle().limit(dispatcher);
+			limit.throttle().attach(dispatcher);
 		}
 		return (limit != null) ? () -> refill(limit) : null;
 	}
@@ -114,7 +114,7 @@ public final class Rates {
 		Map<String, RateShare.Use> uses = new HashMap<>();
 		shared().forEach((limit) -> uses.put(limit.lane(),
 				limit.loans()
-					.exchange(self, this.share.getAsDouble(), limit.throttle().need(), peers.apply(limit.lane()),
+					.exchange(self, this.share.getAsDouble(), limit.throttle().takeDemand(), peers.apply(limit.lane()),
 							this.time.nanoTime())));
 		return uses;
 	}

@@ -5,22 +5,22 @@ package io.queuestarter.internal.engine.dispatch;
  * attempts wait. For example, all retries share a quota of an eighth of the slots, so
  * that they cannot crowd out new records. The {@link Dispatcher}'s lock guards all state.
  */
-final class Share {
+final class SlotQuota {
 
-	private int most;
+	private int maxSlots;
 
 	private int running;
 
-	Share(int most) {
-		this.most = most;
+	SlotQuota(int maxSlots) {
+		this.maxSlots = maxSlots;
 	}
 
-	void limit(int newMost) {
-		this.most = newMost;
+	void limit(int newMaxSlots) {
+		this.maxSlots = newMaxSlots;
 	}
 
 	boolean isUsedUp() {
-		return this.running >= this.most;
+		return this.running >= this.maxSlots;
 	}
 
 	void occupied() {
