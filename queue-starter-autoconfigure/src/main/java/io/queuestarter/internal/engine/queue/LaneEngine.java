@@ -151,7 +151,7 @@ public final class LaneEngine {
 				runtime.time().nanoTime());
 		this.room = new ParkedRecords(runtime.timer(), this.dispatcher, time);
 		this.circuits = runtime.circuits(settings);
-		this.circuits.onChange(() -> this.pace.restart(runtime.time().nanoTime()));
+		this.circuits.onChange(() -> this.pace.beginSlowStart(runtime.time().nanoTime()));
 		QueueSettings.Retry retry = settings.retry();
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, settings.properties().dispatch().grace(),
 				settings.properties().dispatch().maxLeaked(), runtime.time());
@@ -345,7 +345,7 @@ public final class LaneEngine {
 				this.cpuLimiter.look();
 			}
 			this.settler.look();
-			this.pace.look(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
+			this.pace.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
 			this.dispatcher.catchUp();
 		}
 		catch (Throwable ex) {
@@ -370,7 +370,7 @@ public final class LaneEngine {
 		}
 		this.circuits.pausedByOperator(isPaused);
 		if (!isPaused) {
-			this.pace.restart(this.runtime.time().nanoTime());
+			this.pace.beginSlowStart(this.runtime.time().nanoTime());
 		}
 		this.dispatcher.pause(isPaused);
 	}

@@ -148,7 +148,7 @@ public final class CallerLimits {
 		// trials, and parks only records that get a slot.
 		boolean mayWait = !refused.circuit().isPaused();
 		change(caller, (limit) -> {
-			int used = Math.min(limit.tasks.tasks(), Math.max(RefusalLimit.LEAST_USED, inFlight));
+			int used = Math.min(limit.tasks.tasks(), Math.max(RefusalLimit.MIN_ASSUMED_IN_FLIGHT, inFlight));
 			limit.tasks.refused(isByResource, used, inFlight, nowNanos);
 			limit.tasks.forgetSuccesses();
 			// The caller must also keep a slot in a crash search, because all tenants

@@ -169,7 +169,7 @@ final class FailingService {
 		this.isGood = isGood;
 		this.outcomes = outcomes;
 		this.sideTopics.ready(TOPIC, PARTITIONS);
-		this.circuits.onChange(() -> this.concurrencyLimit.restart(this.clock.nanoTime()));
+		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(this.clock.nanoTime()));
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		this.settler = new Settler(TOPIC,
@@ -238,7 +238,7 @@ final class FailingService {
 		}
 		if (this.steps++ % STEPS_PER_LOOK == 0) {
 			this.settler.look();
-			this.concurrencyLimit.look(0, now);
+			this.concurrencyLimit.update(0, now);
 			this.unblocker.unblockIfDue(this.intake.ranges(), now);
 			this.dispatcher.catchUp();
 		}

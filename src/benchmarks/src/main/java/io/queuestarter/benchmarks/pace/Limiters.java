@@ -98,7 +98,7 @@ enum Limiters implements Function<Dispatcher<?>, Limiter> {
 
 		@Override
 		public void look(long clockMillis, long nowNanos) {
-			this.concurrencyLimit.look(clockMillis, nowNanos);
+			this.concurrencyLimit.update(clockMillis, nowNanos);
 		}
 
 	}

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class AdaptiveLimit {
 
 	/** Number of windows in which no higher limit is tried after timeouts. */
-	private static final int REST = 10;
+	private static final int COOLDOWN_WINDOWS = 10;
 
 	/** The high limit divided by the low limit. */
 	private static final double STEP = 1.25;
@@ -33,27 +33,27 @@ final class AdaptiveLimit {
 	 * Sets the gain in throughput that a higher limit must bring. The required gain grows
 	 * with the limit, which also makes the limits of several instances converge.
 	 */
-	private static final double PRICE = 0.05;
+	private static final double LIMIT_PENALTY = 0.05;
 
 	/**
 	 * With fewer tasks in a window, the measurement is noisy, so the limit moves less.
 	 */
 	private static final double ENOUGH_TASKS = 100;
 
-	private static final long SHORTEST_MILLIS = 1000;
+	private static final long MIN_WINDOW_MILLIS = 1000;
 
 	/** Tasks below this mean duration count as quick. */
 	private static final long QUICK_MILLIS = 200;
 
 	/** The shortest window, tripled six times. */
-	private static final long LONGEST_MILLIS = 729_000;
+	private static final long MAX_WINDOW_MILLIS = 729_000;
 
 	private static final double NANOS_PER_MILLI = 1_000_000;
 
-	private int most;
+	private int maxLimit;
 
 	/** The low limit, unrounded. */
-	private double level;
+	private double exactLimit;
 
 	private int limit;
 
@@ -61,13 +61,13 @@ final class AdaptiveLimit {
 	private @Nullable LimitDoubling doubling;
 
 	/** Whether tasks are quick enough to measure the throughput by counting them. */
-	private boolean isCounted;
+	private boolean hasQuickTasks;
 
-	private long brakedNanos;
+	private long steppedDownNanos;
 
-	private int restingWindows;
+	private int cooldownWindows;
 
-	private long windowMillis = SHORTEST_MILLIS;
+	private long windowMillis = MIN_WINDOW_MILLIS;
 
 	/** Number of the current window since 1970. */
 	private long window;
@@ -78,7 +78,7 @@ final class AdaptiveLimit {
 	private final Durations ended = new Durations();
 
 	/** Tasks that both started and succeeded in this window. */
-	private final Durations inside = new Durations();
+	private final Durations startedAndEnded = new Durations();
 
 	/** Whether tasks were waiting all the time since the window started. */
 	private boolean hadBacklog;
@@ -88,11 +88,11 @@ final class AdaptiveLimit {
 
 	private int lowLimit;
 
-	AdaptiveLimit(int most) {
-		this.most = most;
-		this.doubling = new LimitDoubling(most);
-		this.level = this.doubling.level();
-		this.limit = (int) this.level;
+	AdaptiveLimit(int maxLimit) {
+		this.maxLimit = maxLimit;
+		this.doubling = new LimitDoubling(maxLimit);
+		this.exactLimit = this.doubling.exactLimit();
+		this.limit = (int) this.exactLimit;
 	}
 
 	int limit() {
@@ -100,13 +100,13 @@ final class AdaptiveLimit {
 	}
 
 	/** Changes the highest limit. */
-	void resize(int newMost) {
-		this.most = newMost;
+	void resize(int newMaxLimit) {
+		this.maxLimit = newMaxLimit;
 		if (this.doubling != null) {
-			follow(new LimitDoubling(newMost));
+			applyDoubling(new LimitDoubling(newMaxLimit));
 		}
 		else {
-			lower(Math.min(this.limit, newMost));
+			lower(Math.min(this.limit, newMaxLimit));
 		}
 	}
 
@@ -114,20 +114,20 @@ final class AdaptiveLimit {
 	void share(double share) {
 		if (this.doubling != null) {
 			this.doubling.share(share);
-			follow(this.doubling);
+			applyDoubling(this.doubling);
 		}
 	}
 
-	private void follow(LimitDoubling start) {
-		this.level = start.level();
-		this.limit = (int) this.level;
+	private void applyDoubling(LimitDoubling phase) {
+		this.exactLimit = phase.exactLimit();
+		this.limit = (int) this.exactLimit;
 		this.hadBacklog = false;
-		this.doubling = start.isOver() ? null : start;
+		this.doubling = phase.isOver() ? null : phase;
 	}
 
 	/** Continues from a lower limit. */
 	void lower(int newLimit) {
-		this.level = newLimit;
+		this.exactLimit = newLimit;
 		this.limit = newLimit;
 		this.lowRate = 0;
 		this.hadBacklog = false;
@@ -139,21 +139,21 @@ final class AdaptiveLimit {
 	 * the overload limit clearly below it. A small drop is ignored, because a few
 	 * timeouts may be the fault of their tasks. So is a task that started before the last
 	 * step down, because it ran with another limit.
-	 * @param allowed the limit that the timeouts allow
+	 * @param overloadLimit the limit that the timeouts allow
 	 */
-	void braked(int allowed, long startedNanos, long nowNanos) {
-		if (allowed <= this.limit - Math.max(2, this.limit / 10)
-				&& (this.restingWindows == 0 || startedNanos - this.brakedNanos > 0)) {
+	void stepDownAfterTimeout(int overloadLimit, long startedNanos, long nowNanos) {
+		if (overloadLimit <= this.limit - Math.max(2, this.limit / 10)
+				&& (this.cooldownWindows == 0 || startedNanos - this.steppedDownNanos > 0)) {
 			lower((int) Math.max(1, this.limit / STEP));
-			this.brakedNanos = nowNanos;
-			this.restingWindows = REST;
+			this.steppedDownNanos = nowNanos;
+			this.cooldownWindows = COOLDOWN_WINDOWS;
 		}
 	}
 
 	void succeeded(long startedNanos, long nowNanos) {
 		this.ended.add(nowNanos - startedNanos);
 		if (startedNanos - this.startNanos >= 0) {
-			this.inside.add(nowNanos - startedNanos);
+			this.startedAndEnded.add(nowNanos - startedNanos);
 		}
 	}
 
@@ -161,20 +161,20 @@ final class AdaptiveLimit {
 	 * Returns the limit to use from now on. Call it several times in each window.
 	 * @param clockMillis time of day
 	 * @param hasBacklog whether tasks wait for a slot
-	 * @param allowed the limit that timeouts and slow start allow; while it is lower than
-	 * this limit, measurements are discarded
+	 * @param overloadLimit the limit that timeouts and slow start allow; while it is
+	 * lower than this limit, measurements are discarded
 	 */
-	int look(long clockMillis, long nowNanos, boolean hasBacklog, int allowed) {
+	int update(long clockMillis, long nowNanos, boolean hasBacklog, int overloadLimit) {
 		this.hadBacklog &= hasBacklog;
 		if (this.doubling != null) {
-			doubleIfDue(this.doubling, nowNanos, hasBacklog, allowed);
+			doubleIfDue(this.doubling, nowNanos, hasBacklog, overloadLimit);
 		}
 		else if (clockMillis / this.windowMillis != this.window) {
-			endWindow(nowNanos - this.startNanos, allowed);
+			endWindow(nowNanos - this.startNanos, overloadLimit);
 			this.window = clockMillis / this.windowMillis;
-			begin(nowNanos, hasBacklog);
-			if (this.restingWindows > 0) {
-				this.restingWindows--;
+			beginMeasurement(nowNanos, hasBacklog);
+			if (this.cooldownWindows > 0) {
+				this.cooldownWindows--;
 			}
 			// Without a backlog, the limit has no effect and stays as it is.
 			else if (hasBacklog) {
@@ -184,22 +184,22 @@ final class AdaptiveLimit {
 		return this.limit;
 	}
 
-	private void begin(long nowNanos, boolean hasBacklog) {
+	private void beginMeasurement(long nowNanos, boolean hasBacklog) {
 		this.startNanos = nowNanos;
 		this.ended.clear();
-		this.inside.clear();
+		this.startedAndEnded.clear();
 		this.hadBacklog = hasBacklog;
 	}
 
-	private void doubleIfDue(LimitDoubling start, long nowNanos, boolean hasBacklog, int allowed) {
+	private void doubleIfDue(LimitDoubling phase, long nowNanos, boolean hasBacklog, int overloadLimit) {
 		long nanos = nowNanos - this.startNanos;
-		if (!this.hadBacklog || allowed < this.limit) {
-			begin(nowNanos, hasBacklog);
+		if (!this.hadBacklog || overloadLimit < this.limit) {
+			beginMeasurement(nowNanos, hasBacklog);
 		}
-		else if (nanos >= SHORTEST_MILLIS * NANOS_PER_MILLI && start.endRound(this.ended, nanos)) {
-			follow(start);
-			fit();
-			begin(nowNanos, !start.isOver());
+		else if (nanos >= MIN_WINDOW_MILLIS * NANOS_PER_MILLI && phase.endRound(this.ended, nanos)) {
+			applyDoubling(phase);
+			fitWindowLength();
+			beginMeasurement(nowNanos, !phase.isOver());
 		}
 	}
 
@@ -212,23 +212,23 @@ final class AdaptiveLimit {
 	 * it, because half of the time is spent in these windows.
 	 */
 	private int low() {
-		int belowMost = this.most - (this.most + 19) / 20;
-		return (int) Math.max(1, Math.min(Math.round(this.level), belowMost));
+		int belowMax = this.maxLimit - (this.maxLimit + 19) / 20;
+		return (int) Math.max(1, Math.min(Math.round(this.exactLimit), belowMax));
 	}
 
 	private int high() {
-		return (int) Math.min(this.most, Math.max(low() + 1, Math.round(this.level * STEP)));
+		return (int) Math.min(this.maxLimit, Math.max(low() + 1, Math.round(this.exactLimit * STEP)));
 	}
 
-	private void endWindow(long nanos, int allowed) {
+	private void endWindow(long nanos, int overloadLimit) {
 		double before = this.lowRate;
 		this.lowRate = 0;
 		// A window is short if the clock has jumped, or if the length has changed.
 		if (!this.hadBacklog || nanos < this.windowMillis * NANOS_PER_MILLI / 2 || this.ended.count() == 0) {
 			return;
 		}
-		if (this.inside.count() == 0 || allowed < this.limit) {
-			fit();
+		if (this.startedAndEnded.count() == 0 || overloadLimit < this.limit) {
+			fitWindowLength();
 		}
 		else if (!isHigh()) {
 			this.lowRate = rate(nanos);
@@ -236,9 +236,9 @@ final class AdaptiveLimit {
 		}
 		else {
 			if (before > 0 && this.limit > this.lowLimit) {
-				learn(Math.log((double) this.limit / this.lowLimit), Math.log(rate(nanos) / before));
+				moveLimits(Math.log((double) this.limit / this.lowLimit), Math.log(rate(nanos) / before));
 			}
-			fit();
+			fitWindowLength();
 		}
 	}
 
@@ -247,19 +247,19 @@ final class AdaptiveLimit {
 	 * tasks that start together end together, so that a count would mislead.
 	 */
 	private double rate(long nanos) {
-		return this.isCounted ? (double) this.ended.count() / nanos : this.limit / this.inside.meanNanos();
+		return this.hasQuickTasks ? (double) this.ended.count() / nanos : this.limit / this.startedAndEnded.meanNanos();
 	}
 
 	/**
 	 * Moves both limits, at most by the factor 2.
-	 * @param more by how much the high limit is higher, as a logarithm
-	 * @param gained by how much its rate was higher, as a logarithm
+	 * @param logLimitRatio by how much the high limit is higher, as a logarithm
+	 * @param logRateRatio by how much its rate was higher, as a logarithm
 	 */
-	private void learn(double more, double gained) {
-		double trust = Math.min(1, Math.sqrt(this.inside.count() / ENOUGH_TASKS));
-		double change = GAIN * trust * (gained - more * PRICE * Math.log(this.level));
+	private void moveLimits(double logLimitRatio, double logRateRatio) {
+		double trust = Math.min(1, Math.sqrt(this.startedAndEnded.count() / ENOUGH_TASKS));
+		double change = GAIN * trust * (logRateRatio - logLimitRatio * LIMIT_PENALTY * Math.log(this.exactLimit));
 		double factor = Math.max(0.5, Math.min(2, Math.exp(change)));
-		this.level = Math.max(1, Math.min(this.most, this.level * factor));
+		this.exactLimit = Math.max(1, Math.min(this.maxLimit, this.exactLimit * factor));
 	}
 
 	/**
@@ -267,14 +267,14 @@ final class AdaptiveLimit {
 	 * different lengths. As each length is three times the one before, their high windows
 	 * still overlap more than they would by chance.
 	 */
-	private void fit() {
-		this.isCounted = this.ended.meanNanos() < QUICK_MILLIS * NANOS_PER_MILLI;
+	private void fitWindowLength() {
+		this.hasQuickTasks = this.ended.meanNanos() < QUICK_MILLIS * NANOS_PER_MILLI;
 		// A few slow tasks may hold most slots. They at most triple the window each
 		// time, so that a single one does not stop the search for minutes.
 		double slowNanos = Math.min(this.ended.weightedNanos(), this.windowMillis * NANOS_PER_MILLI);
 		double taskNanos = Math.max(this.ended.meanNanos(), slowNanos);
-		this.windowMillis = SHORTEST_MILLIS;
-		while (this.windowMillis * NANOS_PER_MILLI < 3 * taskNanos && this.windowMillis < LONGEST_MILLIS) {
+		this.windowMillis = MIN_WINDOW_MILLIS;
+		while (this.windowMillis * NANOS_PER_MILLI < 3 * taskNanos && this.windowMillis < MAX_WINDOW_MILLIS) {
 			this.windowMillis *= 3;
 		}
 	}

@@ -32,19 +32,19 @@ public final class ConcurrencyLimit {
 
 	private final Dispatcher<?> dispatcher;
 
-	private int most;
+	private int maxLimit;
 
-	private final Successes successes = new Successes();
+	private final RecentSuccesses successes = new RecentSuccesses();
 
 	private final OverloadLimit overloadLimit;
 
 	private final OverloadDetector detector;
 
 	/** Null unless the limit is adaptive. */
-	private final @Nullable AdaptiveLimit search;
+	private final @Nullable AdaptiveLimit adaptiveLimit;
 
 	/** The limit that applies unless the overload limit is lower. */
-	private final RefusalLimit wanted;
+	private final RefusalLimit targetLimit;
 
 	private LimitReason reason = LimitReason.THROUGHPUT;
 
@@ -52,7 +52,7 @@ public final class ConcurrencyLimit {
 	 * Whether the limit is at its maximum and not adaptive. Volatile, so that a success
 	 * needs no lock then.
 	 */
-	private volatile boolean isFull;
+	private volatile boolean isAtMax;
 
 	/**
 	 * Until this time, successes do not try to raise the limit. Volatile, so that they
@@ -67,13 +67,14 @@ public final class ConcurrencyLimit {
 	 */
 	public ConcurrencyLimit(Dispatcher<?> dispatcher, boolean isAdaptive, long nowNanos) {
 		this.dispatcher = dispatcher;
-		this.most = dispatcher.size();
-		this.overloadLimit = new OverloadLimit(this.successes, this.most, dispatcher.batchSize(), nowNanos);
-		this.detector = new OverloadDetector(this.successes, this.most);
-		this.search = isAdaptive ? new AdaptiveLimit(this.most) : null;
-		this.wanted = new RefusalLimit((this.search != null) ? this.search.limit() : this.most, nowNanos);
-		this.limit = this.wanted.tasks();
-		this.isFull = !isAdaptive;
+		this.maxLimit = dispatcher.size();
+		this.overloadLimit = new OverloadLimit(this.successes, this.maxLimit, dispatcher.batchSize(), nowNanos);
+		this.detector = new OverloadDetector(this.successes, this.maxLimit);
+		this.adaptiveLimit = isAdaptive ? new AdaptiveLimit(this.maxLimit) : null;
+		this.targetLimit = new RefusalLimit((this.adaptiveLimit != null) ? this.adaptiveLimit.limit() : this.maxLimit,
+				nowNanos);
+		this.limit = this.targetLimit.tasks();
+		this.isAtMax = !isAdaptive;
 		this.idleUntilNanos = nowNanos;
 		dispatcher.limit(this.limit);
 	}
@@ -81,10 +82,10 @@ public final class ConcurrencyLimit {
 	/** A service, or a bounded resource of this process, has refused a task. */
 	public void refused(boolean isByResource, long nowNanos) {
 		change(() -> {
-			if (this.wanted.refused(isByResource, this.limit, this.dispatcher.inFlight(), nowNanos)) {
+			if (this.targetLimit.refused(isByResource, this.limit, this.dispatcher.inFlight(), nowNanos)) {
 				this.reason = LimitReason.REFUSALS;
-				if (this.search != null) {
-					this.search.lower(this.wanted.tasks());
+				if (this.adaptiveLimit != null) {
+					this.adaptiveLimit.lower(this.targetLimit.tasks());
 				}
 			}
 
@@ -95,15 +96,15 @@ public final class ConcurrencyLimit {
 	 * Restores the target limit that refusals have lowered, unless the limit is adaptive.
 	 */
 	public void forgetRefusals() {
-		change(() -> want((this.search != null) ? this.wanted.tasks() : this.most, this.reason));
+		change(() -> setTarget((this.adaptiveLimit != null) ? this.targetLimit.tasks() : this.maxLimit, this.reason));
 	}
 
 	/** Notes a timeout, and finds its cause. The limit does not change. */
 	public TimeoutCause noteTimeout(long startedNanos, long nowNanos) {
 		return this.lock.get(() -> {
-			TimeoutCause cause = this.detector.of(startedNanos, nowNanos);
+			TimeoutCause cause = this.detector.noteTimeout(startedNanos, nowNanos);
 			if (cause == TimeoutCause.TASK) {
-				tellSearchOfTimeout(startedNanos, nowNanos);
+				passTimeoutToAdaptiveLimit(startedNanos, nowNanos);
 			}
 			return cause;
 		});
@@ -112,15 +113,16 @@ public final class ConcurrencyLimit {
 	/** Lowers the limit for a timeout. Call it before the task's slot is released. */
 	public void timedOut(TimeoutCause cause, long startedNanos, long nowNanos) {
 		change(() -> {
-			this.overloadLimit.timedOut(cause, startedNanos, nowNanos, this.dispatcher.inFlight(), this.wanted.tasks());
-			tellSearchOfTimeout(startedNanos, nowNanos);
+			this.overloadLimit.timedOut(cause, startedNanos, nowNanos, this.dispatcher.inFlight(),
+					this.targetLimit.tasks());
+			passTimeoutToAdaptiveLimit(startedNanos, nowNanos);
 
 		});
 	}
 
-	private void tellSearchOfTimeout(long startedNanos, long nowNanos) {
-		if (this.search != null && this.overloadLimit.reason() == LimitReason.TIMEOUTS) {
-			this.search.braked(this.overloadLimit.limit(), startedNanos, nowNanos);
+	private void passTimeoutToAdaptiveLimit(long startedNanos, long nowNanos) {
+		if (this.adaptiveLimit != null && this.overloadLimit.reason() == LimitReason.TIMEOUTS) {
+			this.adaptiveLimit.stepDownAfterTimeout(this.overloadLimit.limit(), startedNanos, nowNanos);
 		}
 	}
 
@@ -147,7 +149,7 @@ public final class ConcurrencyLimit {
 
 	/** A task has succeeded. Call it before its slot is released. */
 	public void succeeded(long startedNanos, long nowNanos) {
-		if (!this.isFull && nowNanos - this.idleUntilNanos >= 0) {
+		if (!this.isAtMax && nowNanos - this.idleUntilNanos >= 0) {
 			raise(startedNanos, nowNanos);
 		}
 		this.successes.add(startedNanos, nowNanos);
@@ -158,14 +160,15 @@ public final class ConcurrencyLimit {
 		try {
 			int tasks = this.dispatcher.inFlight() + this.dispatcher.waiting();
 			this.overloadLimit.succeeded(startedNanos, nowNanos, tasks);
-			if (this.search == null && this.wanted.tasks() == this.most && !this.overloadLimit.isUsed(tasks)) {
+			if (this.adaptiveLimit == null && this.targetLimit.tasks() == this.maxLimit
+					&& !this.overloadLimit.isUsed(tasks)) {
 				this.idleUntilNanos = nowNanos + IDLE_NANOS;
 			}
-			if (this.search != null) {
-				this.search.succeeded(startedNanos, nowNanos);
+			if (this.adaptiveLimit != null) {
+				this.adaptiveLimit.succeeded(startedNanos, nowNanos);
 			}
 			else {
-				this.wanted.succeeded(this.most);
+				this.targetLimit.succeeded(this.maxLimit);
 			}
 			apply();
 		}
@@ -175,27 +178,27 @@ public final class ConcurrencyLimit {
 	}
 
 	/** Begins a slow start, because a pause starts or ends. */
-	public void restart(long nowNanos) {
-		change(() -> this.overloadLimit.restart(this.dispatcher.inFlight(), nowNanos));
+	public void beginSlowStart(long nowNanos) {
+		change(() -> this.overloadLimit.beginSlowStart(this.dispatcher.inFlight(), nowNanos));
 	}
 
 	/**
 	 * Changes the highest limit. Running tasks continue.
-	 * @param newMost at least 1
+	 * @param newMaxLimit at least 1
 	 */
-	public void resize(int newMost) {
+	public void resize(int newMaxLimit) {
 		change(() -> {
-			this.dispatcher.grow(newMost);
-			this.overloadLimit.resize(newMost);
-			if (this.search != null) {
-				this.search.resize(newMost);
-				want(this.search.limit(), this.reason);
+			this.dispatcher.grow(newMaxLimit);
+			this.overloadLimit.resize(newMaxLimit);
+			if (this.adaptiveLimit != null) {
+				this.adaptiveLimit.resize(newMaxLimit);
+				setTarget(this.adaptiveLimit.limit(), this.reason);
 			}
 			else {
-				want((this.wanted.tasks() == this.most) ? newMost : Math.min(this.wanted.tasks(), newMost),
-						this.reason);
+				setTarget((this.targetLimit.tasks() == this.maxLimit) ? newMaxLimit
+						: Math.min(this.targetLimit.tasks(), newMaxLimit), this.reason);
 			}
-			this.most = newMost;
+			this.maxLimit = newMaxLimit;
 
 		});
 	}
@@ -207,10 +210,10 @@ public final class ConcurrencyLimit {
 	public void share(double share, long nowNanos) {
 		change(() -> {
 			this.overloadLimit.share(share, nowNanos);
-			if (this.search != null) {
-				this.overloadLimit.release();
-				this.search.share(share);
-				want(this.search.limit(), this.reason);
+			if (this.adaptiveLimit != null) {
+				this.overloadLimit.skipSlowStart();
+				this.adaptiveLimit.share(share);
+				setTarget(this.adaptiveLimit.limit(), this.reason);
 			}
 
 		});
@@ -220,14 +223,14 @@ public final class ConcurrencyLimit {
 	 * Makes the changes to the limit that depend on time. Call it several times a second.
 	 * @param clockMillis time of day
 	 */
-	public void look(long clockMillis, long nowNanos) {
+	public void update(long clockMillis, long nowNanos) {
 		change(() -> {
-			this.overloadLimit.look(nowNanos, this.dispatcher.inFlight());
-			if (this.search != null) {
+			this.overloadLimit.raiseIfIdleOrHanging(nowNanos, this.dispatcher.inFlight());
+			if (this.adaptiveLimit != null) {
 				boolean hasBacklog = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused();
-				int found = this.search.look(clockMillis, nowNanos, hasBacklog, this.overloadLimit.limit());
-				if (found != this.wanted.tasks()) {
-					want(found, LimitReason.THROUGHPUT);
+				int found = this.adaptiveLimit.update(clockMillis, nowNanos, hasBacklog, this.overloadLimit.limit());
+				if (found != this.targetLimit.tasks()) {
+					setTarget(found, LimitReason.THROUGHPUT);
 				}
 			}
 
@@ -240,17 +243,17 @@ public final class ConcurrencyLimit {
 	 */
 	public Limit limit() {
 		return this.lock.get(() -> {
-			if (this.limit < this.wanted.tasks() && this.overloadLimit.isUsed(this.dispatcher.inFlight())) {
+			if (this.limit < this.targetLimit.tasks() && this.overloadLimit.isUsed(this.dispatcher.inFlight())) {
 				return new Limit(this.limit, this.overloadLimit.reason());
 			}
-			return new Limit(this.wanted.tasks(),
-					(this.wanted.tasks() == this.most) ? LimitReason.MAX_IN_FLIGHT : this.reason);
+			return new Limit(this.targetLimit.tasks(),
+					(this.targetLimit.tasks() == this.maxLimit) ? LimitReason.MAX_IN_FLIGHT : this.reason);
 		});
 	}
 
-	private void want(int newLimit, LimitReason newReason) {
+	private void setTarget(int newLimit, LimitReason newReason) {
 		this.reason = newReason;
-		this.wanted.set(newLimit);
+		this.targetLimit.set(newLimit);
 	}
 
 	private void change(Runnable change) {
@@ -261,12 +264,12 @@ public final class ConcurrencyLimit {
 	}
 
 	private void apply() {
-		int lower = Math.min(this.wanted.tasks(), this.overloadLimit.limit());
+		int lower = Math.min(this.targetLimit.tasks(), this.overloadLimit.limit());
 		if (lower != this.limit) {
 			this.limit = lower;
 			this.dispatcher.limit(lower);
 		}
-		this.isFull = lower == this.most && this.search == null;
+		this.isAtMax = lower == this.maxLimit && this.adaptiveLimit == null;
 	}
 
 	/**

@@ -8,15 +8,15 @@ final class Durations {
 
 	private long count;
 
-	private double nanos;
+	private double sumNanos;
 
-	private double squares;
+	private double sumOfSquares;
 
 	void add(long duration) {
 		double positive = Math.max(1, duration);
 		this.count++;
-		this.nanos += positive;
-		this.squares += positive * positive;
+		this.sumNanos += positive;
+		this.sumOfSquares += positive * positive;
 	}
 
 	long count() {
@@ -24,7 +24,7 @@ final class Durations {
 	}
 
 	double meanNanos() {
-		return this.nanos / this.count;
+		return this.sumNanos / this.count;
 	}
 
 	/**
@@ -32,19 +32,19 @@ final class Durations {
 	 * 99 ms, it is 98 ms instead of 50 ms.
 	 */
 	double weightedNanos() {
-		return this.squares / this.nanos;
+		return this.sumOfSquares / this.sumNanos;
 	}
 
 	/** Standard error of the mean, divided by the mean. */
-	double error() {
+	double relativeError() {
 		double mean = meanNanos();
-		return Math.sqrt(Math.max(0, this.squares / this.count - mean * mean) / this.count) / mean;
+		return Math.sqrt(Math.max(0, this.sumOfSquares / this.count - mean * mean) / this.count) / mean;
 	}
 
 	void clear() {
 		this.count = 0;
-		this.nanos = 0;
-		this.squares = 0;
+		this.sumNanos = 0;
+		this.sumOfSquares = 0;
 	}
 
 }

@@ -11,20 +11,20 @@ package io.queuestarter.internal.engine.dispatch.limit;
  */
 final class LimitDoubling {
 
-	private static final int START = 16;
+	private static final int INITIAL_LIMIT = 16;
 
-	private static final int LEAST_START = 4;
+	private static final int MIN_INITIAL_LIMIT = 4;
 
-	private static final int LEAST_TASKS = 12;
+	private static final int MIN_TASKS_PER_ROUND = 12;
 
 	/**
 	 * Number of tasks that must confirm a slower round, unless their durations hardly
 	 * vary.
 	 */
-	private static final int SURE_TASKS = 36;
+	private static final int CONFIRMING_TASKS = 36;
 
 	/** Up to this relative standard error, durations count as hardly varying. */
-	private static final double SURE_ERROR = 0.03;
+	private static final double SMALL_ERROR = 0.03;
 
 	/** A doubled limit that makes a round this much longer was too high. */
 	private static final double SLOWER = 1.3;
@@ -36,11 +36,11 @@ final class LimitDoubling {
 	private static final double NO_GAIN = 1.7;
 
 	/** Standard errors by which chance may make a round longer. */
-	private static final double CHANCE = 3;
+	private static final double NOISE_MARGIN = 3;
 
-	private final int most;
+	private final int maxLimit;
 
-	private double level;
+	private double exactLimit;
 
 	private boolean isOver;
 
@@ -48,18 +48,18 @@ final class LimitDoubling {
 	private double roundNanos;
 
 	/** Duration of the last round, divided by that of the round before. */
-	private double slower;
+	private double lastSlowdown;
 
 	/** Mean duration of the tasks that ended in the last round. */
 	private double taskNanos;
 
-	LimitDoubling(int most) {
-		this.most = most;
-		this.level = Math.min(START, most);
+	LimitDoubling(int maxLimit) {
+		this.maxLimit = maxLimit;
+		this.exactLimit = Math.min(INITIAL_LIMIT, maxLimit);
 	}
 
-	double level() {
-		return this.level;
+	double exactLimit() {
+		return this.exactLimit;
 	}
 
 	boolean isOver() {
@@ -69,7 +69,7 @@ final class LimitDoubling {
 	/** Scales the first limit by this instance's fraction of the group's partitions. */
 	void share(double share) {
 		if (this.roundNanos == 0) {
-			this.level = Math.min(this.most, Math.max(LEAST_START, Math.ceil(START * share)));
+			this.exactLimit = Math.min(this.maxLimit, Math.max(MIN_INITIAL_LIMIT, Math.ceil(INITIAL_LIMIT * share)));
 		}
 	}
 
@@ -79,25 +79,26 @@ final class LimitDoubling {
 	 * @return {@code false} if more tasks must be measured first
 	 */
 	boolean endRound(Durations tasks, long nanos) {
-		if (tasks.count() < Math.max(this.level, LEAST_TASKS)) {
+		if (tasks.count() < Math.max(this.exactLimit, MIN_TASKS_PER_ROUND)) {
 			return false;
 		}
-		double round = nanos * this.level / tasks.count();
-		double longer = (this.roundNanos > 0) ? round / this.roundNanos : 1;
+		double round = nanos * this.exactLimit / tasks.count();
+		double slowdown = (this.roundNanos > 0) ? round / this.roundNanos : 1;
 		// A longer round alone proves little, because rare slow tasks accumulate in the
 		// slots at any limit.
-		boolean isServiceFull = longer > NO_GAIN || tasks.meanNanos() > SLOWER_TASKS * this.taskNanos;
-		boolean isTooHigh = isServiceFull && longer > SLOWER + CHANCE * tasks.error();
-		if (isTooHigh && tasks.count() < SURE_TASKS && tasks.error() > SURE_ERROR) {
+		boolean isServiceFull = slowdown > NO_GAIN || tasks.meanNanos() > SLOWER_TASKS * this.taskNanos;
+		boolean isTooHigh = isServiceFull && slowdown > SLOWER + NOISE_MARGIN * tasks.relativeError();
+		if (isTooHigh && tasks.count() < CONFIRMING_TASKS && tasks.relativeError() > SMALL_ERROR) {
 			return false;
 		}
 		// Noise may have hidden that the previous limit was too high already, so its
 		// slowdown counts, too.
-		double beyond = Math.min(4, longer * Math.max(1, this.slower));
-		this.isOver = isTooHigh || this.level == this.most;
-		this.level = isTooHigh ? Math.max(1, this.level / beyond) : Math.min(this.most, 2 * this.level);
+		double overshoot = Math.min(4, slowdown * Math.max(1, this.lastSlowdown));
+		this.isOver = isTooHigh || this.exactLimit == this.maxLimit;
+		this.exactLimit = isTooHigh ? Math.max(1, this.exactLimit / overshoot)
+				: Math.min(this.maxLimit, 2 * this.exactLimit);
 		this.roundNanos = round;
-		this.slower = longer;
+		this.lastSlowdown = slowdown;
 		this.taskNanos = tasks.meanNanos();
 		return true;
 	}

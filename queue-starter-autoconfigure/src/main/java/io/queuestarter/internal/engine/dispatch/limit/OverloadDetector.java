@@ -13,7 +13,7 @@ package io.queuestarter.internal.engine.dispatch.limit;
 final class OverloadDetector {
 
 	/** Timeouts without a success in between that suggest an overload. */
-	private static final int IN_A_ROW = 10;
+	private static final int OVERLOAD_TIMEOUTS = 10;
 
 	/**
 	 * If fewer than one call in three times out, the service just has a high tail
@@ -21,10 +21,10 @@ final class OverloadDetector {
 	 */
 	private static final int SUCCESSES_PER_TIMEOUT = 2;
 
-	private final Successes successes;
+	private final RecentSuccesses successes;
 
 	/** Caps the credit, so that old successes cannot hide a new overload. */
-	private final double mostCredit;
+	private final double maxCredit;
 
 	/**
 	 * Each timeout costs 1, and two successful calls earn 1. A negative credit means that
@@ -34,31 +34,33 @@ final class OverloadDetector {
 
 	private long seenCalls;
 
-	private long lastNanos;
+	private long lastTimeoutNanos;
 
-	private int inARow;
+	private int consecutiveTimeouts;
 
-	OverloadDetector(Successes successes, int most) {
+	OverloadDetector(RecentSuccesses successes, int maxLimit) {
 		this.successes = successes;
-		this.mostCredit = Math.max(IN_A_ROW, most / 10.0);
+		this.maxCredit = Math.max(OVERLOAD_TIMEOUTS, maxLimit / 10.0);
 	}
 
 	/** Notes a timeout, and finds its cause. */
-	TimeoutCause of(long startedNanos, long nowNanos) {
+	TimeoutCause noteTimeout(long startedNanos, long nowNanos) {
 		// A failure that came much sooner than a success does not indicate an overload.
 		if (this.successes.isEarly(startedNanos, nowNanos)) {
 			return TimeoutCause.TASK;
 		}
 		long calls = this.successes.calls();
 		double earned = (double) (calls - this.seenCalls) / SUCCESSES_PER_TIMEOUT;
-		this.credit = Math.max(-1, Math.min(this.mostCredit, this.credit + earned) - 1);
+		this.credit = Math.max(-1, Math.min(this.maxCredit, this.credit + earned) - 1);
 		this.seenCalls = calls;
 		boolean isOvertaken = this.successes.hasOvertaken(startedNanos, nowNanos);
-		boolean wasClose = this.successes.wasClose(startedNanos, nowNanos);
-		this.inARow = isOvertaken ? 0 : (this.successes.isAnyAfter(this.lastNanos) ? 0 : this.inARow) + 1;
-		this.lastNanos = nowNanos;
+		boolean wasClose = this.successes.wasCloseToTimeout(startedNanos, nowNanos);
+		this.consecutiveTimeouts = isOvertaken ? 0
+				: (this.successes.isAnyAfter(this.lastTimeoutNanos) ? 0 : this.consecutiveTimeouts) + 1;
+		this.lastTimeoutNanos = nowNanos;
 		if (!isOvertaken) {
-			return (wasClose && this.inARow >= IN_A_ROW) ? TimeoutCause.OVERLOAD : TimeoutCause.SERVICE;
+			return (wasClose && this.consecutiveTimeouts >= OVERLOAD_TIMEOUTS) ? TimeoutCause.OVERLOAD
+					: TimeoutCause.SERVICE;
 		}
 		// Tasks that returned at once may have called no service, so they do not count
 		// here.

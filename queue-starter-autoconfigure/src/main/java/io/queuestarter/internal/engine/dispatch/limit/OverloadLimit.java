@@ -35,18 +35,18 @@ final class OverloadLimit {
 	 * Limit of the whole group after a pause. A new instance starts with at least this
 	 * limit, if its share allows that.
 	 */
-	private static final int FEW = 10;
+	private static final int SLOW_START_LIMIT = 10;
 
 	/**
 	 * The fraction of the time between usual duration and timeout that queueing may take.
 	 */
-	private static final double WAITING = 0.25;
+	private static final double MAX_QUEUEING_FRACTION = 0.25;
 
 	/**
-	 * With less headroom than this, a {@link LineCheck} tests whether calls really are
-	 * queueing.
+	 * With less headroom than this, a {@link QueueingProbe} tests whether calls really
+	 * are queueing.
 	 */
-	private static final double STALLED = 0.25;
+	private static final double STALLED_HEADROOM = 0.25;
 
 	/**
 	 * What a task that returns at once adds to the limit, because it may have called no
@@ -73,9 +73,9 @@ final class OverloadLimit {
 	 */
 	private static final long LONG_CALL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-	private final Successes successes;
+	private final RecentSuccesses successes;
 
-	private int most;
+	private int maxLimit;
 
 	private final int batchSize;
 
@@ -83,13 +83,13 @@ final class OverloadLimit {
 	private double share;
 
 	/** The limit, unrounded. */
-	private double level;
+	private double exactLimit;
 
-	private double roundStartLevel;
+	private double roundStartLimit;
 
-	private Rounds rounds = new Rounds();
+	private LatencyTracker latency = new LatencyTracker();
 
-	private LineCheck lineCheck = new LineCheck();
+	private QueueingProbe queueingProbe = new QueueingProbe();
 
 	/**
 	 * Duration of the last task whose timeout lowered the limit; 0 once successes have
@@ -106,33 +106,33 @@ final class OverloadLimit {
 	private @Nullable Long unansweredNanos;
 
 	/** Last time at which a slot was free or was added. */
-	private long roomNanos;
+	private long lastFreeSlotNanos;
 
 	/** Last time at which the limit was in use. */
 	private long usedNanos;
 
-	OverloadLimit(Successes successes, int most, int batchSize, long nowNanos) {
+	OverloadLimit(RecentSuccesses successes, int maxLimit, int batchSize, long nowNanos) {
 		this.successes = successes;
-		this.most = most;
+		this.maxLimit = maxLimit;
 		this.batchSize = batchSize;
-		this.level = most;
-		this.roomNanos = nowNanos;
+		this.exactLimit = maxLimit;
+		this.lastFreeSlotNanos = nowNanos;
 		this.usedNanos = nowNanos;
 		this.restartedNanos = nowNanos;
 	}
 
 	int limit() {
-		return (int) this.level;
+		return (int) this.exactLimit;
 	}
 
 	/**
 	 * Changes the highest limit. A limit that was at the old maximum moves to the new
 	 * maximum.
 	 */
-	void resize(int newMost) {
-		boolean isReleased = this.level == this.most;
-		this.most = newMost;
-		set(isReleased ? newMost : Math.min(this.level, newMost));
+	void resize(int newMaxLimit) {
+		boolean wasAtMax = this.exactLimit == this.maxLimit;
+		this.maxLimit = newMaxLimit;
+		set(wasAtMax ? newMaxLimit : Math.min(this.exactLimit, newMaxLimit));
 	}
 
 	LimitReason reason() {
@@ -151,15 +151,15 @@ final class OverloadLimit {
 		return (this.share > 0) ? this.share : 1;
 	}
 
-	private int start() {
-		return part(Math.max(this.most, GROUP_START) * share());
+	private int initialLimit() {
+		return clamp(Math.max(this.maxLimit, GROUP_START) * share());
 	}
 
 	/**
 	 * Rounds up to a limit that allows a full batch, but does not exceed the maximum.
 	 */
-	private int part(double tasks) {
-		return (int) Math.min(this.most, Math.max(this.batchSize, Math.ceil(tasks)));
+	private int clamp(double tasks) {
+		return (int) Math.min(this.maxLimit, Math.max(this.batchSize, Math.ceil(tasks)));
 	}
 
 	/**
@@ -172,13 +172,13 @@ final class OverloadLimit {
 		this.share = newShare;
 		this.usedNanos = nowNanos;
 		if (before == 0) {
-			set(Math.min(start(), part(Math.max(FEW, start() * newShare))));
+			set(Math.min(initialLimit(), clamp(Math.max(SLOW_START_LIMIT, initialLimit() * newShare))));
 		}
 		else if (newShare < before) {
-			set(Math.max(Math.min(this.level, start()), this.level * newShare / before));
+			set(Math.max(Math.min(this.exactLimit, initialLimit()), this.exactLimit * newShare / before));
 		}
 		else if (this.timeoutNanos == 0) {
-			raise(Math.min(start(), Math.ceil(this.level * Math.pow(newShare / before, 2))));
+			raise(Math.min(initialLimit(), Math.ceil(this.exactLimit * Math.pow(newShare / before, 2))));
 		}
 	}
 
@@ -186,9 +186,9 @@ final class OverloadLimit {
 	 * Skips the slow start, unless tasks have timed out. The adaptive limit has a slow
 	 * start of its own.
 	 */
-	void release() {
+	void skipSlowStart() {
 		if (this.timeoutNanos == 0) {
-			set(this.most);
+			set(this.maxLimit);
 		}
 	}
 
@@ -196,15 +196,15 @@ final class OverloadLimit {
 	 * Lowers the limit by one, because the service may still work on a cancelled task.
 	 */
 	void cancelled() {
-		set(Math.max(Math.min(this.level, part(FEW)), this.level - 1));
+		set(Math.max(Math.min(this.exactLimit, clamp(SLOW_START_LIMIT)), this.exactLimit - 1));
 	}
 
 	/** Begins a slow start, because a pause starts or ends. */
-	void restart(int inFlight, long nowNanos) {
+	void beginSlowStart(int inFlight, long nowNanos) {
 		this.usedNanos = nowNanos;
 		this.restartedNanos = nowNanos;
 		this.unansweredNanos = nowNanos;
-		set(Math.min(this.level, Math.max(part(FEW * share()), inFlight)));
+		set(Math.min(this.exactLimit, Math.max(clamp(SLOW_START_LIMIT * share()), inFlight)));
 	}
 
 	/**
@@ -212,41 +212,42 @@ final class OverloadLimit {
 	 * @param otherLimit the limit that refusals or the adaptive search have set
 	 */
 	void timedOut(TimeoutCause cause, long startedNanos, long nowNanos, int inFlight, int otherLimit) {
-		double least = switch (cause) {
+		double minLimit = switch (cause) {
 			case TASK -> Double.MAX_VALUE;
 			// If other instances have overloaded the service, this instance sees no slow
 			// success.
-			case UNKNOWN -> (share() < 1) ? part(start() / 4.0) : Double.MAX_VALUE;
+			case UNKNOWN -> (share() < 1) ? clamp(initialLimit() / 4.0) : Double.MAX_VALUE;
 			case SERVICE, OVERLOAD -> 1;
 		};
-		if (this.level < least) {
+		if (this.exactLimit < minLimit) {
 			return;
 		}
 		this.unansweredNanos = null;
 		this.timeoutNanos = Math.max(1, nowNanos - startedNanos);
 
-		set(Math.max(least, Math.min(this.level, (cause == TimeoutCause.OVERLOAD) ? inFlight : otherLimit) - 1));
+		set(Math.max(minLimit,
+				Math.min(this.exactLimit, (cause == TimeoutCause.OVERLOAD) ? inFlight : otherLimit) - 1));
 	}
 
-	private void set(double newLevel) {
-		this.level = newLevel;
-		this.roundStartLevel = newLevel;
-		this.lineCheck = new LineCheck();
-		if (newLevel == this.most) {
+	private void set(double newLimit) {
+		this.exactLimit = newLimit;
+		this.roundStartLimit = newLimit;
+		this.queueingProbe = new QueueingProbe();
+		if (newLimit == this.maxLimit) {
 			this.unansweredNanos = null;
-			this.rounds = new Rounds();
+			this.latency = new LatencyTracker();
 		}
 	}
 
 	/**
 	 * Raises the limit for a success. Call it before the success is added to
-	 * {@link Successes}.
+	 * {@link RecentSuccesses}.
 	 * @param tasks number of tasks that run or wait for a slot
 	 */
 	void succeeded(long startedNanos, long nowNanos, int tasks) {
 
 		// A long call from before a pause would make the first round last for minutes.
-		if (this.level == this.most || !isUsed(tasks) || startedNanos - this.restartedNanos < 0) {
+		if (this.exactLimit == this.maxLimit || !isUsed(tasks) || startedNanos - this.restartedNanos < 0) {
 			return;
 		}
 		this.unansweredNanos = null;
@@ -257,20 +258,22 @@ final class OverloadLimit {
 		}
 		// If calls are getting slower already, more slots would only make them queue
 		// longer.
-		boolean hasQueued = this.rounds.isSlower(nowNanos - startedNanos) && !isOvertaken;
-		if (this.rounds.add(startedNanos, nowNanos)) {
-			boolean isStalled = this.rounds.isSettled() && headroom((long) this.rounds.latestNanos()) < STALLED;
-			double change = this.lineCheck.afterRound(this.rounds, this.level, isStalled, share());
-			this.level = Math.max(1, Math.min(Math.nextDown((double) this.most), this.level + change));
-			this.roundStartLevel = this.level;
+		boolean hasQueued = this.latency.isSlower(nowNanos - startedNanos) && !isOvertaken;
+		if (this.latency.add(startedNanos, nowNanos)) {
+			boolean isStalled = this.latency.isUsualKnown()
+					&& headroom((long) this.latency.latestNanos()) < STALLED_HEADROOM;
+			double change = this.queueingProbe.afterRound(this.latency, this.exactLimit, isStalled, share());
+			this.exactLimit = Math.max(1, Math.min(Math.nextDown((double) this.maxLimit), this.exactLimit + change));
+			this.roundStartLimit = this.exactLimit;
 		}
 		if (hasQueued) {
 			return;
 		}
-		double waited = (nowNanos - startedNanos) / Math.max(Rounds.SHORTEST_NANOS, this.timeoutNanos * INSTANT);
-		raise(Math.min(2 * this.roundStartLevel,
-				this.level + Math.max(INSTANT, Math.min(1, waited)) * headroom(nowNanos - startedNanos)));
-		if (this.level == this.most) {
+		double waited = (nowNanos - startedNanos)
+				/ Math.max(LatencyTracker.MIN_ROUND_NANOS, this.timeoutNanos * INSTANT);
+		raise(Math.min(2 * this.roundStartLimit,
+				this.exactLimit + Math.max(INSTANT, Math.min(1, waited)) * headroom(nowNanos - startedNanos)));
+		if (this.exactLimit == this.maxLimit) {
 			this.timeoutNanos = 0;
 		}
 	}
@@ -280,27 +283,27 @@ final class OverloadLimit {
 	 * for as long as allowed. A timeout below the usual duration of successes is ignored.
 	 */
 	private double headroom(long nanos) {
-		double usual = this.rounds.usualNanos();
-		if (this.timeoutNanos == 0 || (this.rounds.isSettled() && this.timeoutNanos <= usual)) {
+		double usual = this.latency.usualNanos();
+		if (this.timeoutNanos == 0 || (this.latency.isUsualKnown() && this.timeoutNanos <= usual)) {
 			return 1;
 		}
 		// One quick call shows that calls do not queue, however slow other calls are.
-		double latest = Successes.isInstant(nanos) ? this.rounds.latestNanos() : nanos;
-		double used = (latest - usual) / (WAITING * (this.timeoutNanos - usual));
-		return this.rounds.isSettled() ? Math.max(0, Math.min(1, 1 - used)) : 0;
+		double latest = RecentSuccesses.isInstant(nanos) ? this.latency.latestNanos() : nanos;
+		double used = (latest - usual) / (MAX_QUEUEING_FRACTION * (this.timeoutNanos - usual));
+		return this.latency.isUsualKnown() ? Math.max(0, Math.min(1, 1 - used)) : 0;
 	}
 
 	/**
 	 * Raises the limit where successes cannot: if it is hardly used, or if no task
 	 * succeeds.
 	 */
-	void look(long nowNanos, int inFlight) {
+	void raiseIfIdleOrHanging(long nowNanos, int inFlight) {
 		if (isUsed(inFlight)) {
 			this.usedNanos = nowNanos;
 		}
 		else if (nowNanos - this.usedNanos >= Math.max(IDLE_NANOS, this.timeoutNanos)) {
 			this.unansweredNanos = null;
-			raise(start());
+			raise(initialLimit());
 		}
 		Long unanswered = this.unansweredNanos;
 		if (unanswered != null && (!isUsed(inFlight) || nowNanos - unanswered >= LONG_CALL_NANOS)) {
@@ -309,19 +312,19 @@ final class OverloadLimit {
 		}
 		long silence = (long) (Math.max(SILENCE_NANOS, 2 * this.successes.quickestNanos()) / share());
 		if (inFlight < limit()) {
-			this.roomNanos = nowNanos;
+			this.lastFreeSlotNanos = nowNanos;
 		}
-		else if (nowNanos - this.roomNanos >= silence && !this.successes.isAnyAfter(nowNanos - silence)) {
-			this.roomNanos = nowNanos;
-			raise(this.level + 1);
+		else if (nowNanos - this.lastFreeSlotNanos >= silence && !this.successes.isAnyAfter(nowNanos - silence)) {
+			this.lastFreeSlotNanos = nowNanos;
+			raise(this.exactLimit + 1);
 		}
 	}
 
-	private void raise(double newLevel) {
-		if (newLevel >= this.most && this.level < this.most) {
-			set(this.most);
+	private void raise(double newLimit) {
+		if (newLimit >= this.maxLimit && this.exactLimit < this.maxLimit) {
+			set(this.maxLimit);
 		}
-		this.level = Math.min(this.most, Math.max(this.level, newLevel));
+		this.exactLimit = Math.min(this.maxLimit, Math.max(this.exactLimit, newLimit));
 	}
 
 }

@@ -14,9 +14,9 @@ public final class RefusalLimit {
 	 * The limit falls as if at least this many tasks were in flight. Otherwise one
 	 * refusal on an idle queue would lower it to 1.
 	 */
-	public static final int LEAST_USED = 10;
+	public static final int MIN_ASSUMED_IN_FLIGHT = 10;
 
-	private static final double FACTOR = 0.7;
+	private static final double DECREASE_FACTOR = 0.7;
 
 	/**
 	 * A busy service lowers the limit only once in this time, because many refusals
@@ -62,7 +62,7 @@ public final class RefusalLimit {
 			return false;
 		}
 		this.loweredNanos = nowNanos;
-		set((int) (Math.min(limit, Math.max(LEAST_USED, inFlight)) * FACTOR));
+		set((int) (Math.min(limit, Math.max(MIN_ASSUMED_IN_FLIGHT, inFlight)) * DECREASE_FACTOR));
 		return true;
 	}
 
@@ -71,8 +71,8 @@ public final class RefusalLimit {
 		this.successes = 0;
 	}
 
-	public void succeeded(int most) {
-		if (this.tasks < most && ++this.successes >= this.tasks) {
+	public void succeeded(int maxLimit) {
+		if (this.tasks < maxLimit && ++this.successes >= this.tasks) {
 			set(this.tasks + 1);
 		}
 	}

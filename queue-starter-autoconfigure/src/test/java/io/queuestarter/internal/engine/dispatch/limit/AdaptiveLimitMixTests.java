@@ -108,7 +108,7 @@ class AdaptiveLimitMixTests {
 					fillSlots(millis);
 				}
 				this.now = look;
-				this.search.look(look, look * NANOS_PER_MILLI, true, Integer.MAX_VALUE);
+				this.search.update(look, look * NANOS_PER_MILLI, true, Integer.MAX_VALUE);
 			}
 			return done;
 		}

@@ -58,7 +58,7 @@ class AdaptiveLimitTests {
 			for (int task = 0; task < Math.min(workers, search.limit()); task++) {
 				search.succeeded(now - TimeUnit.MILLISECONDS.toNanos(100), now);
 			}
-			search.look(100L * look, now, true, MOST);
+			search.update(100L * look, now, true, MOST);
 		}
 
 		assertThat(search.limit()).isBetween(workers / 2, 2 * workers);
@@ -97,7 +97,7 @@ class AdaptiveLimitTests {
 		for (int task = 0; task < search.limit(); task++) {
 			search.succeeded(now - TimeUnit.MILLISECONDS.toNanos(100), now);
 		}
-		return search.look(100L * look, now, hasBacklog, MOST);
+		return search.update(100L * look, now, hasBacklog, MOST);
 	}
 
 	/** Instances that share a service. */
@@ -144,7 +144,7 @@ class AdaptiveLimitTests {
 						this.reported[i]++;
 						this.searches[i].succeeded(now - nanos, now);
 					}
-					this.searches[i].look(AdaptiveLimitTests.this.millis, now, true, MOST);
+					this.searches[i].update(AdaptiveLimitTests.this.millis, now, true, MOST);
 				}
 			}
 			double after = IntStream.range(0, this.succeeded.length).mapToDouble((i) -> this.succeeded[i]).sum();

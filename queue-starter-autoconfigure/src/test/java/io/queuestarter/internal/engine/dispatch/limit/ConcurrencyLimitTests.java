@@ -19,13 +19,13 @@ class ConcurrencyLimitTests {
 	}, (task, slot) -> true, () -> {
 	});
 
-	private final ConcurrencyLimit pace = new ConcurrencyLimit(this.dispatcher, false, 0);
+	private final ConcurrencyLimit concurrencyLimit = new ConcurrencyLimit(this.dispatcher, false, 0);
 
 	@Test
 	void refusalsOfOneSecondCountOnce() {
-		this.pace.refused(false, SECOND);
+		this.concurrencyLimit.refused(false, SECOND);
 		int lowered = this.dispatcher.limit();
-		this.pace.refused(false, SECOND + 1);
+		this.concurrencyLimit.refused(false, SECOND + 1);
 		assertThat(lowered).isEqualTo(7);
 		assertThat(this.dispatcher.limit()).isEqualTo(lowered);
 	}
@@ -33,21 +33,21 @@ class ConcurrencyLimitTests {
 	@Test
 	void lastingRefusalsLeaveOneTask() {
 		for (int second = 1; second < 10; second++) {
-			this.pace.refused(false, second * SECOND);
+			this.concurrencyLimit.refused(false, second * SECOND);
 		}
 		assertThat(this.dispatcher.limit()).isOne();
 	}
 
 	@Test
 	void successesRaiseItAgainOneByOne() {
-		this.pace.refused(false, SECOND);
+		this.concurrencyLimit.refused(false, SECOND);
 		int successes = 0;
 		while (this.dispatcher.limit() < 10 && successes < 100) {
-			this.pace.succeeded(0, SECOND);
+			this.concurrencyLimit.succeeded(0, SECOND);
 			successes++;
 		}
 		assertThat(successes).isEqualTo(7 + 8 + 9);
-		this.pace.succeeded(0, SECOND);
+		this.concurrencyLimit.succeeded(0, SECOND);
 		assertThat(this.dispatcher.limit()).isEqualTo(10);
 	}
 

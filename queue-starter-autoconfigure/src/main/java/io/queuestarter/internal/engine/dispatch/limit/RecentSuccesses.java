@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  * longer tasks count as <em>calls</em>. <em>Thread-safe; takes no lock, so it may miss a
  * success.</em>
  */
-final class Successes {
+final class RecentSuccesses {
 
 	/**
 	 * Successes within this time count as one, so that quick tasks rarely write the
 	 * shared fields.
 	 */
-	private static final long GRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+	private static final long RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
 	/** A failure can count as late only if a recent success took at least this long. */
 	private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/** A slow success is remembered for this many times its duration. */
-	private static final int MEMORY = 8;
+	private static final int RETENTION_FACTOR = 8;
 
 	/** Volatile; a recent success, not necessarily the very last. */
 	private volatile @Nullable Success last;
@@ -49,7 +49,8 @@ final class Successes {
 			addCall(nowNanos, nanos);
 		}
 		Success before = this.last;
-		if (before != null && nowNanos - before.endNanos < GRAIN_NANOS && nanos < before.nanos + GRAIN_NANOS) {
+		if (before != null && nowNanos - before.endNanos < RESOLUTION_NANOS
+				&& nanos < before.nanos + RESOLUTION_NANOS) {
 			return;
 		}
 		Success success = new Success(nowNanos, nanos);
@@ -66,14 +67,14 @@ final class Successes {
 		this.calls.increment();
 		Success newest = this.newestCall;
 		if (newest == null || (newest.startedBy(nowNanos - nanos)
-				&& (nowNanos - newest.endNanos >= GRAIN_NANOS || nanos < newest.nanos - GRAIN_NANOS))) {
+				&& (nowNanos - newest.endNanos >= RESOLUTION_NANOS || nanos < newest.nanos - RESOLUTION_NANOS))) {
 			this.newestCall = new Success(nowNanos, nanos);
 		}
 	}
 
 	/** Whether a task was too quick for a remote call. */
 	static boolean isInstant(long nanos) {
-		return nanos < 2 * GRAIN_NANOS;
+		return nanos < 2 * RESOLUTION_NANOS;
 	}
 
 	/** Number of successes so far that were not instant. */
@@ -83,7 +84,7 @@ final class Successes {
 
 	private long slowestNanos(long nowNanos) {
 		Success slow = this.slowest;
-		return (slow != null && nowNanos - slow.endNanos <= MEMORY * slow.nanos) ? slow.nanos : 0;
+		return (slow != null && nowNanos - slow.endNanos <= RETENTION_FACTOR * slow.nanos) ? slow.nanos : 0;
 	}
 
 	long quickestNanos() {
@@ -110,7 +111,7 @@ final class Successes {
 	}
 
 	/** Whether a recent success took more than half as long as a task that timed out. */
-	boolean wasClose(long startedNanos, long nowNanos) {
+	boolean wasCloseToTimeout(long startedNanos, long nowNanos) {
 		return slowestNanos(nowNanos) > (nowNanos - startedNanos) / 2;
 	}
 
@@ -133,7 +134,7 @@ final class Successes {
 	private record Success(long endNanos, long nanos) {
 
 		boolean startedBy(long timeNanos) {
-			return this.endNanos - this.nanos - timeNanos <= 2 * GRAIN_NANOS;
+			return this.endNanos - this.nanos - timeNanos <= 2 * RESOLUTION_NANOS;
 		}
 
 		/**
@@ -144,7 +145,7 @@ final class Successes {
 		boolean overtakes(long startedNanos, long nowNanos) {
 			long timeout = nowNanos - startedNanos;
 			long later = this.endNanos - this.nanos - startedNanos;
-			return later >= -2 * GRAIN_NANOS && this.nanos < timeout * ((later > timeout / 100) ? 0.8 : 0.5);
+			return later >= -2 * RESOLUTION_NANOS && this.nanos < timeout * ((later > timeout / 100) ? 0.8 : 0.5);
 		}
 
 	}

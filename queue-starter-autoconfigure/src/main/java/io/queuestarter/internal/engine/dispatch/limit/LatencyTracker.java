@@ -10,9 +10,9 @@ package io.queuestarter.internal.engine.dispatch.limit;
  * 200 and 500 ms, the usual duration is 200 ms and the latest is 500 ms. <em>Not
  * thread-safe.</em>
  */
-final class Rounds {
+final class LatencyTracker {
 
-	static final double SHORTEST_NANOS = 100_000_000;
+	static final double MIN_ROUND_NANOS = 100_000_000;
 
 	/**
 	 * A round below this fraction of the usual duration shows that the service is still
@@ -30,7 +30,7 @@ final class Rounds {
 	 * Caps the uncertainty, because tasks that return at once would make any round seem
 	 * uncertain.
 	 */
-	private static final double MOST_UNCERTAINTY = 0.1;
+	private static final double MAX_UNCERTAINTY = 0.1;
 
 	private long startNanos;
 
@@ -42,7 +42,7 @@ final class Rounds {
 
 	private double usualNanos;
 
-	private boolean isSettled;
+	private boolean isUsualKnown;
 
 	/** Adds a success, and returns whether it ends a round. */
 	boolean add(long startedNanos, long nowNanos) {
@@ -52,14 +52,14 @@ final class Rounds {
 		}
 		this.tasks.add(nowNanos - startedNanos);
 		double duration = this.tasks.weightedNanos();
-		if (nowNanos - this.startNanos < Math.max(SHORTEST_NANOS, 0.9 * duration)) {
+		if (nowNanos - this.startNanos < Math.max(MIN_ROUND_NANOS, 0.9 * duration)) {
 			return false;
 		}
 		boolean isFirst = this.usualNanos == 0;
-		this.isSettled = !isFirst && duration > FALLING * this.usualNanos;
+		this.isUsualKnown = !isFirst && duration > FALLING * this.usualNanos;
 		this.usualNanos = isFirst ? duration : Math.min(duration, this.usualNanos);
 		this.lastNanos = duration;
-		this.uncertainty = Math.min(MOST_UNCERTAINTY, this.tasks.error());
+		this.uncertainty = Math.min(MAX_UNCERTAINTY, this.tasks.relativeError());
 		this.startNanos = nowNanos;
 		this.tasks.clear();
 		return true;
@@ -95,15 +95,15 @@ final class Rounds {
 
 	/** Whether a task took clearly longer than those of the last round. */
 	boolean isSlower(long nanos) {
-		return this.lastNanos > 0 && nanos > Math.max(SHORTEST_NANOS, RISING * this.lastNanos);
+		return this.lastNanos > 0 && nanos > Math.max(MIN_ROUND_NANOS, RISING * this.lastNanos);
 	}
 
 	/**
 	 * Whether the usual duration is known: at least two rounds have ended, and durations
 	 * have stopped falling.
 	 */
-	boolean isSettled() {
-		return this.isSettled;
+	boolean isUsualKnown() {
+		return this.isUsualKnown;
 	}
 
 }

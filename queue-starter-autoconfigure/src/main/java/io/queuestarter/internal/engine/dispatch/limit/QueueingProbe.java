@@ -10,7 +10,7 @@ package io.queuestarter.internal.engine.dispatch.limit;
  * all added slots are taken back. If a single instance reaches 40 without that, the
  * current duration becomes the usual duration. <em>Not thread-safe.</em>
  */
-final class LineCheck {
+final class QueueingProbe {
 
 	/**
 	 * The fraction of the limit that a round adds, and by which calls may get slower.
@@ -21,14 +21,14 @@ final class LineCheck {
 	 * Each probe that finds queueing doubles the rounds until the next probe, up to this
 	 * number.
 	 */
-	private static final int LONGEST_WAIT = 64;
+	private static final int MAX_WAIT_ROUNDS = 64;
 
 	private int waitRounds = 1;
 
-	private int roundsUntilCheck;
+	private int roundsUntilProbe;
 
 	/** The slots that the running probe has added, or 0 if no probe runs. */
-	private double added;
+	private double addedSlots;
 
 	/**
 	 * Duration of the quickest round since the last probe. It is the baseline, because
@@ -43,37 +43,37 @@ final class LineCheck {
 	 * usual
 	 * @param share this instance's part of the calls that the service gets
 	 */
-	double afterRound(Rounds rounds, double limit, boolean isStalled, double share) {
-		if (!isStalled && this.added == 0) {
+	double afterRound(LatencyTracker latency, double limit, boolean isStalled, double share) {
+		if (!isStalled && this.addedSlots == 0) {
 			this.quickestNanos = Double.MAX_VALUE;
 			return 0;
 		}
-		this.quickestNanos = Math.min(this.quickestNanos, rounds.latestNanos() * (1 + rounds.uncertainty()));
-		if (this.added == 0 && this.roundsUntilCheck-- > 0) {
+		this.quickestNanos = Math.min(this.quickestNanos, latency.latestNanos() * (1 + latency.uncertainty()));
+		if (this.addedSlots == 0 && this.roundsUntilProbe-- > 0) {
 			return 0;
 		}
-		if (rounds.latestNanos() > this.quickestNanos * (1 + STEP + rounds.uncertainty())) {
-			this.waitRounds = Math.min(LONGEST_WAIT, 2 * this.waitRounds);
-			this.roundsUntilCheck = this.waitRounds;
+		if (latency.latestNanos() > this.quickestNanos * (1 + STEP + latency.uncertainty())) {
+			this.waitRounds = Math.min(MAX_WAIT_ROUNDS, 2 * this.waitRounds);
+			this.roundsUntilProbe = this.waitRounds;
 			return -end();
 		}
 		// Queueing calls may keep their duration because other instances take slots back
 		// meanwhile. To rule that out, this instance must add as many calls as the whole
 		// group had.
-		if (this.added * share >= Math.max(2, limit - this.added)) {
-			rounds.takeLastAsUsual();
+		if (this.addedSlots * share >= Math.max(2, limit - this.addedSlots)) {
+			latency.takeLastAsUsual();
 			end();
 			return 0;
 		}
 		double step = Math.max(share, limit * STEP);
-		this.added += step;
+		this.addedSlots += step;
 		return step;
 	}
 
 	/** Ends the probe, and returns the slots that it has added. */
 	private double end() {
-		double slots = this.added;
-		this.added = 0;
+		double slots = this.addedSlots;
+		this.addedSlots = 0;
 		this.quickestNanos = Double.MAX_VALUE;
 		return slots;
 	}
