@@ -24,7 +24,7 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 	 * Whether the handler has rejected the record or asked for a delay, so that no
 	 * service has failed.
 	 */
-	public boolean isChosen() {
+	public boolean isChosenByHandler() {
 		return this.kind == Kind.REJECTED || this.kind == Kind.DELAYED;
 	}
 

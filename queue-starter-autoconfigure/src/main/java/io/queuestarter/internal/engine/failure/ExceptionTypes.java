@@ -56,7 +56,7 @@ public final class ExceptionTypes {
 		"org.springframework.web.reactive.function.client.WebClientResponseException");
 	// @formatter:on
 
-	private static final List<String> AT_FAULT = List.of("io.queuestarter.push.BadRecordException");
+	private static final List<String> NEVER_RETRIED = List.of("io.queuestarter.push.BadRecordException");
 
 	/** Subclasses of {@code IOException} that mean bad data, not an outage. */
 	private static final List<String> BAD_DATA = List.of(
@@ -114,7 +114,7 @@ public final class ExceptionTypes {
 	public ExceptionTypes(Collection<String> outageFor, Collection<String> dlqFor) {
 		OUTAGES.forEach((type) -> this.types.put(type, DeadLetterReason.OUTAGE));
 		BAD_DATA.forEach((type) -> this.types.put(type, DeadLetterReason.RETRIES_EXHAUSTED));
-		AT_FAULT.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
+		NEVER_RETRIED.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
 		outageFor.forEach((type) -> this.types.put(type, DeadLetterReason.OUTAGE));
 		dlqFor.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
 		this.outageFor = OrderedCopy.of(outageFor);
@@ -141,7 +141,7 @@ public final class ExceptionTypes {
 	 * Corrects the reason if {@code retryFor} is set. An exception is then retried only
 	 * if it matches {@code retryFor} more closely than {@code dlqFor}.
 	 */
-	DeadLetterReason limited(DeadLetterReason reason, Throwable error) {
+	DeadLetterReason applyRetryFor(DeadLetterReason reason, Throwable error) {
 		if (this.retryFor.isEmpty()) {
 			return reason;
 		}
@@ -163,15 +163,15 @@ public final class ExceptionTypes {
 	 * types; {@link Integer#MAX_VALUE} without a match.
 	 */
 	private static int distance(Throwable error, Set<String> types) {
-		int least = Integer.MAX_VALUE;
+		int minSteps = Integer.MAX_VALUE;
 		for (Throwable current : Failures.chain(error)) {
 			int steps = 0;
-			for (Class<?> type = current.getClass(); type != null && steps < least; type = type.getSuperclass()) {
-				least = types.contains(type.getName()) ? steps : least;
+			for (Class<?> type = current.getClass(); type != null && steps < minSteps; type = type.getSuperclass()) {
+				minSteps = types.contains(type.getName()) ? steps : minSteps;
 				steps++;
 			}
 		}
-		return least;
+		return minSteps;
 	}
 
 	private static Pattern grpc() {
@@ -189,14 +189,14 @@ public final class ExceptionTypes {
 	 */
 	private @Nullable DeadLetterReason closest(Throwable error) {
 		DeadLetterReason reason = null;
-		int least = Integer.MAX_VALUE;
+		int minSteps = Integer.MAX_VALUE;
 		for (Throwable current : Failures.chain(error)) {
 			int steps = 0;
-			for (Class<?> type = current.getClass(); type != null && steps < least; type = type.getSuperclass()) {
+			for (Class<?> type = current.getClass(); type != null && steps < minSteps; type = type.getSuperclass()) {
 				DeadLetterReason found = reasonOf(type.getName(), current);
 				if (found != null) {
 					reason = found;
-					least = steps;
+					minSteps = steps;
 				}
 				steps++;
 			}
@@ -220,9 +220,9 @@ public final class ExceptionTypes {
 	 */
 	private DeadLetterReason reasonOfCauses(Throwable error) {
 		DeadLetterReason reason = reasonOf(error);
-		boolean isOfBytes = reason == DeadLetterReason.OUTAGE && distance(error, this.outageFor) == Integer.MAX_VALUE
-				&& Failures.chain(error).stream().anyMatch(ReadFailures::isOfDecoder);
-		return isOfBytes ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
+		boolean isBadData = reason == DeadLetterReason.OUTAGE && distance(error, this.outageFor) == Integer.MAX_VALUE
+				&& Failures.chain(error).stream().anyMatch(ReadFailures::isDecoderError);
+		return isBadData ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
 	}
 
 	/** Whether a record could not be decoded or converted because of an outage. */
@@ -230,9 +230,9 @@ public final class ExceptionTypes {
 		List<Throwable> chain = Failures.chain(error);
 		return switch (reasonOf(error)) {
 			case OUTAGE -> distance(error, this.outageFor) < Integer.MAX_VALUE
-					|| chain.stream().noneMatch(ReadFailures::isOfBytes);
+					|| chain.stream().noneMatch(ReadFailures::isCorruptData);
 			case NOT_RETRYABLE -> false;
-			default -> chain.stream().anyMatch(ReadFailures::isOfRegistry);
+			default -> chain.stream().anyMatch(ReadFailures::isRegistryFailure);
 		};
 	}
 

@@ -83,7 +83,7 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	 * Whether an exception from before the call of a handler is caused by the record, and
 	 * not by a service such as a schema registry.
 	 */
-	public boolean isOfRecord(Throwable error) {
+	public boolean isCausedByRecord(Throwable error) {
 		return !Failures.isOutOfMemory(error) && reasonOf(Failures.unwrap(error), false) != DeadLetterReason.OUTAGE;
 	}
 
@@ -130,7 +130,7 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 		}
 		boolean isUndecodable = Failures.isUndecodable(error);
 		if (!isUndecodable && (isCalled || !Failures.isUnprocessable(error))) {
-			return this.exceptions.limited(this.exceptions.reasonInHandler(error), error);
+			return this.exceptions.applyRetryFor(this.exceptions.reasonInHandler(error), error);
 		}
 		if (this.exceptions.isOutageWhileReading(error)) {
 			return DeadLetterReason.OUTAGE;
@@ -139,8 +139,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	}
 
 	private boolean isOfBusyResource(Throwable error) {
-		return BusyResources.isCancelledScope(error) || (BusyResources.isAmongCauses(error)
-				&& this.exceptions.limited(this.exceptions.reasonOf(error), error) != DeadLetterReason.NOT_RETRYABLE);
+		return BusyResources.isCancelledScope(error) || (BusyResources.isAmongCauses(error) && this.exceptions
+			.applyRetryFor(this.exceptions.reasonOf(error), error) != DeadLetterReason.NOT_RETRYABLE);
 	}
 
 }

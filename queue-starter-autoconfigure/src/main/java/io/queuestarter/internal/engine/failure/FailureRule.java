@@ -59,7 +59,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		if (finalReason != null) {
 			return new Decision(Action.DEAD_LETTER, count, lowersLimit, finalReason);
 		}
-		if (!isUsedUp(count, history)) {
+		if (!areRetriesExhausted(count, history)) {
 			return new Decision(Action.RETRY, count, lowersLimit, reasonToRetry(count, evidence.state()));
 		}
 		if (doAllFail(evidence)) {
@@ -86,7 +86,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		};
 	}
 
-	private boolean isUsedUp(Count count, RecordHistory history) {
+	private boolean areRetriesExhausted(Count count, RecordHistory history) {
 		return switch (count) {
 			case AS_FAULT -> history.faults() + 1 >= this.maxAttempts;
 			case AS_OUTAGE ->

@@ -19,7 +19,7 @@ final class HiddenCauses {
 	 * Limits the search, because a JDBC batch may have an error for each of its
 	 * statements.
 	 */
-	private static final int MOST = 20;
+	private static final int MAX_ERRORS = 20;
 
 	private HiddenCauses() {
 	}
@@ -28,7 +28,7 @@ final class HiddenCauses {
 		return Failures.chain(error)
 			.stream()
 			.flatMap((cause) -> Stream.concat(Stream.ofNullable(replacedBy(cause)), Stream.of(cause.getSuppressed())))
-			.limit(MOST);
+			.limit(MAX_ERRORS);
 	}
 
 	private static @Nullable Throwable replacedBy(Throwable error) {

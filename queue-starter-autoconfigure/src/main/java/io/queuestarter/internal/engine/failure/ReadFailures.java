@@ -35,7 +35,7 @@ final class ReadFailures {
 	}
 
 	/** Whether an I/O error is about the record's bytes, such as a truncated value. */
-	static boolean isOfBytes(Throwable error) {
+	static boolean isCorruptData(Throwable error) {
 		if (!(error instanceof IOException)) {
 			return false;
 		}
@@ -49,15 +49,15 @@ final class ReadFailures {
 	 * for exceptions of a handler, where an {@link EOFException} may also come from a
 	 * file or stream.
 	 */
-	static boolean isOfDecoder(Throwable error) {
+	static boolean isDecoderError(Throwable error) {
 		return error instanceof IOException && Stream.of(error.getStackTrace())
 			.limit(1)
 			.map(StackTraceElement::getClassName)
-			.anyMatch(DECODERS.asPredicate()) && isOfBytes(error);
+			.anyMatch(DECODERS.asPredicate()) && isCorruptData(error);
 	}
 
 	/** Whether a schema registry has failed or refused, whatever the record is. */
-	static boolean isOfRegistry(Throwable error) {
+	static boolean isRegistryFailure(Throwable error) {
 		if (error instanceof AuthenticationException || error instanceof AuthorizationException
 				|| error instanceof InvalidConfigurationException) {
 			return true;

@@ -22,7 +22,7 @@ final class Timeouts {
 	 * Only the start of a message is searched, because it may end with the body of a
 	 * response.
 	 */
-	private static final int MOST_CHARACTERS = 300;
+	private static final int MAX_CHARACTERS = 300;
 
 	private Timeouts() {
 	}
@@ -34,7 +34,7 @@ final class Timeouts {
 	private static boolean isTimeout(Throwable error) {
 		String message = String.valueOf(Errors.messageOf(error));
 		return NAME.matcher(error.getClass().getName()).find()
-				|| MESSAGE.matcher(message).region(0, Math.min(message.length(), MOST_CHARACTERS)).find();
+				|| MESSAGE.matcher(message).region(0, Math.min(message.length(), MAX_CHARACTERS)).find();
 	}
 
 }

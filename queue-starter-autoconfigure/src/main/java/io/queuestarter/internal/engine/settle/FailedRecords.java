@@ -131,7 +131,7 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 	 * or asked for a delay.
 	 */
 	void tell(Attempt attempt, AttemptFailure failure, String what, String next) {
-		if (!failure.isChosen()) {
+		if (!failure.isChosenByHandler()) {
 			this.log.tell(attempt, what, failure.error(), next);
 		}
 	}

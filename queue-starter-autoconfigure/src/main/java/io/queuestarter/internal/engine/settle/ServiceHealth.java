@@ -149,7 +149,7 @@ final class ServiceHealth {
 
 	private boolean looksLikeTimeout(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		return failure.kind() != Kind.UNREADABLE && (failure.isAnyTimeout()
-				|| (!failure.isChosen() && this.limit.isLate(attempt.startedNanos(), nowNanos)));
+				|| (!failure.isChosenByHandler() && this.limit.isLate(attempt.startedNanos(), nowNanos)));
 	}
 
 	/**
@@ -177,7 +177,7 @@ final class ServiceHealth {
 				&& attempt.delivery().history().attempts() == 0;
 		boolean isOfOneTenant = failure.isAnyTimeout()
 				&& attempt.circuit().partialOutage().sparesOtherTenants(attempt.startedNanos(), nowNanos);
-		if (isFirst && !failure.isChosen() && failure.kind() != Kind.UNREADABLE && !isOfOneTenant) {
+		if (isFirst && !failure.isChosenByHandler() && failure.kind() != Kind.UNREADABLE && !isOfOneTenant) {
 			attempt.circuit()
 				.failed(attempt.startedNanos(), nowNanos, failure.error(),
 						failure.kind() == Kind.OUTAGE || failure.kind() == Kind.TIMEOUT);

@@ -156,7 +156,7 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	 */
 	private boolean isUnreadable(Throwable error, Attempt attempt, DeadLetter letter) {
 		if (attempt.isCalled() || attempt.isDecided()
-				|| !this.first.queue().settings().retry().rule().classifier().isOfRecord(error)) {
+				|| !this.first.queue().settings().retry().rule().classifier().isCausedByRecord(error)) {
 			return false;
 		}
 		if (Stream.of(DeadLetterReason.UNDECODABLE, DeadLetterReason.UNPROCESSABLE)
