@@ -21,7 +21,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
-import io.queuestarter.internal.engine.handler.SendTransactions;
+import io.queuestarter.internal.engine.handler.SendTransactionLimiter;
 import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
@@ -106,7 +106,7 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 				QueueIsolation.of(factory.getConfigurationProperties(), this.environment), handlerMethods(),
 				unique(PayloadValidation.class), Utf8CheckingConverter.around(converter),
 				new ElementConverter(converters),
-				(manager != null) ? new SendTransactions(manager.getProducerFactory()) : null,
+				(manager != null) ? new SendTransactionLimiter(manager.getProducerFactory()) : null,
 				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
 				this.properties.mdc().enabled(), compatibility);
 	}

@@ -2,7 +2,7 @@ package io.queuestarter.testkit;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
-import io.queuestarter.internal.engine.handler.Gate;
+import io.queuestarter.internal.engine.handler.StartCondition;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
@@ -34,7 +34,7 @@ public final class Trust {
 	}
 
 	/** A gate that lets every record pass. */
-	public static Gate gate() {
+	public static StartCondition gate() {
 		Circuit circuit = circuit();
 		return (delivery) -> circuit;
 	}

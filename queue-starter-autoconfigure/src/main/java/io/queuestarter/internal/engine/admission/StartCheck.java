@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.handler.Gate;
+import io.queuestarter.internal.engine.handler.StartCondition;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
@@ -34,10 +34,10 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
  * @param freezeDetector delays starts after the JVM was frozen
  */
 public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
-		@Nullable DeliveryOrder order, FreezeDetector freezeDetector) implements Gate {
+		@Nullable DeliveryOrder order, FreezeDetector freezeDetector) implements StartCondition {
 
 	@Override
-	public @Nullable Circuit pass(Delivery delivery) {
+	public @Nullable Circuit admit(Delivery delivery) {
 		this.freezeDetector.hold();
 		Circuit circuit = check(delivery);
 		if (circuit == null) {
@@ -115,7 +115,7 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 	@Override
 	public void giveBack(Delivery delivery) {
 		this.dispatcher.refund(delivery);
-		Gate.super.giveBack(delivery);
+		StartCondition.super.giveBack(delivery);
 	}
 
 }

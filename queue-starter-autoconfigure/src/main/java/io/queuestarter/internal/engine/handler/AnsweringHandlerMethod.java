@@ -30,20 +30,20 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private final ResultKind kind;
 
-	private final boolean acknowledging;
+	private final boolean takesAcknowledgment;
 
-	private final @Nullable SendTransactions transactions;
+	private final @Nullable SendTransactionLimiter transactions;
 
 	private final @Nullable TypedRecords records;
 
-	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind, @Nullable SendTransactions transactions,
-			@Nullable TypedRecords records) {
+	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind,
+			@Nullable SendTransactionLimiter transactions, @Nullable TypedRecords records) {
 		super(delegate.getBean(), delegate.getMethod());
 		this.delegate = delegate;
 		this.kind = kind;
 		this.records = records;
 		this.transactions = transactions;
-		this.acknowledging = ResultKind.takesAcknowledgment(delegate.getMethod());
+		this.takesAcknowledgment = ResultKind.takesAcknowledgment(delegate.getMethod());
 	}
 
 	@Override
@@ -56,8 +56,8 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
 				: invoke(call, message, providedArgs);
 		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.hasEndedWithoutSuccess();
-		ResultKind given = this.kind.given(result);
-		switch (given) {
+		ResultKind actualKind = this.kind.refinedBy(result);
+		switch (actualKind) {
 			case RETURN -> {
 				// Without a rollback, the caller settles the record when this method
 				// returns.
@@ -75,7 +75,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 							getMethod() + " returned null instead of a CompletionStage, Mono or Job");
 				}
 				call.expectAsyncResult();
-				await(call, given.toStage(result), isRolledBack, QueueThreads.likeCurrent());
+				await(call, actualKind.toStage(result), isRolledBack, QueueThreads.likeCurrent());
 			}
 		}
 		return null;
@@ -89,7 +89,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 			return result;
 		}
 		catch (Exception ex) {
-			if (!isOfArguments(ex)) {
+			if (!isArgumentFailure(ex)) {
 				call.called();
 			}
 			else if (message.getPayload() instanceof KafkaNull && ex instanceof MethodArgumentNotValidException) {
@@ -104,7 +104,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	 * Whether an exception was thrown while the arguments were resolved. The stack trace
 	 * decides, because the handler itself may throw the same types.
 	 */
-	private static boolean isOfArguments(Exception error) {
+	private static boolean isArgumentFailure(Exception error) {
 		boolean arguments = false;
 		for (StackTraceElement frame : error.getStackTrace()) {
 			if (frame.getClassName().equals(AnsweringHandlerMethod.class.getName())) {
@@ -132,7 +132,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 			else if (isRolledBack) {
 				call.failed(rolledBack());
 			}
-			else if (this.acknowledging) {
+			else if (this.takesAcknowledgment) {
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
 			}
 			else {

@@ -21,7 +21,7 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 
 	private final MessageHandlerMethodFactory delegate;
 
-	private final @Nullable SendTransactions transactions;
+	private final @Nullable SendTransactionLimiter transactions;
 
 	private final Function<Method, @Nullable TypedRecords> records;
 
@@ -32,8 +32,8 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 	 * @param records returns the converter for a method's {@code ConsumerRecord}
 	 * parameters, or {@code null} if it needs none
 	 */
-	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate, @Nullable SendTransactions transactions,
-			Function<Method, @Nullable TypedRecords> records) {
+	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate,
+			@Nullable SendTransactionLimiter transactions, Function<Method, @Nullable TypedRecords> records) {
 		this.records = records;
 		this.transactions = transactions;
 		this.delegate = delegate;

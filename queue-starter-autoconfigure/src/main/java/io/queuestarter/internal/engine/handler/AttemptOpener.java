@@ -15,18 +15,19 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * Starts the attempt of a record that has got a slot, unless the record must still wait,
  * for example because of a pause. <em>Thread-safe.</em>
  *
- * @param answers receives the results of the attempts
+ * @param resultListener receives the results of the attempts
  * @param time the clock
  * @param timeout returns the current timeout of an attempt
  * @param maxTimeout maximum duration of an attempt whose handler asks for more time
- * @param gate decides whether a record starts
+ * @param startCondition decides whether a record starts
  */
-public record AttemptOpener(AttemptResultListener answers, TimeSource time, Supplier<Duration> timeout,
-		Duration maxTimeout, Gate gate) {
+public record AttemptOpener(AttemptResultListener resultListener, TimeSource time, Supplier<Duration> timeout,
+		Duration maxTimeout, StartCondition startCondition) {
 
 	/** Creates an opener whose attempts cannot be extended. */
-	public AttemptOpener(AttemptResultListener answers, TimeSource time, Duration timeout, Gate gate) {
-		this(answers, time, () -> timeout, timeout, gate);
+	public AttemptOpener(AttemptResultListener resultListener, TimeSource time, Duration timeout,
+			StartCondition startCondition) {
+		this(resultListener, time, () -> timeout, timeout, startCondition);
 	}
 
 	/**
@@ -37,16 +38,16 @@ public record AttemptOpener(AttemptResultListener answers, TimeSource time, Supp
 	 */
 	@Nullable Attempt open(Delivery delivery, int slot) {
 		try {
-			Circuit circuit = this.gate.pass(delivery);
+			Circuit circuit = this.startCondition.admit(delivery);
 			Attempt attempt = (circuit != null)
-					? delivery.start(this.answers, slot, this.time, this.timeout.get(), circuit) : null;
+					? delivery.start(this.resultListener, slot, this.time, this.timeout.get(), circuit) : null;
 			if (attempt != null) {
 				attempt.setMaxTimeout(this.maxTimeout);
 			}
 			return attempt;
 		}
 		catch (Throwable ex) {
-			this.answers.notStarted(delivery, ex);
+			this.resultListener.notStarted(delivery, ex);
 			return null;
 		}
 	}

@@ -37,7 +37,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	private final List<Attempt> attempts;
 
-	private final AttemptResultListener answers;
+	private final AttemptResultListener resultListener;
 
 	private final ReentrantLock lock = new ReentrantLock();
 
@@ -52,10 +52,10 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	 * Attempts whose records are passed to the handler; set by the worker before the
 	 * call.
 	 */
-	private volatile List<Attempt> handed;
+	private volatile List<Attempt> passedToHandler;
 
 	/** Worker thread only. */
-	private boolean awaited;
+	private boolean hasAsyncResult;
 
 	/** Worker thread only. */
 	private boolean rolledBack;
@@ -69,10 +69,10 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
 
-	BatchCall(List<Attempt> attempts, AttemptResultListener answers) {
+	BatchCall(List<Attempt> attempts, AttemptResultListener resultListener) {
 		this.attempts = attempts;
-		this.handed = attempts;
-		this.answers = answers;
+		this.passedToHandler = attempts;
+		this.resultListener = resultListener;
 	}
 
 	/** The calling thread starts the call. */
@@ -85,8 +85,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 			this.lock.unlock();
 		}
 		TransactionGuard.set(this);
-		boolean others = this.attempts.size() > 1;
-		this.attempts.forEach((attempt) -> attempt.enterBatch(this::cancelled, others));
+		boolean hasSeveralRecords = this.attempts.size() > 1;
+		this.attempts.forEach((attempt) -> attempt.enterBatch(this::cancelled, hasSeveralRecords));
 	}
 
 	/** The calling thread has finished the call. Clears its interrupt flag. */
@@ -108,13 +108,13 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	 * ordered queue, later records of its key are left out too, and run again. Worker
 	 * thread only.
 	 */
-	List<ConsumerRecord<Object, Object>> decode(RecordDecoder decoder, Gate gate) {
+	List<ConsumerRecord<Object, Object>> decode(RecordDecoder decoder, StartCondition startCondition) {
 		List<Delivery> leftOut = new ArrayList<>();
 		List<ConsumerRecord<Object, Object>> records = new ArrayList<>(this.attempts.size());
 		List<Attempt> decoded = new ArrayList<>(this.attempts.size());
 		for (Attempt attempt : this.attempts) {
-			if (gate.isHeldBack(attempt.delivery(), leftOut)) {
-				this.answers.notReached(attempt);
+			if (startCondition.isHeldBack(attempt.delivery(), leftOut)) {
+				this.resultListener.notReached(attempt);
 				continue;
 			}
 			try {
@@ -123,21 +123,21 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 			}
 			catch (Throwable ex) {
 				leftOut.add(attempt.delivery());
-				this.answers.failed(attempt, ex);
+				this.resultListener.failed(attempt, ex);
 			}
 		}
-		this.handed = decoded;
+		this.passedToHandler = decoded;
 		return records;
 	}
 
 	@Override
 	public List<Attempt> attempts() {
-		return this.handed;
+		return this.passedToHandler;
 	}
 
 	@Override
 	public void omit(Attempt attempt) {
-		this.handed = this.handed.stream().filter((other) -> other != attempt).toList();
+		this.passedToHandler = this.passedToHandler.stream().filter((other) -> other != attempt).toList();
 	}
 
 	@Override
@@ -163,7 +163,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		Runnable action;
 		this.lock.lock();
 		try {
-			if (!isUnwanted()) {
+			if (!areAllCancelledOrDecided()) {
 				return;
 			}
 			if (this.worker != null) {
@@ -180,7 +180,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		}
 	}
 
-	private boolean isUnwanted() {
+	private boolean areAllCancelledOrDecided() {
 		return this.attempts.stream().allMatch((attempt) -> attempt.isCancelled() || attempt.isDecided());
 	}
 
@@ -210,17 +210,17 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void called() {
-		this.handed.forEach(Attempt::called);
+		this.passedToHandler.forEach(Attempt::called);
 	}
 
 	@Override
 	public void expectAsyncResult() {
-		this.awaited = true;
+		this.hasAsyncResult = true;
 	}
 
 	/** Whether the result arrives after the handler has returned. Worker thread only. */
-	boolean isAwaited() {
-		return this.awaited;
+	boolean hasAsyncResult() {
+		return this.hasAsyncResult;
 	}
 
 	@Override
@@ -230,11 +230,11 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void handled() {
-		handled(this.handed);
+		handled(this.passedToHandler);
 	}
 
 	private void handled(List<Attempt> records) {
-		AfterCommit.run(() -> OpenSends.after(this.sends, () -> records.forEach(this.answers::handled)),
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> records.forEach(this.resultListener::handled)),
 				this::rolledBack);
 	}
 
@@ -272,22 +272,22 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void failed(Throwable error) {
-		List<Attempt> records = this.handed;
+		List<Attempt> records = this.passedToHandler;
 		BatchFailures failures = BatchFailures.of(error, records);
 		for (int index = 0; index < records.size(); index++) {
 			Attempt attempt = records.get(index);
 			Throwable own = failures.named().get(index);
 			if (own != null) {
-				this.answers.failed(attempt, own);
+				this.resultListener.failed(attempt, own);
 			}
 			else if (failures.named().isEmpty()) {
-				this.answers.failedTogether(attempt, error);
+				this.resultListener.failedTogether(attempt, error);
 			}
 			else if (index < failures.reached() && !this.undone) {
-				this.answers.handled(attempt);
+				this.resultListener.handled(attempt);
 			}
 			else {
-				this.answers.notReached(attempt);
+				this.resultListener.notReached(attempt);
 			}
 		}
 	}
@@ -299,7 +299,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void acknowledge(int index) {
-		handled(this.handed.subList(0, index + 1));
+		handled(this.passedToHandler.subList(0, index + 1));
 	}
 
 	@Override
@@ -309,10 +309,10 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void nack(int index, Duration sleep) {
-		List<Attempt> records = this.handed;
+		List<Attempt> records = this.passedToHandler;
 		records.get(index).retryAfter(sleep);
 		handled(records.subList(0, index));
-		records.subList(index + 1, records.size()).forEach(this.answers::notReached);
+		records.subList(index + 1, records.size()).forEach(this.resultListener::notReached);
 	}
 
 	@Override

@@ -29,42 +29,44 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 
 	static BatchFailures of(Throwable error, List<Attempt> records) {
 		if (Failures.isOutOfMemory(error)) {
-			return each(error, records.size());
+			return allFailed(error, records.size());
 		}
-		BatchFailures failures = asked(error, records);
-		boolean known = failures.named.keySet().stream().allMatch((index) -> index >= 0 && index < records.size());
-		if (known && !failures.named.isEmpty()) {
+		BatchFailures failures = readSafely(error, records);
+		boolean areIndexesValid = failures.named.keySet()
+			.stream()
+			.allMatch((index) -> index >= 0 && index < records.size());
+		if (areIndexesValid && !failures.named.isEmpty()) {
 			return failures;
 		}
-		return (records.size() == 1) ? each(error, 1) : WHOLE;
+		return (records.size() == 1) ? allFailed(error, 1) : WHOLE;
 	}
 
 	/**
 	 * Reads the exception, whose getters are user code. If a getter throws, the batch has
 	 * failed as a whole.
 	 */
-	private static BatchFailures asked(Throwable error, List<Attempt> records) {
+	private static BatchFailures readSafely(Throwable error, List<Attempt> records) {
 		try {
-			return told(error, records);
+			return read(error, records);
 		}
 		catch (Throwable ex) {
-			return Failures.isOutOfMemory(ex) ? each(ex, records.size()) : WHOLE;
+			return Failures.isOutOfMemory(ex) ? allFailed(ex, records.size()) : WHOLE;
 		}
 	}
 
-	private static BatchFailures told(Throwable error, List<Attempt> records) {
+	private static BatchFailures read(Throwable error, List<Attempt> records) {
 		for (Throwable current : Failures.chain(error)) {
 			if (current instanceof QueueBatchException batch) {
 				return new BatchFailures(batch.getFailures(), records.size());
 			}
 			if (current instanceof BatchListenerFailedException failed) {
-				return upTo(failed, records);
+				return stoppedAt(failed, records);
 			}
 		}
 		return WHOLE;
 	}
 
-	private static BatchFailures each(Throwable error, int size) {
+	private static BatchFailures allFailed(Throwable error, int size) {
 		Map<Integer, Throwable> named = new HashMap<>();
 		for (int index = 0; index < size; index++) {
 			named.put(index, error);
@@ -72,7 +74,7 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 		return new BatchFailures(named, size);
 	}
 
-	private static BatchFailures upTo(BatchListenerFailedException failed, List<Attempt> records) {
+	private static BatchFailures stoppedAt(BatchListenerFailedException failed, List<Attempt> records) {
 		ConsumerRecord<?, ?> record = failed.getRecord();
 		int index = (record != null) ? indexOf(record, records) : failed.getIndex();
 		Throwable cause = failed.getCause();

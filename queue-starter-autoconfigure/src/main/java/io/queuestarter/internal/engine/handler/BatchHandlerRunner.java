@@ -71,10 +71,10 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 			else {
 				leftOut.add(taken.task());
 				// Release the slot now, not at the end of the batch.
-				this.opener.answers().slotUnused(taken.slot());
+				this.opener.resultListener().slotUnused(taken.slot());
 			}
 		}
-		BatchCall call = new BatchCall(attempts, this.opener.answers());
+		BatchCall call = new BatchCall(attempts, this.opener.resultListener());
 		call(call, attempts);
 		for (int index = 0; index < attempts.size(); index++) {
 			Attempt attempt = attempts.get(index);
@@ -86,26 +86,26 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 	}
 
 	private @Nullable Attempt open(TaskInSlot<Delivery> taken, List<Delivery> leftOut) {
-		if (this.opener.gate().isHeldBack(taken.task(), leftOut)) {
-			this.opener.gate().giveBack(taken.task());
+		if (this.opener.startCondition().isHeldBack(taken.task(), leftOut)) {
+			this.opener.startCondition().giveBack(taken.task());
 			return null;
 		}
 		return this.opener.open(taken.task(), taken.slot());
 	}
 
 	private void call(BatchCall call, List<Attempt> attempts) {
-		Runnable end = null;
+		Runnable restoreThread = null;
 		try {
-			end = this.environment.begin(attempts);
+			restoreThread = this.environment.begin(attempts);
 			call.enter();
-			List<ConsumerRecord<Object, Object>> records = call.decode(this.decoder, this.opener.gate());
+			List<ConsumerRecord<Object, Object>> records = call.decode(this.decoder, this.opener.startCondition());
 			if (!records.isEmpty()) {
 				this.listener.onMessage(records, call, this.consumer);
 			}
 			if (call.isRolledBack()) {
 				call.failed(new RolledBackException());
 			}
-			else if (!call.isAwaited()) {
+			else if (!call.hasAsyncResult()) {
 				call.handled();
 			}
 		}
@@ -113,8 +113,8 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 			call.failed(ex);
 		}
 		finally {
-			if (end != null) {
-				end.run();
+			if (restoreThread != null) {
+				restoreThread.run();
 			}
 			call.leave();
 		}

@@ -39,7 +39,7 @@ public final class HandlerEnvironment {
 
 	private final @Nullable AttemptObserver observer;
 
-	private final LogLimit problems = new LogLimit(TimeSource.SYSTEM::nanoTime);
+	private final LogLimit logLimit = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
 	/**
 	 * Creates an environment.
@@ -89,7 +89,7 @@ public final class HandlerEnvironment {
 			before.set();
 		};
 		try {
-			fill(first);
+			fillMdc(first);
 			if (first.delivery().context().hasLanesOrZones()) {
 				CurrentContext.set(first);
 			}
@@ -126,7 +126,7 @@ public final class HandlerEnvironment {
 		}
 	}
 
-	private void fill(Attempt first) {
+	private void fillMdc(Attempt first) {
 		if (!this.mdc) {
 			return;
 		}
@@ -135,7 +135,7 @@ public final class HandlerEnvironment {
 			MDC.put("lane", first.lane());
 		}
 		catch (Throwable ex) {
-			incomplete(first, ex);
+			logIncompleteMdc(first, ex);
 		}
 	}
 
@@ -143,11 +143,11 @@ public final class HandlerEnvironment {
 	 * Logs that the MDC is incomplete. The record is still processed, unless memory ran
 	 * out.
 	 */
-	void incomplete(Attempt attempt, Throwable error) {
+	void logIncompleteMdc(Attempt attempt, Throwable error) {
 		if (Failures.isOutOfMemory(error)) {
 			throw new QueueException("Out of memory while setting the MDC", error);
 		}
-		this.problems.warn(LOGGER, "MDC of {} is incomplete; the record is processed anyway", attempt, error);
+		this.logLimit.warn(LOGGER, "MDC of {} is incomplete; the record is processed anyway", attempt, error);
 	}
 
 	/**
@@ -160,19 +160,20 @@ public final class HandlerEnvironment {
 		}
 		try {
 			AttemptObserver.Observed observed = this.observer.begin(this.queue, this.identities.group(), attempt);
-			return (observed != null) ? new ObservedAttempt(observed, (error) -> failed(attempt, error)) : null;
+			return (observed != null) ? new ObservedAttempt(observed, (error) -> logObservationFailure(attempt, error))
+					: null;
 		}
 		catch (Throwable ex) {
 			if (Failures.isOutOfMemory(ex)) {
 				throw ex;
 			}
-			failed(attempt, ex);
+			logObservationFailure(attempt, ex);
 			return null;
 		}
 	}
 
-	private void failed(Attempt attempt, Throwable error) {
-		this.problems.warn(LOGGER, "Observation of {} failed; the record is processed anyway", attempt, error);
+	private void logObservationFailure(Attempt attempt, Throwable error) {
+		this.logLimit.warn(LOGGER, "Observation of {} failed; the record is processed anyway", attempt, error);
 	}
 
 	IdentityRule identities() {

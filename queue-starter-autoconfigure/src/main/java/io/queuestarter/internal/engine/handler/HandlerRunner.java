@@ -52,14 +52,14 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 			attempt.enter();
 			this.listener.onMessage(this.decoder.decode(attempt), attempt, this.consumer);
 			if (attempt.isRolledBack()) {
-				this.opener.answers().failed(attempt, new RolledBackException());
+				this.opener.resultListener().failed(attempt, new RolledBackException());
 			}
 			else if (!attempt.hasAsyncResult()) {
-				this.opener.answers().handled(attempt);
+				this.opener.resultListener().handled(attempt);
 			}
 		}
 		catch (Throwable ex) {
-			this.opener.answers().failed(attempt, ex);
+			this.opener.resultListener().failed(attempt, ex);
 		}
 		finally {
 			if (scope != null) {

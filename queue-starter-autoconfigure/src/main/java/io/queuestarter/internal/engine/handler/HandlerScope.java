@@ -51,17 +51,17 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 			this.traced = LogContext.current();
 		}
 		try {
-			fill();
+			fillMdc();
 		}
 		catch (Throwable ex) {
-			this.environment.incomplete(this.attempt, ex);
+			this.environment.logIncompleteMdc(this.attempt, ex);
 		}
 		if (this.attempt.delivery().context().hasLanesOrZones()) {
 			CurrentContext.set(this.attempt);
 		}
 	}
 
-	private void fill() {
+	private void fillMdc() {
 		if (!this.environment.hasMdc()) {
 			return;
 		}
@@ -109,7 +109,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 			if (trace != null) {
 				trace.add();
 			}
-			fill();
+			fillMdc();
 		}, task);
 	}
 

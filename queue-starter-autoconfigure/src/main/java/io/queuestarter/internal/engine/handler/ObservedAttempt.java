@@ -24,16 +24,16 @@ final class ObservedAttempt {
 
 	private final AtomicReference<@Nullable Observed> observed;
 
-	private final Consumer<Throwable> problems;
+	private final Consumer<Throwable> errorListener;
 
 	private final AtomicReference<@Nullable Conclusion> conclusion = new AtomicReference<>();
 
 	/** Volatile; set by the worker. */
 	private volatile boolean left;
 
-	ObservedAttempt(Observed observed, Consumer<Throwable> problems) {
+	ObservedAttempt(Observed observed, Consumer<Throwable> errorListener) {
 		this.observed = new AtomicReference<>(observed);
-		this.problems = problems;
+		this.errorListener = errorListener;
 	}
 
 	/**
@@ -51,7 +51,7 @@ final class ObservedAttempt {
 			if (Failures.isOutOfMemory(ex)) {
 				throw ex;
 			}
-			tell(ex);
+			reportError(ex);
 		}
 	}
 
@@ -100,13 +100,13 @@ final class ObservedAttempt {
 			call.accept(current);
 		}
 		catch (Throwable ex) {
-			tell(ex);
+			reportError(ex);
 		}
 	}
 
-	private void tell(Throwable error) {
+	private void reportError(Throwable error) {
 		try {
-			this.problems.accept(error);
+			this.errorListener.accept(error);
 		}
 		catch (Throwable ex) {
 			// Logging failed, for example without memory. The attempt must still end.

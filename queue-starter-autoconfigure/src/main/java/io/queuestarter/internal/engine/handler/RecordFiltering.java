@@ -32,18 +32,18 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
  * that fails once. <em>Thread-safe.</em>
  *
  * @param interceptors the consumer interceptors, or {@code null}
- * @param ofFactory the interceptor of the container factory, for single records
+ * @param factoryInterceptor the interceptor of the container factory, for single records
  * @param filter the filter, or {@code null}
- * @param readBefore the headers, besides lane and zone, that interceptors must not set
- * because the queue has already read them
+ * @param protectedHeaders the headers, besides lane and zone, that interceptors must not
+ * set because the queue has already read them
  */
-public record RecordFiltering(@Nullable Interception interceptors, RecordInterception ofFactory,
-		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> readBefore) {
+public record RecordFiltering(@Nullable Interception interceptors, RecordInterception factoryInterceptor,
+		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> protectedHeaders) {
 
 	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
 	/** Wraps a handler of single records, so that interceptors and filter run first. */
-	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+	public AcknowledgingConsumerAwareMessageListener<Object, Object> wrap(
 			AcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
 		return isEmpty() ? handler : (record, acknowledgment, consumer) -> {
 			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
@@ -54,14 +54,14 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 			}
 			@SuppressWarnings("unchecked")
 			Consumer<Object, Object> typed = (Consumer<Object, Object>) Objects.requireNonNull(consumer);
-			this.ofFactory.withThreadState(kept, typed,
-					() -> this.ofFactory.reporting(kept, typed, () -> call(handler, kept, attempt, typed)));
+			this.factoryInterceptor.withThreadState(kept, typed, () -> this.factoryInterceptor.callAndReport(kept,
+					typed, () -> call(handler, kept, attempt, typed)));
 		};
 	}
 
 	private void call(AcknowledgingConsumerAwareMessageListener<Object, Object> handler,
 			ConsumerRecord<Object, Object> record, Attempt attempt, Consumer<Object, Object> consumer) {
-		ConsumerRecord<Object, Object> kept = this.ofFactory.intercept(record, consumer);
+		ConsumerRecord<Object, Object> kept = this.factoryInterceptor.intercept(record, consumer);
 		if (!attempt.delivery().hasPassedFilters()
 				&& (kept == null || (this.filter != null && this.filter.filter(kept)))) {
 			attempt.filtered();
@@ -73,10 +73,10 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	}
 
 	/** Wraps a handler of batches, so that interceptors and filter run first. */
-	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> wrap(
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
 		return isEmpty() ? handler : (records, acknowledgment, consumer) -> {
-			List<ConsumerRecord<Object, Object>> kept = screen(records,
+			List<ConsumerRecord<Object, Object>> kept = filterBatch(records,
 					(HandlerCall) Objects.requireNonNull(acknowledgment));
 			if (!kept.isEmpty()) {
 				handler.onMessage(kept, acknowledgment, consumer);
@@ -85,28 +85,28 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	}
 
 	private boolean isEmpty() {
-		return this.interceptors == null && this.ofFactory.interceptor() == null && this.filter == null;
+		return this.interceptors == null && this.factoryInterceptor.interceptor() == null && this.filter == null;
 	}
 
 	/**
 	 * Returns the accepted records of a batch, and removes the others from the call. So
 	 * the records and the call's attempts keep the same indexes.
 	 */
-	private List<ConsumerRecord<Object, Object>> screen(List<ConsumerRecord<Object, Object>> records,
+	private List<ConsumerRecord<Object, Object>> filterBatch(List<ConsumerRecord<Object, Object>> records,
 			HandlerCall call) {
 		List<Attempt> attempts = call.attempts();
-		Map<Attempt, ConsumerRecord<Object, Object>> left = new LinkedHashMap<>();
+		Map<Attempt, ConsumerRecord<Object, Object>> accepted = new LinkedHashMap<>();
 		for (int index = 0; index < records.size(); index++) {
 			ConsumerRecord<Object, Object> record = intercept(records.get(index), attempts.get(index));
 			if (record != null) {
-				left.put(attempts.get(index), record);
+				accepted.put(attempts.get(index), record);
 			}
 		}
 		if (this.filter != null) {
-			filter(left, this.filter);
+			filter(accepted, this.filter);
 		}
 		for (Attempt attempt : attempts) {
-			if (left.containsKey(attempt)) {
+			if (accepted.containsKey(attempt)) {
 				attempt.delivery().markPassedFilters();
 			}
 			else {
@@ -114,27 +114,27 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 				attempt.filtered();
 			}
 		}
-		return new ArrayList<>(left.values());
+		return new ArrayList<>(accepted.values());
 	}
 
 	private static void filter(Map<Attempt, ConsumerRecord<Object, Object>> records,
 			RecordFilterStrategy<Object, Object> filter) {
-		Map<Attempt, ConsumerRecord<Object, Object>> fresh = new LinkedHashMap<>(records);
-		fresh.keySet().removeIf((attempt) -> attempt.delivery().hasPassedFilters());
-		List<ConsumerRecord<Object, Object>> passed = fresh.isEmpty() ? List.of()
-				: filter.filterBatch(new ArrayList<>(fresh.values()));
+		Map<Attempt, ConsumerRecord<Object, Object>> notYetAccepted = new LinkedHashMap<>(records);
+		notYetAccepted.keySet().removeIf((attempt) -> attempt.delivery().hasPassedFilters());
+		List<ConsumerRecord<Object, Object>> passed = notYetAccepted.isEmpty() ? List.of()
+				: filter.filterBatch(new ArrayList<>(notYetAccepted.values()));
 		// A filter may replace records with new objects, which are matched by position.
 		// All others are matched by identity, because a merged record has the same
 		// position as its original.
 		Map<String, ConsumerRecord<Object, Object>> replacements = new HashMap<>();
 		passed.stream()
-			.filter((record) -> !fresh.containsValue(record))
-			.forEach((record) -> replacements.put(placeOf(record), record));
-		fresh.forEach((attempt, record) -> records.compute(attempt,
-				(same, own) -> passed.contains(record) ? record : replacements.get(placeOf(record))));
+			.filter((record) -> !notYetAccepted.containsValue(record))
+			.forEach((record) -> replacements.put(positionOf(record), record));
+		notYetAccepted.forEach((attempt, record) -> records.compute(attempt,
+				(same, own) -> passed.contains(record) ? record : replacements.get(positionOf(record))));
 	}
 
-	private static String placeOf(ConsumerRecord<?, ?> record) {
+	private static String positionOf(ConsumerRecord<?, ?> record) {
 		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
@@ -143,12 +143,12 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 			return record;
 		}
 		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
-		this.interceptors.apply(polled(record), !attempt.delivery().hasPassedFilters()).forEach(result::add);
+		this.interceptors.apply(asPollResult(record), !attempt.delivery().hasPassedFilters()).forEach(result::add);
 		if (result.size() > 1) {
 			throw new ConversionException("An interceptor changed one record into several. A queue settles each alone",
 					null);
 		}
-		result.forEach((changed) -> refuseOtherRoute(changed, attempt));
+		result.forEach((changed) -> requireUnchangedHeaders(changed, attempt));
 		// A retry is kept even if an interceptor has emptied the list that it was given.
 		return !result.isEmpty() ? result.get(0) : attempt.delivery().hasPassedFilters() ? record : null;
 	}
@@ -158,7 +158,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	 * interceptors may change them. Kafka 3 has no constructor with next offsets.
 	 */
 	@SuppressWarnings({ "deprecation", "removal" })
-	public static ConsumerRecords<Object, Object> polled(ConsumerRecord<Object, Object> record) {
+	public static ConsumerRecords<Object, Object> asPollResult(ConsumerRecord<Object, Object> record) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
 		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> one = new HashMap<>(
 				Map.of(partition, new ArrayList<>(List.of(record))));
@@ -169,7 +169,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 
 	/** Wraps a batch as the result of a poll, and keeps its order. */
 	@SuppressWarnings({ "deprecation", "removal" })
-	public static ConsumerRecords<Object, Object> polled(List<ConsumerRecord<Object, Object>> records) {
+	public static ConsumerRecords<Object, Object> asPollResult(List<ConsumerRecord<Object, Object>> records) {
 		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> partitions = new LinkedHashMap<>();
 		records.forEach((record) -> partitions
 			.computeIfAbsent(new TopicPartition(record.topic(), record.partition()), (same) -> new ArrayList<>())
@@ -182,16 +182,18 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	 * used. Otherwise a record that the interceptor marks as a test would run in the
 	 * production lane.
 	 */
-	private void refuseOtherRoute(ConsumerRecord<?, ?> changed, Attempt attempt) {
-		Stream.concat(attempt.delivery().context().headers().stream(), this.readBefore.stream()).forEach((name) -> {
-			String value = LenientHeaders.text(changed.headers(), name);
-			if (value != null && !value.equals(LenientHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
-				throw new ConversionException(
-						"An interceptor changed the header '" + name + "' after the queue had read it. "
-								+ "Declare it as ConsumerInterceptor<byte[], byte[]>, which runs before",
-						null);
-			}
-		});
+	private void requireUnchangedHeaders(ConsumerRecord<?, ?> changed, Attempt attempt) {
+		Stream.concat(attempt.delivery().context().headers().stream(), this.protectedHeaders.stream())
+			.forEach((name) -> {
+				String value = LenientHeaders.text(changed.headers(), name);
+				if (value != null
+						&& !value.equals(LenientHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
+					throw new ConversionException(
+							"An interceptor changed the header '" + name + "' after the queue had read it. "
+									+ "Declare it as ConsumerInterceptor<byte[], byte[]>, which runs before",
+							null);
+				}
+			});
 	}
 
 	/** The application's consumer interceptors. */

@@ -40,25 +40,25 @@ public record RecordInterception(@Nullable RecordInterceptor<Object, Object> int
 			work.run();
 		}
 		finally {
-			tell(() -> present.afterRecord(record, consumer));
-			tell(() -> present.clearThreadState(consumer));
+			runCallback(() -> present.afterRecord(record, consumer));
+			runCallback(() -> present.clearThreadState(consumer));
 		}
 	}
 
 	/** Runs a call, and reports its success or failure to the interceptor. */
-	public void reporting(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer, Runnable call) {
+	public void callAndReport(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer, Runnable call) {
 		RecordInterceptor<Object, Object> present = this.interceptor;
 		try {
 			call.run();
 		}
 		catch (RuntimeException ex) {
 			if (present != null) {
-				tell(() -> present.failure(record, ex, consumer));
+				runCallback(() -> present.failure(record, ex, consumer));
 			}
 			throw ex;
 		}
 		if (present != null) {
-			tell(() -> present.success(record, consumer));
+			runCallback(() -> present.success(record, consumer));
 		}
 	}
 
@@ -66,7 +66,7 @@ public record RecordInterception(@Nullable RecordInterceptor<Object, Object> int
 	 * Runs an interceptor's callback, and only logs its exception, because it must not
 	 * change the result of the call.
 	 */
-	public static void tell(Runnable callback) {
+	public static void runCallback(Runnable callback) {
 		try {
 			callback.run();
 		}

@@ -110,7 +110,7 @@ enum ResultKind {
 	 * Refines the kind by the returned object, for methods declared with a general type
 	 * such as {@code Object}.
 	 */
-	ResultKind given(@Nullable Object result) {
+	ResultKind refinedBy(@Nullable Object result) {
 		if (this != RETURN || result == null) {
 			return this;
 		}
@@ -132,8 +132,8 @@ enum ResultKind {
 		// Only the JDK's own collections are searched, because reading a lazy JPA
 		// collection may fail.
 		boolean hasWork = value instanceof Collection<?> results && results.getClass().getName().startsWith("java.")
-				&& results.stream().anyMatch((each) -> RETURN.given(each) != RETURN);
-		return hasWork ? ALL : RETURN.given(value);
+				&& results.stream().anyMatch((each) -> RETURN.refinedBy(each) != RETURN);
+		return hasWork ? ALL : RETURN.refinedBy(value);
 	}
 
 	CompletionStage<?> toStage(Object result) {
@@ -151,8 +151,8 @@ enum ResultKind {
 	 */
 	private static CompletionStage<?> allOf(Collection<?> results) {
 		CompletableFuture<?>[] parts = results.stream()
-			.filter((each) -> RETURN.given(each) != RETURN)
-			.map((each) -> RETURN.given(each).toStage(each).toCompletableFuture())
+			.filter((each) -> RETURN.refinedBy(each) != RETURN)
+			.map((each) -> RETURN.refinedBy(each).toStage(each).toCompletableFuture())
 			.toArray(CompletableFuture[]::new);
 		CompletionStage<?> whole = CompletableFuture.allOf(parts);
 		whole.whenComplete((value,

@@ -22,7 +22,7 @@ import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
-import io.queuestarter.internal.engine.handler.SendTransactions.Turn;
+import io.queuestarter.internal.engine.handler.SendTransactionLimiter.Permit;
 
 /**
  * The Kafka transaction of one handler call, as the container of a {@code @KafkaListener}
@@ -44,13 +44,13 @@ final class SendTransaction implements InvocationHandler {
 	/** Number of stack frames that {@code isVoid()} searches for its caller. */
 	private static final int LOOKUP_FRAMES = 4;
 
-	private static final Duration CLOSE = ProducerFactory.DEFAULT_PHYSICAL_CLOSE_TIMEOUT;
+	private static final Duration CLOSE_TIMEOUT = ProducerFactory.DEFAULT_PHYSICAL_CLOSE_TIMEOUT;
 
 	private static final ThreadLocal<@Nullable SendTransaction> CURRENT = new ThreadLocal<>();
 
 	private final ProducerFactory<?, ?> producers;
 
-	private final SendTransactions all;
+	private final SendTransactionLimiter limiter;
 
 	private final HandlerCall call;
 
@@ -62,16 +62,16 @@ final class SendTransaction implements InvocationHandler {
 	/** Whether the handler has tried to send, even if it got no producer. */
 	private boolean isUsed;
 
-	private @Nullable Turn turn;
+	private @Nullable Permit permit;
 
 	private @Nullable Producer<?, ?> producer;
 
 	/** The outermost open transaction of the handler itself. */
 	private @Nullable TransactionExecution own;
 
-	SendTransaction(SendTransactions all, HandlerCall call) {
-		this.all = all;
-		this.producers = all.producers();
+	SendTransaction(SendTransactionLimiter limiter, HandlerCall call) {
+		this.limiter = limiter;
+		this.producers = limiter.producers();
 		this.call = call;
 	}
 
@@ -87,7 +87,7 @@ final class SendTransaction implements InvocationHandler {
 		boolean isCommitted = false;
 		try {
 			Object result = handler.call();
-			Optional.ofNullable(this.turn).ifPresent(Turn::handlerReturned);
+			Optional.ofNullable(this.permit).ifPresent(Permit::handlerReturned);
 			isCommitted = commit(this.holder.isRollbackOnly());
 			return result;
 		}
@@ -98,7 +98,7 @@ final class SendTransaction implements InvocationHandler {
 				end(isCommitted);
 			}
 			finally {
-				Optional.ofNullable(this.turn).ifPresent(Turn::end);
+				Optional.ofNullable(this.permit).ifPresent(Permit::end);
 			}
 		}
 	}
@@ -107,7 +107,7 @@ final class SendTransaction implements InvocationHandler {
 	 * Unbinds this thread's producer when the handler begins its own transaction, so that
 	 * Spring Kafka synchronizes the sends with that transaction.
 	 */
-	static void stepAside(TransactionExecution transaction) {
+	static void suspendFor(TransactionExecution transaction) {
 		SendTransaction current = CURRENT.get();
 		if (current != null && current.own == null
 				&& TransactionSynchronizationManager.getResource(current.producers) == current.holder) {
@@ -117,7 +117,7 @@ final class SendTransaction implements InvocationHandler {
 	}
 
 	/** Binds the producer again when the handler's own transaction has ended. */
-	static void comeBack(TransactionExecution transaction) {
+	static void resumeAfter(TransactionExecution transaction) {
 		SendTransaction current = CURRENT.get();
 		if (current != null && current.own == transaction) {
 			current.own = null;
@@ -157,7 +157,7 @@ final class SendTransaction implements InvocationHandler {
 			if (!isCommitted) {
 				abort(used);
 			}
-			used.close(CLOSE);
+			used.close(CLOSE_TIMEOUT);
 		}
 		finally {
 			if (isInterrupted) {
@@ -180,18 +180,18 @@ final class SendTransaction implements InvocationHandler {
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		try {
-			return method.invoke((method.getDeclaringClass() == Object.class) ? this : begun(), args);
+			return method.invoke((method.getDeclaringClass() == Object.class) ? this : beginIfNeeded(), args);
 		}
 		catch (InvocationTargetException ex) {
 			throw ex.getTargetException();
 		}
 	}
 
-	private Producer<?, ?> begun() {
+	private Producer<?, ?> beginIfNeeded() {
 		if (this.producer == null) {
 			this.isUsed = true;
-			Turn own = (this.turn != null) ? this.turn : this.all.awaitTurn();
-			this.turn = own;
+			Permit own = (this.permit != null) ? this.permit : this.limiter.acquire();
+			this.permit = own;
 			this.producer = this.producers.createProducer();
 			own.handlerContinues();
 			this.producer.beginTransaction();
@@ -202,7 +202,7 @@ final class SendTransaction implements InvocationHandler {
 	private final class Holder<K, V> extends KafkaResourceHolder<K, V> {
 
 		Holder(Producer<K, V> lazy) {
-			super(lazy, CLOSE);
+			super(lazy, CLOSE_TIMEOUT);
 		}
 
 		/**

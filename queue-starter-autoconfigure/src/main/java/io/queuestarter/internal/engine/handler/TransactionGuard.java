@@ -37,11 +37,11 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	private static final ThreadLocal<@Nullable String> ROLLED_BACK = new ThreadLocal<>();
 
 	/** Whether the application has a transaction manager. */
-	private static volatile boolean needed;
+	private static volatile boolean hasTransactionManager;
 
 	/** Sets the handler call that the calling thread runs, or {@code null}. */
 	static void set(@Nullable Call call) {
-		if (needed) {
+		if (hasTransactionManager) {
 			CURRENT.set(call);
 			ROLLED_BACK.set(null);
 		}
@@ -52,7 +52,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	 * was rolled back.
 	 */
 	static boolean isRolledBack(Object bean, Method method) {
-		String name = needed ? ROLLED_BACK.get() : null;
+		String name = hasTransactionManager ? ROLLED_BACK.get() : null;
 		return name != null
 				&& name.equals(ClassUtils.getQualifiedMethodName(method, AopProxyUtils.ultimateTargetClass(bean)));
 	}
@@ -63,7 +63,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 			// The application's list may be immutable.
 			manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
 			manager.addListener(this);
-			needed = true;
+			hasTransactionManager = true;
 		}
 		return bean;
 	}
@@ -71,14 +71,14 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	@Override
 	public void beforeBegin(TransactionExecution transaction) {
 		if (transaction instanceof TransactionStatus) {
-			SendTransaction.stepAside(transaction);
+			SendTransaction.suspendFor(transaction);
 		}
 	}
 
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
 		if (failure != null) {
-			SendTransaction.comeBack(transaction);
+			SendTransaction.resumeAfter(transaction);
 		}
 		// Reactive transactions are not tracked, because they may end on another thread.
 		if (failure == null && transaction instanceof TransactionStatus) {
@@ -92,7 +92,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		if (call != null && call.isCutOff()) {
 			throw new CancellationException("The attempt timed out or was cancelled; its transaction is rolled back");
 		}
-		if (call != null && !(call instanceof PlainCall) && !transaction.isReadOnly()) {
+		if (call != null && !(call instanceof CallAllowingHiddenRollback) && !transaction.isReadOnly()) {
 			HiddenRollback.checkCurrent();
 		}
 		AfterCommit.committing(transaction);
@@ -109,7 +109,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	}
 
 	private static void ended(TransactionExecution transaction, boolean committed) {
-		SendTransaction.comeBack(transaction);
+		SendTransaction.resumeAfter(transaction);
 		AfterCommit.ended(transaction, committed);
 		Call call = CURRENT.get();
 		if (call != null) {
@@ -124,13 +124,13 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	 * rolls back instead of committing.
 	 */
 	public static void allowHiddenRollback() {
-		Call call = needed ? CURRENT.get() : null;
+		Call call = hasTransactionManager ? CURRENT.get() : null;
 		if (call != null) {
-			CURRENT.set(new PlainCall(call));
+			CURRENT.set(new CallAllowingHiddenRollback(call));
 		}
 	}
 
-	private record PlainCall(Call call) implements Call {
+	private record CallAllowingHiddenRollback(Call call) implements Call {
 
 		@Override
 		public boolean isCutOff() {

@@ -25,7 +25,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
-import io.queuestarter.internal.engine.handler.Runners;
+import io.queuestarter.internal.engine.handler.LateBoundRunner;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.limits.Limits;
@@ -101,7 +101,7 @@ public final class LaneEngine {
 
 	private final Settler settler;
 
-	private final Runners runners = new Runners();
+	private final LateBoundRunner runners = new LateBoundRunner();
 
 	/**
 	 * Volatile; the container's concurrency, if the queue is an adopted
@@ -208,7 +208,7 @@ public final class LaneEngine {
 	}
 
 	/** Holds the code that calls the lane's handler. The handler is registered there. */
-	public Runners runners() {
+	public LateBoundRunner runners() {
 		return this.runners;
 	}
 

@@ -54,7 +54,7 @@ final class Batch {
 
 	/** The unfinished records as the result of a poll. */
 	ConsumerRecords<Object, Object> polled() {
-		return RecordFiltering.polled(list());
+		return RecordFiltering.asPollResult(list());
 	}
 
 	/** Settles and acknowledges the first records. */

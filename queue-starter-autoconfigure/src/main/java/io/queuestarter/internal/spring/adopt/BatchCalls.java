@@ -87,7 +87,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 				this.guard.run(call, () -> work.onMessage(records, acknowledgment, present));
 			}
 			finally {
-				RecordInterception.tell(() -> this.interceptor.clearThreadState(present));
+				RecordInterception.runCallback(() -> this.interceptor.clearThreadState(present));
 			}
 		};
 	}
@@ -178,10 +178,10 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			// takes ConsumerRecords.
 			RuntimeException error = (this.adapter.wantsPollResult() && ex instanceof RuntimeException same) ? same
 					: this.plain.decorate(ex);
-			RecordInterception.tell(() -> this.interceptor.failure(records, error, consumer));
+			RecordInterception.runCallback(() -> this.interceptor.failure(records, error, consumer));
 			throw error;
 		}
-		RecordInterception.tell(() -> this.interceptor.success(records, consumer));
+		RecordInterception.runCallback(() -> this.interceptor.success(records, consumer));
 	}
 
 }

@@ -140,7 +140,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	private void callOrHandle(ConsumerRecord<Object, Object> record, Attempt attempt,
 			Consumer<Object, Object> consumer) {
 		try {
-			this.guard.run(attempt, () -> this.interception.reporting(record, consumer,
+			this.guard.run(attempt, () -> this.interception.callAndReport(record, consumer,
 					() -> this.guarded.onMessage(record, attempt, consumer)));
 		}
 		catch (RuntimeException ex) {

@@ -143,7 +143,7 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	private Message<?> withPayload(DeadLetter letter) {
 		ConsumerRecord<Object, Object> decoded = this.decoder.decode(original(letter, letter.record().value()), null);
 		Iterator<ConsumerRecord<Object, Object>> changed = this.first.interceptors()
-			.apply(RecordFiltering.polled(decoded), false)
+			.apply(RecordFiltering.asPollResult(decoded), false)
 			.iterator();
 		return PortableConverter.call(this.first.converter(), changed.hasNext() ? changed.next() : decoded, null, null,
 				this.payload);

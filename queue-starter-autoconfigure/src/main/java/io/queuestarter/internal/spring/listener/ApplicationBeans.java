@@ -8,7 +8,7 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 
 import io.queuestarter.internal.engine.handler.AttemptObserver;
-import io.queuestarter.internal.engine.handler.SendTransactions;
+import io.queuestarter.internal.engine.handler.SendTransactionLimiter;
 import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
 import io.queuestarter.internal.spring.inbox.Inbox;
@@ -35,7 +35,7 @@ import io.queuestarter.setting.Compatibility;
  */
 public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFactory, String isolationLevel,
 		MessageHandlerMethodFactory handlerMethods, @Nullable PayloadValidation validation,
-		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactions transactions,
+		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactionLimiter transactions,
 		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
 		Compatibility compatibility) {
 

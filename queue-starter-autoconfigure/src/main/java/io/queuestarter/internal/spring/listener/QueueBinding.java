@@ -143,7 +143,7 @@ final class QueueBinding implements AutoCloseable {
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = handler.batches(engine, environment,
 					(inner) -> (own != null) ? own.guard(inner, ids, isolation) : inner);
-			var screened = screening.guard(batches);
+			var screened = screening.wrap(batches);
 			var runner = new BatchHandlerRunner(decoder,
 					handler.callsInterceptors() ? screened : TracingAgent.trace(screened), consumer, engine.opener(),
 					environment);
@@ -152,7 +152,7 @@ final class QueueBinding implements AutoCloseable {
 		else {
 			var records = handler.records(engine, (inner) -> (own != null) ? own.guard(inner, ids, isolation) : inner);
 			engine.runners()
-				.bind(new HandlerRunner(decoder, screening.guard(records), consumer, engine.opener(), environment));
+				.bind(new HandlerRunner(decoder, screening.wrap(records), consumer, engine.opener(), environment));
 		}
 	}
 

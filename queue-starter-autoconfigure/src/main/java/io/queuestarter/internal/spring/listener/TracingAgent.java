@@ -86,7 +86,7 @@ public final class TracingAgent {
 		}
 		return (records, acknowledgment, untyped) -> {
 			Consumer<Object, Object> consumer = (Consumer<Object, Object>) Objects.requireNonNull(untyped);
-			ConsumerRecords<Object, Object> polled = RecordFiltering.polled(records);
+			ConsumerRecords<Object, Object> polled = RecordFiltering.asPollResult(records);
 			agent.intercept(polled, consumer);
 			try {
 				handler.onMessage(records, acknowledgment, consumer);

@@ -22,16 +22,18 @@ import static org.mockito.BDDMockito.willAnswer;
 import static org.mockito.Mockito.mock;
 
 /**
- * Tests for {@link SendTransactions} and {@link SendTransaction}.
+ * Tests for {@link SendTransactionLimiter} and {@link SendTransaction}.
  */
-class SendTransactionsTests {
+class SendTransactionLimiterTests {
 
-	private final SendTransactions transactions = new SendTransactions(new DefaultKafkaProducerFactory<>(Map.of()));
+	private final SendTransactionLimiter transactions = new SendTransactionLimiter(
+			new DefaultKafkaProducerFactory<>(Map.of()));
 
 	@Test
 	void onlyAFewBeginAtOnceUnlessTheirHandlersAreSlow() {
-		List<SendTransactions.Turn> turns = Stream.generate(this.transactions::awaitTurn).limit(32).toList();
-		CompletableFuture<SendTransactions.Turn> next = CompletableFuture.supplyAsync(this.transactions::awaitTurn);
+		List<SendTransactionLimiter.Permit> turns = Stream.generate(this.transactions::acquire).limit(32).toList();
+		CompletableFuture<SendTransactionLimiter.Permit> next = CompletableFuture
+			.supplyAsync(this.transactions::acquire);
 		assertThat(next).failsWithin(Duration.ofMillis(50));
 
 		turns.get(0).handlerContinues();
@@ -51,7 +53,7 @@ class SendTransactionsTests {
 		}).given(call).awaitSends(any());
 
 		assertThatExceptionOfType(ConfigException.class)
-			.isThrownBy(() -> new SendTransaction(new SendTransactions(producers), call)
+			.isThrownBy(() -> new SendTransaction(new SendTransactionLimiter(producers), call)
 				.run(() -> new KafkaTemplate<>(producers).send("charges", "trip")));
 
 		then(call).should().markUndone();

@@ -14,14 +14,14 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * record was queued. <em>Thread-safe.</em>
  */
 @FunctionalInterface
-public interface Gate {
+public interface StartCondition {
 
 	/**
 	 * Lets a record start, or makes it wait. May call user code.
 	 * @return the circuit breaker that counts the attempt's outcome, or {@code null} if
 	 * the record must not start
 	 */
-	@Nullable Circuit pass(Delivery delivery);
+	@Nullable Circuit admit(Delivery delivery);
 
 	/**
 	 * Whether a record must stay out of a batch in order to keep the order of its key or

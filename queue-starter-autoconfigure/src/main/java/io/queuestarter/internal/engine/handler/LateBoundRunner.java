@@ -16,7 +16,7 @@ import io.queuestarter.internal.engine.dispatch.TaskRunner;
  * handler. The dispatcher is created before the handler is known, so it gets this object,
  * and the real runner is bound later. <em>Thread-safe.</em>
  */
-public final class Runners implements TaskRunner<Delivery>, BatchRunner<Delivery> {
+public final class LateBoundRunner implements TaskRunner<Delivery>, BatchRunner<Delivery> {
 
 	/** Set once before the container starts, unless the handler takes batches. */
 	private volatile @Nullable TaskRunner<Delivery> single;

@@ -17,21 +17,22 @@ import io.queuestarter.QueueException;
  * producer returns its permit early, so slow handlers can exceed the limit.
  * <em>Thread-safe.</em>
  */
-public final class SendTransactions {
+public final class SendTransactionLimiter {
 
-	private static final int TURNS = 32;
+	private static final int PERMITS = 32;
 
 	/** After this time a handler counts as slow, and must not hold up the others. */
-	private static final Executor LATER = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
+	private static final Executor WHEN_SLOW = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS,
+			Runnable::run);
 
 	private final ProducerFactory<?, ?> producers;
 
-	private final Semaphore turns = new Semaphore(TURNS, true);
+	private final Semaphore permits = new Semaphore(PERMITS, true);
 
 	/**
 	 * Creates a limiter for the producers of the application's Kafka transaction manager.
 	 */
-	public SendTransactions(ProducerFactory<?, ?> producers) {
+	public SendTransactionLimiter(ProducerFactory<?, ?> producers) {
 		this.producers = producers;
 	}
 
@@ -40,10 +41,10 @@ public final class SendTransactions {
 	}
 
 	/** Waits for a permit. If the attempt times out, its interrupt ends the wait. */
-	Turn awaitTurn() {
+	Permit acquire() {
 		try {
-			this.turns.acquire();
-			return new Turn();
+			this.permits.acquire();
+			return new Permit();
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
@@ -52,7 +53,7 @@ public final class SendTransactions {
 	}
 
 	/** The permit of one transaction, which is returned only once. */
-	final class Turn {
+	final class Permit {
 
 		private final AtomicBoolean isOver = new AtomicBoolean();
 
@@ -65,7 +66,7 @@ public final class SendTransactions {
 		 */
 		void handlerContinues() {
 			this.isInHandler = true;
-			LATER.execute(() -> {
+			WHEN_SLOW.execute(() -> {
 				if (this.isInHandler) {
 					end();
 				}
@@ -78,7 +79,7 @@ public final class SendTransactions {
 
 		void end() {
 			if (this.isOver.compareAndSet(false, true)) {
-				SendTransactions.this.turns.release();
+				SendTransactionLimiter.this.permits.release();
 			}
 		}
 
