@@ -37,18 +37,18 @@ import io.queuestarter.internal.engine.handler.decode.DecodedText.Cause;
 public final class ContentDecoder {
 
 	/** Larger contents are not decoded. */
-	public static final int MOST_BYTES = 1024 * 1024;
+	public static final int MAX_BYTES = 1024 * 1024;
 
 	/** Longest wait for one result. The first call may have to ask a schema registry. */
 	public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ContentDecoder.class);
 
-	private static final int MOST_CHARACTERS = 4 * MOST_BYTES;
+	private static final int MAX_CHARACTERS = 4 * MAX_BYTES;
 
-	private final PartDecoder ofHandler;
+	private final PartDecoder handlerDecoder;
 
-	private final Supplier<PartDecoder> own;
+	private final Supplier<PartDecoder> operatorDecoder;
 
 	private final @Nullable Class<?> protobuf;
 
@@ -56,15 +56,15 @@ public final class ContentDecoder {
 
 	/**
 	 * Creates a decoder, but no thread yet.
-	 * @param own returns a decoder like the handler's, with separate deserializer
-	 * instances if the deserializer is configured by its class
+	 * @param operatorDecoder returns a decoder like the handler's, with separate
+	 * deserializer instances if the deserializer is configured by its class
 	 * @param protobuf the generated class to which the handler's bytes are converted, or
 	 * {@code null}
 	 */
-	public ContentDecoder(PartDecoder ofHandler, Supplier<PartDecoder> own, @Nullable Class<?> protobuf,
-			ThreadFactory threads) {
-		this.ofHandler = ofHandler;
-		this.own = own;
+	public ContentDecoder(PartDecoder handlerDecoder, Supplier<PartDecoder> operatorDecoder,
+			@Nullable Class<?> protobuf, ThreadFactory threads) {
+		this.handlerDecoder = handlerDecoder;
+		this.operatorDecoder = operatorDecoder;
 		this.protobuf = protobuf;
 		this.thread = new ThreadPoolExecutor(0, 1, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
 	}
@@ -76,21 +76,22 @@ public final class ContentDecoder {
 	 * {@code null}
 	 */
 	public DecodedText decode(String topic, Headers headers, byte[] content, Supplier<@Nullable Cause> obstacle) {
-		if (this.protobuf == null && (this.ofHandler.isUtf8() || this.ofHandler.uses(ByteArrayDeserializer.class))) {
+		if (this.protobuf == null
+				&& (this.handlerDecoder.isUtf8() || this.handlerDecoder.uses(ByteArrayDeserializer.class))) {
 			return DecodedText.AS_STORED;
 		}
-		if (this.protobuf == null && this.ofHandler.isStateless()) {
-			return decodeWith(() -> this.ofHandler, topic, headers, content);
+		if (this.protobuf == null && this.handlerDecoder.isStateless()) {
+			return decodeWith(() -> this.handlerDecoder, topic, headers, content);
 		}
 		if (isJsonOrXml(content)) {
 			return DecodedText.AS_STORED;
 		}
-		Cause cause = (content.length > MOST_BYTES) ? Cause.TOO_LARGE : obstacle.get();
+		Cause cause = (content.length > MAX_BYTES) ? Cause.TOO_LARGE : obstacle.get();
 		if (cause != null) {
 			return DecodedText.missing(cause);
 		}
 		Headers copy = new RecordHeaders(headers.toArray());
-		return await(this.thread.submit(() -> decodeWith(this.own, topic, copy, content)));
+		return await(this.thread.submit(() -> decodeWith(this.operatorDecoder, topic, copy, content)));
 	}
 
 	/**
@@ -148,7 +149,7 @@ public final class ContentDecoder {
 		if (text.startsWith(value.getClass().getName() + "@") && text.endsWith(Integer.toHexString(value.hashCode()))) {
 			return DecodedText.missing(Cause.NO_TEXT);
 		}
-		if (text.length() > MOST_CHARACTERS) {
+		if (text.length() > MAX_CHARACTERS) {
 			return DecodedText.missing(Cause.TOO_LARGE);
 		}
 		return text.equals(new String(content, StandardCharsets.UTF_8)) ? DecodedText.AS_STORED

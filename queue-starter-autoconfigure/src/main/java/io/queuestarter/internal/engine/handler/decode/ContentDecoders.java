@@ -16,14 +16,16 @@ public record ContentDecoders(ContentDecoder keys, ContentDecoder payloads) {
 
 	/**
 	 * Creates the decoders that match a handler.
-	 * @param own returns a separate decoder like the handler's; it is not called before
-	 * the first use
+	 * @param operatorDecoder returns a separate decoder like the handler's; it is not
+	 * called before the first use
 	 * @param methods the handler's methods, whose parameters may name a Protobuf class
 	 */
-	public static ContentDecoders of(RecordDecoder ofHandler, Supplier<RecordDecoder> own, List<Method> methods,
-			ThreadFactory threads) {
-		return new ContentDecoders(new ContentDecoder(ofHandler.keys(), () -> own.get().keys(), null, threads),
-				new ContentDecoder(ofHandler.values(), () -> own.get().values(), Protobufs.takenBy(methods), threads));
+	public static ContentDecoders of(RecordDecoder handlerDecoder, Supplier<RecordDecoder> operatorDecoder,
+			List<Method> methods, ThreadFactory threads) {
+		return new ContentDecoders(
+				new ContentDecoder(handlerDecoder.keys(), () -> operatorDecoder.get().keys(), null, threads),
+				new ContentDecoder(handlerDecoder.values(), () -> operatorDecoder.get().values(),
+						Protobufs.takenBy(methods), threads));
 	}
 
 }

@@ -35,7 +35,7 @@ public record DecodedText(@Nullable String text, @Nullable Cause problem) {
 		/** The result cannot be printed. */
 		NO_TEXT("the decoded object has no toString()"),
 
-		/** See {@link ContentDecoder#MOST_BYTES}. */
+		/** See {@link ContentDecoder#MAX_BYTES}. */
 		TOO_LARGE("the content exceeds 1 MB"),
 
 		/** See {@link ContentDecoder#TIMEOUT}. */

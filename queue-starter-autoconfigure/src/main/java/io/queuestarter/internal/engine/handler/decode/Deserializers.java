@@ -36,14 +36,14 @@ final class Deserializers {
 
 	private static final long HANGING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-	private static final long LOOK_MILLIS = 100;
+	private static final long RECHECK_MILLIS = 100;
 
 	private final BlockingDeque<Deserializer<?>> idle = new LinkedBlockingDeque<>();
 
 	/**
 	 * Creates a further instance; null if the application has supplied the only instance.
 	 */
-	private final @Nullable Supplier<Deserializer<?>> more;
+	private final @Nullable Supplier<Deserializer<?>> factory;
 
 	@GuardedBy("this")
 	private final Map<Deserializer<?>, Integer> warmUps = new IdentityHashMap<>();
@@ -60,17 +60,17 @@ final class Deserializers {
 	/** Time at which an instance was last lent. */
 	private final AtomicLong lentNanos = new AtomicLong(TimeSource.SYSTEM.nanoTime());
 
-	Deserializers(Deserializer<?> first, @Nullable Supplier<Deserializer<?>> more) {
+	Deserializers(Deserializer<?> first, @Nullable Supplier<Deserializer<?>> factory) {
 		this.idle.add(first);
-		this.more = more;
+		this.factory = factory;
 	}
 
 	/** Waits for an instance. The timeout of the attempt ends the wait. */
 	Deserializer<?> take() throws InterruptedException {
 		Deserializer<?> deserializer = this.idle.pollFirst();
 		while (deserializer == null) {
-			deserializer = (this.more != null && needsAnother()) ? this.more.get()
-					: this.idle.pollFirst(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+			deserializer = (this.factory != null && needsAnother()) ? this.factory.get()
+					: this.idle.pollFirst(RECHECK_MILLIS, TimeUnit.MILLISECONDS);
 		}
 		this.lentNanos.set(TimeSource.SYSTEM.nanoTime());
 		return deserializer;
@@ -89,13 +89,13 @@ final class Deserializers {
 	private synchronized boolean isSlowOnAverage() {
 		boolean isSlow = this.slowCalls >= SLOW_CALLS && this.usedNanos >= this.calls * SLOW_NANOS;
 		if (isSlow) {
-			measureAnew();
+			resetMeasurement();
 		}
 		return isSlow;
 	}
 
 	void giveBack(Deserializer<?> deserializer, long nanos) {
-		if (this.more != null) {
+		if (this.factory != null) {
 			measure(deserializer, nanos);
 		}
 		this.idle.addFirst(deserializer);
@@ -107,7 +107,7 @@ final class Deserializers {
 			return;
 		}
 		if (this.calls == MEASURED_CALLS) {
-			measureAnew();
+			resetMeasurement();
 		}
 		this.calls++;
 		this.slowCalls += (nanos >= SLOW_NANOS) ? 1 : 0;
@@ -115,7 +115,7 @@ final class Deserializers {
 	}
 
 	@GuardedBy("this")
-	private void measureAnew() {
+	private void resetMeasurement() {
 		this.calls = 0;
 		this.slowCalls = 0;
 		this.usedNanos = 0;

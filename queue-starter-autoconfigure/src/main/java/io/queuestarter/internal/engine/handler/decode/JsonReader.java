@@ -51,11 +51,11 @@ record JsonReader(JsonPayloads json) {
 	 */
 	private static byte[] withoutZeroFractions(byte[] bytes) {
 		return STRING_OR_NUMBER.matcher(new String(bytes, StandardCharsets.ISO_8859_1))
-			.replaceAll((token) -> Matcher.quoteReplacement(whole(token)))
+			.replaceAll((token) -> Matcher.quoteReplacement(asWholeNumber(token)))
 			.getBytes(StandardCharsets.ISO_8859_1);
 	}
 
-	private static String whole(MatchResult token) {
+	private static String asWholeNumber(MatchResult token) {
 		BigDecimal number = (token.group(1) != null) ? new BigDecimal(token.group(1)).stripTrailingZeros() : null;
 		// Longer numbers are not rewritten, because Jackson reads the original as a
 		// double, which has 15 exact digits.

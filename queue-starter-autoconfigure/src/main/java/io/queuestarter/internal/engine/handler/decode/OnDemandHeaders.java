@@ -31,7 +31,7 @@ final class OnDemandHeaders extends MessageHeaders {
 		this.state = source;
 	}
 
-	private MessageHeaders made() {
+	private MessageHeaders delegate() {
 		Object current = this.state;
 		if (current instanceof Source source) {
 			current = source.make();
@@ -42,72 +42,72 @@ final class OnDemandHeaders extends MessageHeaders {
 
 	@Override
 	protected Map<String, Object> getRawHeaders() {
-		return made();
+		return delegate();
 	}
 
 	@Override
 	public @Nullable Object get(Object key) {
-		return made().get(key);
+		return delegate().get(key);
 	}
 
 	@Override
 	public <T> @Nullable T get(Object key, Class<T> type) {
-		return made().get(key, type);
+		return delegate().get(key, type);
 	}
 
 	@Override
 	public boolean containsKey(Object key) {
-		return made().containsKey(key);
+		return delegate().containsKey(key);
 	}
 
 	@Override
 	public boolean containsValue(Object value) {
-		return made().containsValue(value);
+		return delegate().containsValue(value);
 	}
 
 	@Override
 	public Set<Map.Entry<String, Object>> entrySet() {
-		return made().entrySet();
+		return delegate().entrySet();
 	}
 
 	@Override
 	public Set<String> keySet() {
-		return made().keySet();
+		return delegate().keySet();
 	}
 
 	@Override
 	public Collection<Object> values() {
-		return made().values();
+		return delegate().values();
 	}
 
 	@Override
 	public int size() {
-		return made().size();
+		return delegate().size();
 	}
 
 	@Override
 	public boolean isEmpty() {
-		return made().isEmpty();
+		return delegate().isEmpty();
 	}
 
 	@Override
 	public boolean equals(@Nullable Object other) {
-		return made().equals((other instanceof OnDemandHeaders headers) ? headers.made() : other);
+		return delegate().equals((other instanceof OnDemandHeaders headers) ? headers.delegate() : other);
 	}
 
 	@Override
 	public int hashCode() {
-		return made().hashCode();
+		return delegate().hashCode();
 	}
 
 	@Override
 	public String toString() {
-		return made().toString();
+		return delegate().toString();
 	}
 
 	/** Serialized as plain message headers. */
 	private Object writeReplace() {
-		return made();
+		return delegate();
 	}
 
 	/**

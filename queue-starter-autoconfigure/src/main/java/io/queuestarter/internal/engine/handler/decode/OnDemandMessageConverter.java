@@ -86,9 +86,10 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 		String group = KafkaUtils.getConsumerGroupId();
 		Header[] headers = record.headers().toArray();
 		return MessageBuilder.createMessage(extractAndConvertValue(record, type),
-				new OnDemandHeaders(() -> of(group,
+				new OnDemandHeaders(() -> withGroup(group,
 						PortableConverter
-							.call(this.headerMapping, with(mappable(headers), record), acknowledgment, consumer, type)
+							.call(this.headerMapping, withHeaders(mappable(headers), record), acknowledgment, consumer,
+									type)
 							.getHeaders())));
 	}
 
@@ -104,11 +105,11 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 	 */
 	private Header[] mappable(Header[] headers) {
 		return Arrays.stream(headers)
-			.filter((header) -> !header.key().equals(HEADER_TYPES) || areTypes(header.value()))
+			.filter((header) -> !header.key().equals(HEADER_TYPES) || isValidTypeMap(header.value()))
 			.toArray(Header[]::new);
 	}
 
-	private boolean areTypes(byte @Nullable [] value) {
+	private boolean isValidTypeMap(byte @Nullable [] value) {
 		if (value == null || this.json == null) {
 			return value != null;
 		}
@@ -186,13 +187,13 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 				&& raw != QueueContext.class && raw != MessageHeaders.class;
 	}
 
-	private static <K, V> ConsumerRecord<K, V> with(Header[] headers, ConsumerRecord<K, V> record) {
+	private static <K, V> ConsumerRecord<K, V> withHeaders(Header[] headers, ConsumerRecord<K, V> record) {
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
 				record.value(), new RecordHeaders(headers), record.leaderEpoch());
 	}
 
-	private static MessageHeaders of(@Nullable String group, MessageHeaders headers) {
+	private static MessageHeaders withGroup(@Nullable String group, MessageHeaders headers) {
 		if (group != null && headers instanceof KafkaMessageHeaders made) {
 			made.getRawHeaders().put(KafkaHeaders.GROUP_ID, group);
 		}

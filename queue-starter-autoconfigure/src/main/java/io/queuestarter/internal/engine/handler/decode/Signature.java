@@ -43,7 +43,7 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 	 * The annotations that a payload parameter may have. Any other annotation may belong
 	 * to an argument resolver of the application.
 	 */
-	private static final Pattern ON_PAYLOADS = Pattern
+	private static final Pattern PAYLOAD_ANNOTATIONS = Pattern
 		.compile("jakarta\\.validation\\..*|.*[.$](Valid\\w*|Nullable|No[nt][Nn]ull)");
 
 	/**
@@ -53,7 +53,7 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 	public @Nullable Type payload() {
 		return parameters().filter((parameter) -> rank(parameter) >= 0)
 			.sorted(Comparator.comparingInt(this::rank))
-			.flatMap((parameter) -> Stream.ofNullable(payloadIn(oneRecord(parameter))))
+			.flatMap((parameter) -> Stream.ofNullable(payloadIn(typePerRecord(parameter))))
 			.findFirst()
 			.orElse(null);
 	}
@@ -63,7 +63,7 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 	 * @return {@code null} if the method takes none
 	 */
 	public @Nullable Type recordValue() {
-		return parameters().map(this::oneRecord)
+		return parameters().map(this::typePerRecord)
 			.filter((type) -> classOf(type) == ConsumerRecord.class)
 			.map((type) -> argument(type, 1))
 			.findFirst()
@@ -77,7 +77,7 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 	 */
 	public boolean isBinary() {
 		Stream<Type> payloads = parameters().filter((parameter) -> !parameter.hasParameterAnnotation(Header.class))
-			.flatMap((parameter) -> Stream.ofNullable(payloadIn(oneRecord(parameter))));
+			.flatMap((parameter) -> Stream.ofNullable(payloadIn(typePerRecord(parameter))));
 		return payloads.anyMatch(Signature::isBinaryType) || (payload() == null && isBinaryType(recordValue()));
 	}
 
@@ -107,10 +107,11 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 			return 1;
 		}
 		return Stream.of(parameter.getParameterAnnotations())
-			.allMatch((annotation) -> ON_PAYLOADS.matcher(annotation.annotationType().getName()).matches()) ? 2 : -1;
+			.allMatch((annotation) -> PAYLOAD_ANNOTATIONS.matcher(annotation.annotationType().getName()).matches()) ? 2
+					: -1;
 	}
 
-	private Type oneRecord(MethodParameter parameter) {
+	private Type typePerRecord(MethodParameter parameter) {
 		Type type = resolve(parameter.getGenericParameterType());
 		return (this.takesBatch && classOf(type) == List.class) ? argument(type, 0) : type;
 	}

@@ -36,7 +36,7 @@ class ContentDecoderTests {
 
 	@Test
 	void contentThatGivesNoTextSaysWhy() {
-		assertThat(decode(decoder((topic, data) -> "order"), new byte[ContentDecoder.MOST_BYTES + 1]).problem())
+		assertThat(decode(decoder((topic, data) -> "order"), new byte[ContentDecoder.MAX_BYTES + 1]).problem())
 			.isEqualTo(Cause.TOO_LARGE);
 		assertThat(decode(decoder((topic, data) -> new Object()), BINARY).problem()).isEqualTo(Cause.NO_TEXT);
 		assertThat(decode(decoder((topic, data) -> {
