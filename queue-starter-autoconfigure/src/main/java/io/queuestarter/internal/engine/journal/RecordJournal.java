@@ -33,7 +33,7 @@ public final class RecordJournal {
 	 * With this many blocks, events that need a new block are lost. It is about 10 MB,
 	 * and far more than a queue fills in a second.
 	 */
-	private static final int MOST_BLOCKS = 32_000;
+	private static final int MAX_BLOCKS = 32_000;
 
 	private final Map<JournalBlock.Key, JournalBlock> blocks = new ConcurrentHashMap<>();
 
@@ -57,7 +57,7 @@ public final class RecordJournal {
 	}
 
 	/** Notes what a job has done with the dead letter of a record. */
-	public void ofJob(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
+	public void addJobEvent(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
 		Origin origin = Origin.ofCopy(letter);
 		add(new JournalBlock.Key(new TopicPartition(origin.topic(), origin.partition()), origin.topicId(),
 				startOf(origin.offset()), 0, "", kind, null, action, true), origin.offset(), origin.timestamp());
@@ -82,7 +82,7 @@ public final class RecordJournal {
 	private void add(JournalBlock.Key key, long offset, long timestamp) {
 		JournalBlock block = this.blocks.get(key);
 		// Repeats if take() has closed the block meanwhile.
-		while ((block == null || !block.add(offset, timestamp)) && this.blocks.size() < MOST_BLOCKS) {
+		while ((block == null || !block.add(offset, timestamp)) && this.blocks.size() < MAX_BLOCKS) {
 			block = this.blocks.computeIfAbsent(key,
 					(absent) -> new JournalBlock(absent, this.created.incrementAndGet()));
 		}

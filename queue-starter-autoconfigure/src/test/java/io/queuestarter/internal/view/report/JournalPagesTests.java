@@ -76,7 +76,7 @@ class JournalPagesTests {
 	}
 
 	private void add(long offset) {
-		this.journal.ofJob(record(offset), RecordEvent.Kind.PURGED, PURGE);
+		this.journal.addJobEvent(record(offset), RecordEvent.Kind.PURGED, PURGE);
 	}
 
 	private static ConsumerRecord<String, String> record(long offset) {

@@ -44,12 +44,12 @@ record JobJournal(RecordJournal journal, RecordEvent.Kind kind, OperatorAction a
 	 */
 	void begins(DeadLetter letter) {
 		if (this.kind != RecordEvent.Kind.PURGED) {
-			this.journal.ofJob(letter.record(), RecordEvent.Kind.MERGE_BEGUN, this.action);
+			this.journal.addJobEvent(letter.record(), RecordEvent.Kind.MERGE_BEGUN, this.action);
 		}
 	}
 
 	void resolved(DeadLetter letter) {
-		this.journal.ofJob(letter.record(), this.kind, this.action);
+		this.journal.addJobEvent(letter.record(), this.kind, this.action);
 	}
 
 }
