@@ -135,7 +135,7 @@ public final class Deliveries {
 			}
 		}
 		if (commit != null) {
-			long begun = AckedSetCodec.decode(commit.offset(), commit.text()).orElse(AckedSet.EMPTY).begun();
+			long begun = AckedSetCodec.decode(commit.offset(), commit.text()).orElse(AckedSet.EMPTY).startedEnd();
 			takeover.told.addAll(takeover.uncommitted);
 			takeover.told.addAll(takeover.inFlight);
 			takeover.told.removeIf((offset) -> offset >= begun);

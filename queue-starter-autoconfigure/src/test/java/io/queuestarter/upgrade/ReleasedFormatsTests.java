@@ -70,8 +70,8 @@ class ReleasedFormatsTests {
 
 		assertThat(read.set()).isEqualTo(withGap());
 		assertThat(read.mark().next()).isEqualTo(CrashMark.NONE.next());
-		assertThat(HandoverMark.in(read.mark())).isEqualTo(mark);
-		assertThat(COMMITS).allMatch((released) -> HandoverMark.in(released.mark()) == null);
+		assertThat(HandoverMark.fromStored(read.mark())).isEqualTo(mark);
+		assertThat(COMMITS).allMatch((released) -> HandoverMark.fromStored(released.mark()) == null);
 	}
 
 	private static Properties properties(byte[] report) throws IOException {

@@ -107,7 +107,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	}
 
 	private static OffsetRanges possiblyStarted(Progress progress, int slots) {
-		long startedEnd = progress.above().begun();
+		long startedEnd = progress.above().startedEnd();
 		return OffsetRanges.EMPTY.missing(progress.watermark(),
 				startedEnd + Math.min(slots, startedEnd - progress.watermark()));
 	}

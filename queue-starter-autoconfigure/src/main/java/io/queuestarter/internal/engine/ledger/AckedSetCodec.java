@@ -60,7 +60,7 @@ public final class AckedSetCodec {
 	 */
 	public static final int MAX_LENGTH = 4096;
 
-	static final String MARK = "qs2";
+	static final String PREFIX = "qs2";
 
 	static final char RUNS = 'r';
 
@@ -72,10 +72,10 @@ public final class AckedSetCodec {
 	static final int CHECKSUM_BYTES = Integer.BYTES;
 
 	/** Maximum length of the body. Base64 needs four characters for three bytes. */
-	private static final int MAX_BYTES = (MAX_LENGTH - MARK.length() - 1) / 4 * 3;
+	private static final int MAX_BYTES = (MAX_LENGTH - PREFIX.length() - 1) / 4 * 3;
 
 	/** Maximum length of a variable-length integer. */
-	private static final int NUMBER_BYTES = 10;
+	private static final int MAX_VARINT_BYTES = 10;
 
 	/**
 	 * Bytes for one unsettled record and the settled range after it, up to two million
@@ -84,18 +84,18 @@ public final class AckedSetCodec {
 	private static final int RANGE_BYTES = 4;
 
 	/** Space that the estimates of the text's length leave free. */
-	private static final int RESERVE_BYTES = 2 * NUMBER_BYTES;
+	private static final int RESERVE_BYTES = 2 * MAX_VARINT_BYTES;
 
 	/**
 	 * Space for a bitmap of 10,000 offsets. If a broker allows less, the text is
 	 * truncated instead of tracking fewer records.
 	 */
-	private static final int MIN_ROOM = 1250;
+	private static final int MIN_AVAILABLE_BYTES = 1250;
 
 	private final OffsetRanges.Builder ranges = new OffsetRanges.Builder();
 
 	/** The extra bytes hold the range that exceeds the limit, before it is removed. */
-	private final Encoding runs = new Encoding(MAX_BYTES + 2 * NUMBER_BYTES);
+	private final Encoding runs = new Encoding(MAX_BYTES + 2 * MAX_VARINT_BYTES);
 
 	private final Encoding bitmap = new Encoding(MAX_BYTES);
 
@@ -121,54 +121,55 @@ public final class AckedSetCodec {
 	 * A bitmap needs one bit per offset. Run lengths need at most one range per unsettled
 	 * record. Progress restored from an earlier assignment always fits.
 	 */
-	public boolean hasRoomFor(PartitionLedger<?> ledger, int open) {
-		return ledger.rangesAhead() > 0 || ledger.span() <= 8L * room() || (long) RANGE_BYTES * open <= room();
+	public boolean hasRoomFor(PartitionLedger<?> ledger, int unsettledRecords) {
+		return ledger.restoredRangesAhead() > 0 || ledger.span() <= 8L * availableBytes()
+				|| (long) RANGE_BYTES * unsettledRecords <= availableBytes();
 	}
 
 	/** Bytes that the estimates assume to be available for the settled offsets. */
-	private int room() {
-		return Math.max(this.maxBytes - CHECKSUM_BYTES - RESERVE_BYTES, MIN_ROOM);
+	private int availableBytes() {
+		return Math.max(this.maxBytes - CHECKSUM_BYTES - RESERVE_BYTES, MIN_AVAILABLE_BYTES);
 	}
 
 	/**
 	 * Share of the available text length that a ledger may need. Above 1, no more records
 	 * should be tracked.
 	 */
-	public double load(PartitionLedger<?> ledger, int open) {
-		return Math.min(bitmapLoad(ledger.span()), (double) RANGE_BYTES * open / room());
+	public double load(PartitionLedger<?> ledger, int unsettledRecords) {
+		return Math.min(bitmapLoad(ledger.span()), (double) RANGE_BYTES * unsettledRecords / availableBytes());
 	}
 
 	/**
 	 * Share of the available text length that a bitmap of {@code span} offsets takes.
 	 */
 	public double bitmapLoad(long span) {
-		return span / (8.0 * room());
+		return span / (8.0 * availableBytes());
 	}
 
 	/**
 	 * Share of the text that the run lengths of a ledger take at most, in whatever order
 	 * its records are settled.
 	 */
-	public double runsLoad(PartitionLedger<?> ledger, int open) {
-		long count = Math.min(open, (ledger.span() + 1) / 2) + ledger.rangesAhead();
+	public double runsLoad(PartitionLedger<?> ledger, int unsettledRecords) {
+		long count = Math.min(unsettledRecords, (ledger.span() + 1) / 2) + ledger.restoredRangesAhead();
 		// A length up to 127 takes one byte, so count the lengths that may need more.
-		long longer = Math.min(2 * count, (ledger.reach() - ledger.watermark()) / 128);
-		return (2.0 * count + longer + NUMBER_BYTES) / room();
+		long longLengths = Math.min(2 * count, (ledger.knownEnd() - ledger.watermark()) / 128);
+		return (2.0 * count + longLengths + MAX_VARINT_BYTES) / availableBytes();
 	}
 
 	/** Encodes the settled offsets of a ledger above its watermark. */
-	public Encoded encode(PartitionLedger<?> ledger, long begun) {
-		return encode(ledger, begun, PartitionStamp.NONE, CrashMark.NONE);
+	public Encoded encode(PartitionLedger<?> ledger, long startedEnd) {
+		return encode(ledger, startedEnd, PartitionStamp.NONE, CrashMark.NONE);
 	}
 
 	/**
 	 * Encodes the settled offsets of a ledger together with a crash mark. The stamp is
 	 * included only if the text names an offset, either as settled or in the mark.
 	 */
-	public Encoded encode(PartitionLedger<?> ledger, long begun, PartitionStamp stamp, CrashMark mark) {
+	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, CrashMark mark) {
 		this.ranges.clear();
 		ledger.collectSettled(this.ranges);
-		return encodeRanges(ledger.watermark(), begun, List.of(), stampIfNeeded(stamp, mark), mark);
+		return encodeRanges(ledger.watermark(), startedEnd, List.of(), stampIfNeeded(stamp, mark), mark);
 	}
 
 	/**
@@ -185,7 +186,7 @@ public final class AckedSetCodec {
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp) {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
-		return encodeRanges(watermark, set.begun(), set.gapEnds(), stamp, CrashMark.NONE);
+		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stamp, CrashMark.NONE);
 	}
 
 	/**
@@ -195,25 +196,26 @@ public final class AckedSetCodec {
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
-		return encodeRanges(watermark, set.begun(), set.gapEnds(), stampIfNeeded(stamp, mark), mark);
+		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stampIfNeeded(stamp, mark), mark);
 	}
 
 	private PartitionStamp stampIfNeeded(PartitionStamp stamp, CrashMark mark) {
 		return (this.ranges.size() > 0 || mark.offset() >= 0) ? stamp : PartitionStamp.NONE;
 	}
 
-	private Encoded encodeRanges(long watermark, long begun, List<Long> gapEnds, PartitionStamp stamp, CrashMark mark) {
+	private Encoded encodeRanges(long watermark, long startedEnd, List<Long> gapEnds, PartitionStamp stamp,
+			CrashMark mark) {
 		int count = this.ranges.size();
-		if (count == 0 && begun <= watermark && mark.equals(CrashMark.NONE)) {
+		if (count == 0 && startedEnd <= watermark && mark.equals(CrashMark.NONE)) {
 			return Encoded.NOTHING;
 		}
-		Head head = new Head(stamp.with(Math.max(begun - watermark, 0)), mark, watermark);
-		this.bitmap.begin(head);
-		if (this.maxBytes < Math.max(CHECKSUM_BYTES + NUMBER_BYTES, this.bitmap.length)) {
+		Header header = new Header(stamp.packWith(Math.max(startedEnd - watermark, 0)), mark, watermark);
+		this.bitmap.begin(header);
+		if (this.maxBytes < Math.max(CHECKSUM_BYTES + MAX_VARINT_BYTES, this.bitmap.length)) {
 			return new Encoded("", count > 0);
 		}
-		Encoding best = choose(watermark, head, gapEnds);
-		char letter = head.letter((best == this.bitmap) ? BITMAP : RUNS);
+		Encoding best = writeBestEncoding(watermark, header, gapEnds);
+		char letter = header.letter((best == this.bitmap) ? BITMAP : RUNS);
 		int sum = this.checksum.of(watermark, letter, best.content, CHECKSUM_BYTES, best.length);
 		for (int i = 0; i < CHECKSUM_BYTES; i++) {
 			best.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
@@ -226,33 +228,33 @@ public final class AckedSetCodec {
 	 * lengths need at least 16 bits per range, so they are not tried if a bitmap is
 	 * usable and needs no more than that.
 	 */
-	private Encoding choose(long watermark, Head head, List<Long> gapEnds) {
+	private Encoding writeBestEncoding(long watermark, Header header, List<Long> gapEnds) {
 		int count = this.ranges.size();
 		long span = (count > 0) ? this.ranges.last(count - 1) - watermark + 1 : 0;
-		long room = (this.maxBytes - this.bitmap.length) * 8L;
-		boolean needsRuns = span > room || (count > 0 && !gapEnds.isEmpty());
+		long availableBits = (this.maxBytes - this.bitmap.length) * 8L;
+		boolean needsRuns = span > availableBits || (count > 0 && !gapEnds.isEmpty());
 		if (needsRuns || span > 16L * count) {
-			writeRuns(watermark, head, gapEnds);
+			writeRuns(watermark, header, gapEnds);
 			boolean complete = this.runs.upTo == this.ranges.last(count - 1);
 			if (complete && (needsRuns || this.runs.length <= this.bitmap.length + (span + 7) / 8)) {
 				return this.runs;
 			}
-			if (!complete && this.runs.upTo - watermark >= room) {
+			if (!complete && this.runs.upTo - watermark >= availableBits) {
 				return this.runs;
 			}
 		}
-		writeBitmap(watermark, Math.min(span, room));
+		writeBitmap(watermark, Math.min(span, availableBits));
 		return this.bitmap;
 	}
 
-	private void writeRuns(long watermark, Head head, List<Long> gapEnds) {
+	private void writeRuns(long watermark, Header header, List<Long> gapEnds) {
 		Encoding encoding = this.runs;
-		encoding.begin(head);
+		encoding.begin(header);
 		long position = watermark;
 		int gap = 0;
 		for (int range = 0; range < this.ranges.size(); range++) {
 			int start = encoding.length;
-			encoding.number(this.ranges.first(range) - position);
+			encoding.writeVarint(this.ranges.first(range) - position);
 			int before = gap;
 			while (gap < gapEnds.size() && gapEnds.get(gap) <= this.ranges.last(range)) {
 				gap++;
@@ -260,7 +262,7 @@ public final class AckedSetCodec {
 			if (gap > before) {
 				encoding.pad();
 			}
-			encoding.number(this.ranges.last(range) - this.ranges.first(range) + 1);
+			encoding.writeVarint(this.ranges.last(range) - this.ranges.first(range) + 1);
 			if (encoding.length > this.maxBytes) {
 				encoding.length = start;
 				break;
@@ -278,10 +280,10 @@ public final class AckedSetCodec {
 		long end = 0;
 		for (int range = 0; range < this.ranges.size(); range++) {
 			long bit = this.ranges.first(range) - watermark;
-			long behind = Math.min(this.ranges.last(range) + 1 - watermark, bits);
-			while (bit < behind) {
+			long endBit = Math.min(this.ranges.last(range) + 1 - watermark, bits);
+			while (bit < endBit) {
 				int shift = (int) (bit & 7);
-				int width = (int) Math.min(8 - shift, behind - bit);
+				int width = (int) Math.min(8 - shift, endBit - bit);
 				content[start + (int) (bit >>> 3)] |= (byte) (((1 << width) - 1) << shift);
 				bit += width;
 				end = bit;
@@ -294,8 +296,8 @@ public final class AckedSetCodec {
 	private String text(char letter, Encoding encoding) {
 		byte[] target = this.text;
 		int length = 0;
-		for (int i = 0; i < MARK.length(); i++) {
-			target[length++] = (byte) MARK.charAt(i);
+		for (int i = 0; i < PREFIX.length(); i++) {
+			target[length++] = (byte) PREFIX.charAt(i);
 		}
 		target[length++] = (byte) letter;
 		for (int i = 0; i < encoding.length; i += 3) {
@@ -336,22 +338,22 @@ public final class AckedSetCodec {
 	/**
 	 * The part of the body between the checksum and the settled offsets.
 	 *
-	 * @param begun the number of started offsets, combined with the stamp
+	 * @param startedEnd the number of started offsets, combined with the stamp
 	 * @param mark the crash mark
 	 * @param watermark the offset to which the offset of the mark is relative
 	 */
-	private record Head(long begun, CrashMark mark, long watermark) {
+	private record Header(long startedEnd, CrashMark mark, long watermark) {
 
 		/**
 		 * Whether the mark is written as three numbers, instead of by padding or not at
 		 * all.
 		 */
-		boolean isLong() {
+		boolean hasExplicitMark() {
 			return !this.mark.equals(CrashMark.NONE) && !this.mark.equals(CrashMark.START);
 		}
 
 		char letter(char encoding) {
-			return isLong() ? Character.toUpperCase(encoding) : encoding;
+			return hasExplicitMark() ? Character.toUpperCase(encoding) : encoding;
 		}
 
 	}
@@ -370,14 +372,14 @@ public final class AckedSetCodec {
 			this.content = new byte[size];
 		}
 
-		void begin(Head head) {
+		void begin(Header header) {
 			this.length = CHECKSUM_BYTES;
-			number(head.begun());
-			CrashMark mark = head.mark();
-			if (head.isLong()) {
-				number(mark.step().ordinal());
-				number(mark.crashes());
-				number(Math.max(0, mark.offset() - head.watermark() + 1));
+			writeVarint(header.startedEnd());
+			CrashMark mark = header.mark();
+			if (header.hasExplicitMark()) {
+				writeVarint(mark.step().ordinal());
+				writeVarint(mark.crashes());
+				writeVarint(Math.max(0, mark.offset() - header.watermark() + 1));
 			}
 			else if (mark.equals(CrashMark.START)) {
 				pad();
@@ -392,7 +394,7 @@ public final class AckedSetCodec {
 			this.content[this.length++] = 0;
 		}
 
-		void number(long number) {
+		void writeVarint(long number) {
 			long rest = number;
 			while ((rest & ~0x7FL) != 0) {
 				this.content[this.length++] = (byte) ((rest & 0x7F) | 0x80);

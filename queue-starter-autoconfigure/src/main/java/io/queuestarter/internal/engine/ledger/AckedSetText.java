@@ -35,8 +35,8 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		if (metadata.isEmpty()) {
 			return Optional.of(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, CrashMark.NONE));
 		}
-		int mark = AckedSetCodec.MARK.length();
-		if (!metadata.startsWith(AckedSetCodec.MARK) || metadata.length() <= mark + 1) {
+		int mark = AckedSetCodec.PREFIX.length();
+		if (!metadata.startsWith(AckedSetCodec.PREFIX) || metadata.length() <= mark + 1) {
 			return Optional.empty();
 		}
 		try {
@@ -54,8 +54,8 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 			return Optional.empty();
 		}
 		Reader reader = new Reader(body, start);
-		long first = reader.number();
-		long begun = Math.addExact(watermark, PartitionStamp.begunIn(first));
+		long first = reader.readVarint();
+		long startedEnd = Math.addExact(watermark, PartitionStamp.unpackStartedCount(first));
 		CrashMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
 				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
 		List<Long> gapEnds = new ArrayList<>();
@@ -64,8 +64,8 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(watermark, reader));
 			default -> Optional.empty();
 		};
-		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, begun, List.copyOf(gapEnds)),
-				PartitionStamp.in(first), mark));
+		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, startedEnd, List.copyOf(gapEnds)),
+				PartitionStamp.unpack(first), mark));
 	}
 
 	/**
@@ -74,13 +74,14 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 	 */
 	private static CrashMark readMark(long watermark, Reader reader) {
 		CrashMark.Step[] steps = CrashMark.Step.values();
-		long step = reader.number();
-		int crashes = Math.toIntExact(reader.number());
-		long place = reader.number();
+		long step = reader.readVarint();
+		int crashes = Math.toIntExact(reader.readVarint());
+		long storedOffset = reader.readVarint();
 		if (step >= steps.length) {
 			throw new IllegalArgumentException("Unknown step " + step);
 		}
-		return new CrashMark(steps[(int) step], crashes, (place > 0) ? Math.addExact(watermark, place - 1) : -1);
+		return new CrashMark(steps[(int) step], crashes,
+				(storedOffset > 0) ? Math.addExact(watermark, storedOffset - 1) : -1);
 	}
 
 	/**
@@ -92,11 +93,11 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		long position = watermark;
 		while (reader.hasMore()) {
 			int start = reader.index;
-			long first = Math.addExact(position, reader.number());
+			long first = Math.addExact(position, reader.readVarint());
 			if (reader.wasPadded(start)) {
 				gapEnds.add(first);
 			}
-			position = Math.addExact(first, reader.number());
+			position = Math.addExact(first, reader.readVarint());
 			ranges.add(first, position - 1);
 		}
 		return ranges.build();
@@ -142,7 +143,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 			return this.content[this.index++];
 		}
 
-		long number() {
+		long readVarint() {
 			long number = 0;
 			for (int shift = 0; shift < Long.SIZE && hasMore(); shift += 7) {
 				byte part = next();

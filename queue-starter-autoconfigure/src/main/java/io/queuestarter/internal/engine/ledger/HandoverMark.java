@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record HandoverMark(int position, long lastOffset) {
 
 	/** Returns null if the stored mark is about crashes. */
-	public static @Nullable HandoverMark in(CrashMark stored) {
+	public static @Nullable HandoverMark fromStored(CrashMark stored) {
 		return (stored.step() == CrashMark.Step.NONE && stored.offset() >= 0)
 				? new HandoverMark(stored.crashes(), stored.offset()) : null;
 	}

@@ -127,7 +127,7 @@ public final class PartitionLedger<E> {
 			throw new IllegalStateException("Offset " + offset + " is below the next expected " + this.next);
 		}
 		int index = Segment.index(sequence);
-		Segment<E> segment = (index == 0) ? this.ring.begin(sequence, this.head) : present(sequence);
+		Segment<E> segment = (index == 0) ? this.ring.add(sequence, this.head) : segmentOf(sequence);
 		segment.offsets[index] = offset;
 		segment.entries.lazySet(index, entry);
 		this.next = offset + 1;
@@ -186,7 +186,7 @@ public final class PartitionLedger<E> {
 				segment.bits.set(index / WORD, 0);
 			}
 			if (reached / Segment.SIZE != position / Segment.SIZE) {
-				this.ring.end(segment, position);
+				this.ring.remove(segment, position);
 			}
 			position = reached;
 		}
@@ -197,7 +197,7 @@ public final class PartitionLedger<E> {
 	 * Whether all records of a segment after the head's are settled. Removes the segment
 	 * if so.
 	 */
-	private boolean isFinished(long first) {
+	private boolean removeIfSettled(long first) {
 		Segment<E> segment = this.ring.get(first);
 		if (segment == null) {
 			return true;
@@ -206,12 +206,12 @@ public final class PartitionLedger<E> {
 			return false;
 		}
 		segment.clear();
-		this.ring.end(segment, first);
+		this.ring.remove(segment, first);
 		return true;
 	}
 
 	private boolean isSettled(long sequence) {
-		return present(sequence).isSettled(Segment.index(sequence));
+		return segmentOf(sequence).isSettled(Segment.index(sequence));
 	}
 
 	/** Lowest unsettled offset, as of the last {@link #advance()}. */
@@ -232,7 +232,7 @@ public final class PartitionLedger<E> {
 	 * records are tracked or if the position is not ahead.
 	 * @param position offset of the next record to fetch
 	 */
-	public void follow(long position) {
+	public void skipTo(long position) {
 		if (this.head == this.tail && position > this.next) {
 			this.next = position;
 		}
@@ -248,8 +248,8 @@ public final class PartitionLedger<E> {
 		int count = -Segment.index(this.head) % WORD;
 		// The count starts below 0, because the head's word still has the bits of the
 		// sequences before the head.
-		for (long first = firstOf(this.head); first < this.tail; first += Segment.SIZE) {
-			count += isFinished(first) ? Segment.SIZE : present(first).settled();
+		for (long first = segmentStart(this.head); first < this.tail; first += Segment.SIZE) {
+			count += removeIfSettled(first) ? Segment.SIZE : segmentOf(first).settled();
 		}
 		return count;
 	}
@@ -268,7 +268,7 @@ public final class PartitionLedger<E> {
 	 * The end of all offsets that the ledger knows: {@link #next()}, or the end of the
 	 * restored offsets if that is higher.
 	 */
-	public long reach() {
+	public long knownEnd() {
 		return Math.max(this.next, this.restored.end());
 	}
 
@@ -290,7 +290,7 @@ public final class PartitionLedger<E> {
 	}
 
 	/** Number of restored ranges that the consumer has not reached yet. */
-	public int rangesAhead() {
+	public int restoredRangesAhead() {
 		return this.restored.rangesFrom(this.next);
 	}
 
@@ -311,7 +311,7 @@ public final class PartitionLedger<E> {
 	 * @return the entry, or {@code null} if no record is tracked or it was just settled
 	 */
 	public @Nullable E head() {
-		return (this.head == this.tail) ? null : present(this.head).entry(this.head);
+		return (this.head == this.tail) ? null : segmentOf(this.head).entry(this.head);
 	}
 
 	/**
@@ -323,21 +323,21 @@ public final class PartitionLedger<E> {
 	}
 
 	/** Visits the entries of the first {@code maxRecords} unsettled records. */
-	public void forEachOutstanding(int most, Consumer<? super E> visitor) {
+	public void forEachOutstanding(int maxRecords, Consumer<? super E> visitor) {
 		long end = this.tail;
 		long sequence = this.head;
-		int left = most;
+		int left = maxRecords;
 		while (sequence < end && left > 0) {
 			Segment<E> segment = this.ring.get(sequence);
-			long behind = Math.min(firstOf(sequence) + Segment.SIZE, end);
-			for (; segment != null && sequence < behind && left > 0; sequence++) {
+			long segmentEnd = Math.min(segmentStart(sequence) + Segment.SIZE, end);
+			for (; segment != null && sequence < segmentEnd && left > 0; sequence++) {
 				E entry = segment.entry(sequence);
 				if (entry != null) {
 					left--;
 					visitor.accept(entry);
 				}
 			}
-			sequence = behind;
+			sequence = segmentEnd;
 		}
 	}
 
@@ -379,9 +379,9 @@ public final class PartitionLedger<E> {
 	void collectSettled(OffsetRanges.Builder ranges) {
 		long end = this.tail;
 		long from = watermark();
-		for (long first = firstOf(this.head); first < end; first += Segment.SIZE) {
-			if (!isFinished(first)) {
-				from = present(first).collectSettled(ranges, from, (int) Math.max(this.head - first, 0),
+		for (long first = segmentStart(this.head); first < end; first += Segment.SIZE) {
+			if (!removeIfSettled(first)) {
+				from = segmentOf(first).collectSettled(ranges, from, (int) Math.max(this.head - first, 0),
 						(int) Math.min(end - first, Segment.SIZE));
 			}
 		}
@@ -392,15 +392,15 @@ public final class PartitionLedger<E> {
 	}
 
 	private long offset(long sequence) {
-		return present(sequence).offsets[Segment.index(sequence)];
+		return segmentOf(sequence).offsets[Segment.index(sequence)];
 	}
 
-	private static long firstOf(long sequence) {
+	private static long segmentStart(long sequence) {
 		return sequence - Segment.index(sequence);
 	}
 
 	/** Segment of a tracked sequence; it must not be completely settled. */
-	private Segment<E> present(long sequence) {
+	private Segment<E> segmentOf(long sequence) {
 		return Objects.requireNonNull(this.ring.get(sequence));
 	}
 

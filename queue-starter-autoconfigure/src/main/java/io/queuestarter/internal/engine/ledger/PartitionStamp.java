@@ -30,7 +30,7 @@ public record PartitionStamp(int value) {
 	 * The count uses only half of its value range, because version 1 may lower the number
 	 * and write it again. The stamp can then still be read.
 	 */
-	private static final long MOST_BEGUN = (1L << (COUNT_BITS - 1)) - 1;
+	private static final long MAX_STARTED_COUNT = (1L << (COUNT_BITS - 1)) - 1;
 
 	/**
 	 * The stamp of a partition.
@@ -52,21 +52,22 @@ public record PartitionStamp(int value) {
 	}
 
 	/** The number that holds this stamp and a count of started offsets. */
-	long with(long begun) {
-		return equals(NONE) ? begun : PRESENT + ((long) this.value << COUNT_BITS) + Math.min(begun, MOST_BEGUN);
+	long packWith(long startedCount) {
+		return equals(NONE) ? startedCount
+				: PRESENT + ((long) this.value << COUNT_BITS) + Math.min(startedCount, MAX_STARTED_COUNT);
 	}
 
 	/**
 	 * Extracts the stamp from a stored number. It rounds, because version 1 may have
 	 * lowered the count below 0.
 	 */
-	static PartitionStamp in(long number) {
+	static PartitionStamp unpack(long number) {
 		return (number < PRESENT) ? NONE
-				: new PartitionStamp((int) ((number - PRESENT + MOST_BEGUN + 1) >>> COUNT_BITS));
+				: new PartitionStamp((int) ((number - PRESENT + MAX_STARTED_COUNT + 1) >>> COUNT_BITS));
 	}
 
-	static long begunIn(long number) {
-		return Math.max(0, number - in(number).with(0));
+	static long unpackStartedCount(long number) {
+		return Math.max(0, number - unpack(number).packWith(0));
 	}
 
 }

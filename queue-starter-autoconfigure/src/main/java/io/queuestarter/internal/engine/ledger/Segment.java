@@ -72,9 +72,9 @@ final class Segment<E> {
 	long collectSettled(OffsetRanges.Builder ranges, long from, int begin, int end) {
 		long first = from;
 		for (int word = begin / Long.SIZE; word * Long.SIZE < end; word++) {
-			long open = ~this.bits.get(word) & (-1L << Math.max(begin - word * Long.SIZE, 0));
-			for (; open != 0; open &= open - 1) {
-				int index = word * Long.SIZE + Long.numberOfTrailingZeros(open);
+			long unsettledBits = ~this.bits.get(word) & (-1L << Math.max(begin - word * Long.SIZE, 0));
+			for (; unsettledBits != 0; unsettledBits &= unsettledBits - 1) {
+				int index = word * Long.SIZE + Long.numberOfTrailingZeros(unsettledBits);
 				if (index >= end) {
 					break;
 				}

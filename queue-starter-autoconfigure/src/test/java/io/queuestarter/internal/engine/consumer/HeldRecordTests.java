@@ -67,7 +67,8 @@ class HeldRecordTests {
 			QueueApp first = trial.start("kafka-queue.defaults.shutdown.drain-timeout=0");
 			awaitSettledBut(Set.of(0L), trial, 10);
 			// A commit notes which records have begun before it notes the settled ones.
-			QueueApp.eventually().until(() -> AckedSetCodec.decode(0, trial.metadata(0)).orElseThrow().begun() > 0);
+			QueueApp.eventually()
+				.until(() -> AckedSetCodec.decode(0, trial.metadata(0)).orElseThrow().startedEnd() > 0);
 			dead.set(true);
 			first.close();
 			dead.set(false);

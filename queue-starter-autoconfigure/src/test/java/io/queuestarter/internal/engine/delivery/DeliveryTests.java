@@ -109,14 +109,14 @@ class DeliveryTests {
 		Delivery second = admit(1);
 		Delivery third = admit(5);
 		admit(6);
-		assertThat(this.range.progress().above().begun()).isZero();
+		assertThat(this.range.progress().above().startedEnd()).isZero();
 
 		start(second);
-		assertThat(this.range.progress().above().begun()).isEqualTo(2);
+		assertThat(this.range.progress().above().startedEnd()).isEqualTo(2);
 		start(third);
-		assertThat(this.range.progress().above().begun()).isEqualTo(6);
+		assertThat(this.range.progress().above().startedEnd()).isEqualTo(6);
 		Records.settle(third);
-		assertThat(this.range.progress().above().begun()).isEqualTo(6);
+		assertThat(this.range.progress().above().startedEnd()).isEqualTo(6);
 	}
 
 	@Test

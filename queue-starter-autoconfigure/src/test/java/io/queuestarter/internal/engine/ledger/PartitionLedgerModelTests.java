@@ -150,7 +150,7 @@ class PartitionLedgerModelTests {
 
 		private void follow() {
 			long position = this.next + this.random.nextInt(6) - 2;
-			this.ledger.follow(position);
+			this.ledger.skipTo(position);
 			if (this.tracked.isEmpty()) {
 				this.next = Math.max(this.next, position);
 			}

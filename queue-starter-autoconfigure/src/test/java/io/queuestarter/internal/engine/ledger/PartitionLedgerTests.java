@@ -143,7 +143,7 @@ class PartitionLedgerTests {
 		ledger.settle(sequences[0]);
 		ledger.settle(sequences[1]);
 		ledger.advance();
-		ledger.follow(12);
+		ledger.skipTo(12);
 
 		assertThat(ledger.watermark()).isEqualTo(12);
 		assertThat(ledger.next()).isEqualTo(12);
@@ -177,13 +177,13 @@ class PartitionLedgerTests {
 		PartitionLedger<String> ledger = ledger(10, 0);
 		long[] sequences = append(ledger, 0);
 
-		ledger.follow(7);
+		ledger.skipTo(7);
 		assertThat(ledger.next()).isEqualTo(1);
 		ledger.settle(sequences[0]);
-		ledger.follow(7);
+		ledger.skipTo(7);
 		assertThat(ledger.next()).isEqualTo(1);
 		ledger.advance();
-		ledger.follow(7);
+		ledger.skipTo(7);
 
 		assertThat(ledger.watermark()).isEqualTo(7);
 	}
@@ -192,8 +192,8 @@ class PartitionLedgerTests {
 	void followNeverGoesBack() {
 		PartitionLedger<String> ledger = ledger(10, 5);
 
-		ledger.follow(3);
-		ledger.follow(-1);
+		ledger.skipTo(3);
+		ledger.skipTo(-1);
 
 		assertThat(ledger.watermark()).isEqualTo(5);
 		assertThat(ledger.next()).isEqualTo(5);
@@ -330,12 +330,12 @@ class PartitionLedgerTests {
 	void spanReachesToTheHighestOffsetThatWasAppended() {
 		PartitionLedger<String> ledger = new PartitionLedger<>(10, 5, ranges(6, 7, 9, 12));
 		assertThat(ledger.span()).isZero();
-		assertThat(ledger.rangesAhead()).isEqualTo(2);
+		assertThat(ledger.restoredRangesAhead()).isEqualTo(2);
 
 		append(ledger, 8, 20);
 
 		assertThat(ledger.span()).isEqualTo(13);
-		assertThat(ledger.rangesAhead()).isZero();
+		assertThat(ledger.restoredRangesAhead()).isZero();
 	}
 
 	@Test
@@ -374,7 +374,7 @@ class PartitionLedgerTests {
 	void restoredOffsetsThatThePartitionHasPassedAreForgotten() {
 		PartitionLedger<String> ledger = new PartitionLedger<>(10, 5, ranges(6, 7, 9, 12));
 
-		ledger.follow(11);
+		ledger.skipTo(11);
 
 		assertThat(ledger.watermark()).isEqualTo(11);
 		assertThat(ledger.settledAboveWatermark()).isEqualTo(ranges(11, 12));

@@ -35,12 +35,13 @@ class PartitionStampTests {
 	@ValueSource(ints = { 1, 4711, Integer.MAX_VALUE })
 	void survivesAnyCountAndAWriterOfVersion1(int value) {
 		PartitionStamp stamp = new PartitionStamp(value);
-		long afterMoreRecords = stamp.with(10) - 1_000_000;
+		long afterMoreRecords = stamp.packWith(10) - 1_000_000;
 
-		assertThat(List.of(stamp.with(0), stamp.with(Long.MAX_VALUE), afterMoreRecords)).map(PartitionStamp::in)
+		assertThat(List.of(stamp.packWith(0), stamp.packWith(Long.MAX_VALUE), afterMoreRecords))
+			.map(PartitionStamp::unpack)
 			.containsOnly(stamp);
-		assertThat(PartitionStamp.begunIn(stamp.with(10))).isEqualTo(10);
-		assertThat(PartitionStamp.begunIn(afterMoreRecords)).isZero();
+		assertThat(PartitionStamp.unpackStartedCount(stamp.packWith(10))).isEqualTo(10);
+		assertThat(PartitionStamp.unpackStartedCount(afterMoreRecords)).isZero();
 	}
 
 }

@@ -172,7 +172,7 @@ public final class GapReader {
 		List<PartitionRange> gaps = partition.ranges().gaps();
 		PartitionRange next = Stream
 			.concat(gaps.stream().filter(PartitionRange::isUnconfirmed),
-					gaps.stream().filter((gap) -> gap.ledger().rangesAhead() > 0))
+					gaps.stream().filter((gap) -> gap.ledger().restoredRangesAhead() > 0))
 			.findFirst()
 			.orElse(gaps.isEmpty() ? null : gaps.get(0));
 		if (next != ((current != null) ? current.range() : null)) {

@@ -112,7 +112,7 @@ public final class RangeReader {
 		if (ledger().next() < 0 && !records.isEmpty()) {
 			// Sets the first watermark, so that it is committed even if the records wait
 			// for a long time.
-			ledger().follow(records.get(0).offset());
+			ledger().skipTo(records.get(0).offset());
 		}
 		long end = this.range.end();
 		boolean isInside = records.isEmpty() || records.get(records.size() - 1).offset() < end;
@@ -234,7 +234,7 @@ public final class RangeReader {
 	void advance() {
 		ledger().advance();
 		if (this.pending.isEmpty()) {
-			ledger().follow(this.reached);
+			ledger().skipTo(this.reached);
 		}
 	}
 

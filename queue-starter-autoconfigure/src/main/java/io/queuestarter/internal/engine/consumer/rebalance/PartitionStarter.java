@@ -266,7 +266,7 @@ public final class PartitionStarter {
 		OwnedPartition owned = this.intake.begin(partition,
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
 				this.recreatedTopics.incarnationOf(partition));
-		HandoverMark handover = HandoverMark.in(progress.mark());
+		HandoverMark handover = HandoverMark.fromStored(progress.mark());
 		Handovers handovers = this.queue.handovers();
 		if (handover != null && handovers != null) {
 			owned.ranges()

@@ -106,7 +106,7 @@ public final class PartitionRange {
 		this.partition = partition;
 		this.role = role;
 		this.ledger = new PartitionLedger<>(capacity, progress.watermark(), progress.above().settled());
-		this.begunBefore = progress.above().begun();
+		this.begunBefore = progress.above().startedEnd();
 		this.leaderEpoch = progress.leaderEpoch();
 		this.ranges = ranges;
 		this.start = progress.watermark();

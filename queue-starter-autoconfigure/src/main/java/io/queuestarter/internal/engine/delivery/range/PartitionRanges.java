@@ -225,7 +225,7 @@ public final class PartitionRanges {
 		if (!isSplit()) {
 			return last().progress();
 		}
-		long reach = last().ledger().reach();
+		long reach = last().ledger().knownEnd();
 		List<OffsetRanges> unsettled = this.all.stream()
 			.map((range) -> range.ledger()
 				.settledAboveWatermark()
@@ -352,7 +352,7 @@ public final class PartitionRanges {
 		// committed offset, or has settled offsets from an earlier commit ahead of it.
 		// Those offsets take less space only after the records between them have run.
 		return metadataLoad(range, RangeWindow::neededEntries) <= 1
-				|| (open == 0 && (range.ledger().rangesAhead() > 0 || range == first()));
+				|| (open == 0 && (range.ledger().restoredRangesAhead() > 0 || range == first()));
 	}
 
 	/**
@@ -374,7 +374,7 @@ public final class PartitionRanges {
 			total += load;
 			lowest = Math.min(lowest, each.ledger().watermark());
 		}
-		return Math.min(this.codec.bitmapLoad(last.ledger().reach() - lowest),
+		return Math.min(this.codec.bitmapLoad(last.ledger().knownEnd() - lowest),
 				Math.max(own / MAX_METADATA_SHARE, total));
 	}
 

@@ -44,7 +44,7 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 		OffsetRanges.Builder settled = new OffsetRanges.Builder();
 		settled.add(offset, this.watermark - 1);
 		settled.addAllFrom(this.above.settled(), this.watermark);
-		return new Progress(offset, new AckedSet(settled.build(), this.above.begun(), this.above.gapEnds()),
+		return new Progress(offset, new AckedSet(settled.build(), this.above.startedEnd(), this.above.gapEnds()),
 				this.leaderEpoch, this.mark);
 	}
 
@@ -63,7 +63,7 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	 * @param ends offset after each gap, ascending
 	 */
 	public Progress withGaps(List<Long> ends) {
-		return new Progress(this.watermark, new AckedSet(this.above.settled(), this.above.begun(), ends),
+		return new Progress(this.watermark, new AckedSet(this.above.settled(), this.above.startedEnd(), ends),
 				this.leaderEpoch, this.mark);
 	}
 
@@ -113,11 +113,11 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	private Part part(long start, long end) {
 		OffsetRanges settled = this.above.settled().between(start, end);
 		if (start == this.watermark) {
-			return new Part(new Progress(start, new AckedSet(settled, Math.min(this.above.begun(), end)),
+			return new Part(new Progress(start, new AckedSet(settled, Math.min(this.above.startedEnd(), end)),
 					this.leaderEpoch, this.mark), end);
 		}
 		long first = settled.nextMissing(start);
-		long begun = Math.min(Math.max(this.above.begun(), settled.end()), end);
+		long begun = Math.min(Math.max(this.above.startedEnd(), settled.end()), end);
 		return new Part(new Progress(first, new AckedSet(settled.between(first, end), begun),
 				settled.isEmpty() ? -1 : this.leaderEpoch, this.mark), end);
 	}

@@ -57,7 +57,7 @@ public final class RangeSplit {
 	 * @return {@code false} if returnable and other records alternate too often
 	 */
 	public boolean fits() {
-		int runs = this.range.ledger().rangesAhead();
+		int runs = this.range.ledger().restoredRangesAhead();
 		long next = -1;
 		for (Delivery delivery : this.returnable) {
 			runs += (delivery.sequence != next) ? 1 : 0;
@@ -86,7 +86,7 @@ public final class RangeSplit {
 			}
 		}
 		this.range.queues().dropEnded();
-		long reach = ledger.reach();
+		long reach = ledger.knownEnd();
 		OffsetRanges unread = OffsetRanges.union(List.of(released.build(), ledger.unread(reach)));
 		long watermark = unread.isEmpty() ? reach : unread.first(0);
 		this.range.endHere();

@@ -306,10 +306,10 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 5, 15));
 
-		assertThat(range(intake, P0).progress().above().begun()).isEqualTo(11);
+		assertThat(range(intake, P0).progress().above().startedEnd()).isEqualTo(11);
 		assertThat(fixture.handleAll(intake)).containsExactly(5L, 9L, 10L, 11L, 12L, 13L, 14L);
 		assertThat(fixture.counts.redelivered()).isEqualTo(3);
-		assertThat(range(intake, P0).progress().above().begun()).isEqualTo(15);
+		assertThat(range(intake, P0).progress().above().startedEnd()).isEqualTo(15);
 	}
 
 	@Test
