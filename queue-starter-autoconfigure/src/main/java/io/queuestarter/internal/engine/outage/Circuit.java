@@ -43,7 +43,7 @@ public final class Circuit {
 	private static final Logger LOGGER = LoggerFactory.getLogger(Circuit.class);
 
 	/** Consecutive failed records that start a pause, whatever the exception. */
-	private static final int MOST_IN_A_ROW = 200;
+	private static final int MAX_CONSECUTIVE_FAILURES = 200;
 
 	/** Time between two attempts during a pause. */
 	public static final long TRIAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -61,9 +61,9 @@ public final class Circuit {
 
 	private final TimeSource time;
 
-	private final LogLimit pauses;
+	private final LogLimit pauseLogLimit;
 
-	private final LogLimit faults;
+	private final LogLimit faultLogLimit;
 
 	/**
 	 * Is called with {@code true} when a pause outlasts its first trial, and with {@code
@@ -73,7 +73,7 @@ public final class Circuit {
 
 	private final AtomicInteger failedInARow = new AtomicInteger();
 
-	private final TimeWithoutSuccess silence = new TimeWithoutSuccess();
+	private final TimeWithoutSuccess withoutSuccess = new TimeWithoutSuccess();
 
 	private final PartialOutage partialOutage;
 
@@ -91,31 +91,31 @@ public final class Circuit {
 	/** A clock that stops while an operator pauses the lane. */
 	private final Supplier<Stopwatch> laneTime;
 
-	private final ReentrantLock changes = new ReentrantLock();
+	private final ReentrantLock stateLock = new ReentrantLock();
 
 	/** Volatile; written under {@code stateLock}. */
-	private volatile Sight seen;
+	private volatile ObservedState observed;
 
 	/**
 	 * Reports outcomes to the breaker one at a time, because threads that contend for the
 	 * breaker's own lock are parked. A thread that does not get this lock quickly
 	 * continues without it, because the owner may be running user code.
 	 */
-	private final BriefLock entrance = new BriefLock();
+	private final BriefLock breakerLock = new BriefLock();
 
-	Circuit(CircuitBreaker breaker, @Nullable String key, OutageSettings settings, TimeSource time, LogLimit pauses,
-			LogLimit faults, Consumer<Boolean> onChange, Supplier<Stopwatch> laneTime) {
+	Circuit(CircuitBreaker breaker, @Nullable String key, OutageSettings settings, TimeSource time,
+			LogLimit pauseLogLimit, LogLimit faultLogLimit, Consumer<Boolean> onChange, Supplier<Stopwatch> laneTime) {
 		this.breaker = breaker;
 		this.key = key;
 		this.settings = settings;
 		this.time = time;
-		this.pauses = pauses;
-		this.faults = faults;
+		this.pauseLogLimit = pauseLogLimit;
+		this.faultLogLimit = faultLogLimit;
 		this.onChange = onChange;
 		this.partialOutage = new PartialOutage(this::isPaused, () -> workingNanos(time.nanoTime()), time);
 		this.lastUsed = time.nanoTime();
 		this.laneTime = laneTime;
-		this.seen = new Sight(new Stopwatch(false, 0, 0), time.nanoTime(),
+		this.observed = new ObservedState(new Stopwatch(false, 0, 0), time.nanoTime(),
 				new CircuitState(breaker.getName(), false, null, null));
 	}
 
@@ -150,7 +150,7 @@ public final class Circuit {
 		long last = this.lastTrial.get();
 		boolean isTrial = now - last >= TRIAL_INTERVAL_NANOS && this.breaker.getState() != State.FORCED_OPEN
 				&& this.lastTrial.compareAndSet(last, now);
-		long since = this.seen.sinceNanos;
+		long since = this.observed.sinceNanos;
 		// Only the first trial after two seconds of the pause calls the listener.
 		if (isTrial && last - since < LASTING_NANOS && now - since >= LASTING_NANOS) {
 			this.onChange.accept(true);
@@ -161,20 +161,20 @@ public final class Circuit {
 	/** Reports a successful attempt. */
 	public void succeeded(long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
-		this.silence.end();
+		this.withoutSuccess.reset();
 		this.partialOutage.succeeded(startedNanos);
 		if (!isPaused()) {
 			if (this.failedInARow.get() != 0) {
 				this.failedInARow.set(0);
 				this.lastError = null;
 			}
-			tell(() -> this.breaker.onSuccess(nowNanos - startedNanos, TimeUnit.NANOSECONDS));
+			callBreaker(() -> this.breaker.onSuccess(nowNanos - startedNanos, TimeUnit.NANOSECONDS));
 			return;
 		}
-		Sight sight = this.seen;
-		if (sight.state.paused() && startedNanos - sight.sinceNanos >= 0
+		ObservedState current = this.observed;
+		if (current.state.paused() && startedNanos - current.sinceNanos >= 0
 				&& this.breaker.getState() != State.FORCED_OPEN) {
-			tell(this.breaker::transitionToClosedState);
+			callBreaker(this.breaker::transitionToClosedState);
 			isPaused();
 		}
 	}
@@ -190,18 +190,18 @@ public final class Circuit {
 			return;
 		}
 		this.lastError = error;
-		if (this.failedInARow.incrementAndGet() >= MOST_IN_A_ROW && canPause()) {
-			tell(this.breaker::transitionToOpenState);
+		if (this.failedInARow.incrementAndGet() >= MAX_CONSECUTIVE_FAILURES && canPause()) {
+			callBreaker(this.breaker::transitionToOpenState);
 		}
 		else if (isOutage) {
-			tell(() -> this.breaker.onError(nowNanos - startedNanos, TimeUnit.NANOSECONDS, error));
+			callBreaker(() -> this.breaker.onError(nowNanos - startedNanos, TimeUnit.NANOSECONDS, error));
 		}
 		isPaused();
 	}
 
 	/** The failures since the last success or pause. */
 	public TimeWithoutSuccess withoutSuccess() {
-		return this.silence;
+		return this.withoutSuccess;
 	}
 
 	/** Returns false during a pause, and if the circuit breaker is disabled. */
@@ -213,7 +213,7 @@ public final class Circuit {
 	public void pause(Throwable error) {
 		this.lastError = error;
 		if (canPause()) {
-			tell(this.breaker::transitionToOpenState);
+			callBreaker(this.breaker::transitionToOpenState);
 		}
 		isPaused();
 	}
@@ -229,20 +229,21 @@ public final class Circuit {
 	 * Calls the circuit breaker. Exceptions of its predicates and event consumers, which
 	 * are user code, are only logged.
 	 */
-	private void tell(Runnable outcome) {
-		boolean alone = false;
+	private void callBreaker(Runnable outcome) {
+		boolean isLocked = false;
 		try {
-			alone = this.entrance.tryBriefly();
+			isLocked = this.breakerLock.tryBriefly();
 			outcome.run();
 		}
 		catch (Throwable ex) {
 			rethrowIfFatal(ex);
-			this.faults.warn(LOGGER, "Circuit breaker '{}' failed to record an outcome; the attempt is not counted: {}",
+			this.faultLogLimit.warn(LOGGER,
+					"Circuit breaker '{}' failed to record an outcome; the attempt is not counted: {}",
 					this.breaker.getName(), Errors.describe(ex));
 		}
 		finally {
-			if (alone) {
-				this.entrance.unlock();
+			if (isLocked) {
+				this.breakerLock.unlock();
 			}
 		}
 	}
@@ -263,7 +264,7 @@ public final class Circuit {
 			case OPEN, HALF_OPEN, FORCED_OPEN -> true;
 			default -> false;
 		};
-		if (paused != this.seen.state.paused()) {
+		if (paused != this.observed.state.paused()) {
 			changed(paused);
 		}
 		return paused;
@@ -274,27 +275,27 @@ public final class Circuit {
 		Throwable error = this.lastError;
 		CircuitState next = new CircuitState(this.breaker.getName(), paused, paused ? this.time.now() : null,
 				(paused && error != null) ? Errors.describe(error) : null);
-		Sight before;
-		this.changes.lock();
+		ObservedState before;
+		this.stateLock.lock();
 		try {
-			before = this.seen;
+			before = this.observed;
 			if (paused == before.state.paused()) {
 				// Another thread has already recorded the change.
 				return;
 			}
 			this.lastTrial.set(now);
-			this.silence.end();
+			this.withoutSuccess.reset();
 			this.failedInARow.set(0);
-			this.seen = new Sight(before.working.stopped(paused, this.laneTime.get().at(now)), now, next);
+			this.observed = new ObservedState(before.working.stopped(paused, this.laneTime.get().at(now)), now, next);
 		}
 		finally {
-			this.changes.unlock();
+			this.stateLock.unlock();
 		}
 		if (!paused && now - before.sinceNanos >= LASTING_NANOS) {
 			this.onChange.accept(false);
 		}
 		if (paused) {
-			this.pauses.warn(LOGGER,
+			this.pauseLogLimit.warn(LOGGER,
 					"Queue '{}' paused{}; one record per second is tried, and the queue resumes after the first success. "
 							+ "If the records themselves are bad, {}",
 					this.breaker.getName(),
@@ -319,16 +320,16 @@ public final class Circuit {
 	 * @return nanoseconds since an arbitrary origin
 	 */
 	public long workingNanos(long nowNanos) {
-		return this.seen.working.at(this.laneTime.get().at(nowNanos));
+		return this.observed.working.at(this.laneTime.get().at(nowNanos));
 	}
 
 	/**
 	 * Nanoseconds since the last outage pause ended, or since this circuit was created; 0
 	 * during a pause.
 	 */
-	public long workingSince(long nowNanos) {
-		Sight sight = this.seen;
-		return sight.state.paused() ? 0 : nowNanos - sight.sinceNanos;
+	public long nanosSinceLastPause(long nowNanos) {
+		ObservedState current = this.observed;
+		return current.state.paused() ? 0 : nowNanos - current.sinceNanos;
 	}
 
 	/**
@@ -336,7 +337,7 @@ public final class Circuit {
 	 * before the last outage pause, or before this circuit was created, does not count.
 	 */
 	public long withoutPauses(long nanos, long nowNanos) {
-		long known = Math.min(nanos, workingSince(nowNanos));
+		long known = Math.min(nanos, nanosSinceLastPause(nowNanos));
 		Stopwatch lane = this.laneTime.get();
 		long sinceResumed = lane.isStopped() ? 0 : Math.min(known, nowNanos - lane.changedNanos());
 		// Only the sum of the operators' pauses is known, and some may be older.
@@ -346,11 +347,11 @@ public final class Circuit {
 	/** Current state, for endpoints and meters. */
 	public CircuitState state() {
 		isPaused();
-		return this.seen.state.in(this.breaker.getState().name());
+		return this.observed.state.in(this.breaker.getState().name());
 	}
 
 	/** Last known state, its start, and the lane's time without outage pauses. */
-	private record Sight(Stopwatch working, long sinceNanos, CircuitState state) {
+	private record ObservedState(Stopwatch working, long sinceNanos, CircuitState state) {
 
 	}
 

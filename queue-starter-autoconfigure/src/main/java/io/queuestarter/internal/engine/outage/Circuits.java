@@ -78,11 +78,11 @@ public final class Circuits {
 	/** Volatile; a clock that stops while an operator pauses the lane. */
 	private volatile Stopwatch laneTime;
 
-	private final LogLimit keyFaults;
+	private final LogLimit keyFaultLogLimit;
 
-	private final LogLimit outcomeFaults;
+	private final LogLimit outcomeFaultLogLimit;
 
-	private final LogLimit pauses;
+	private final LogLimit pauseLogLimit;
 
 	/** Set once, before the first record. */
 	private volatile Runnable listener = () -> {
@@ -100,9 +100,9 @@ public final class Circuits {
 		this.key = (key != null) ? key : (settings.keyHeader() != null) ? header(settings.keyHeader()) : null;
 		this.time = time;
 		this.laneTime = new Stopwatch(false, time.nanoTime(), 0);
-		this.keyFaults = new LogLimit(time::nanoTime);
-		this.outcomeFaults = new LogLimit(time::nanoTime);
-		this.pauses = new LogLimit(time::nanoTime);
+		this.keyFaultLogLimit = new LogLimit(time::nanoTime);
+		this.outcomeFaultLogLimit = new LogLimit(time::nanoTime);
+		this.pauseLogLimit = new LogLimit(time::nanoTime);
 		this.common = create(null);
 	}
 
@@ -112,8 +112,8 @@ public final class Circuits {
 
 	private Circuit create(@Nullable String key) {
 		String name = (key != null) ? this.settings.name() + "." + key : this.settings.name();
-		return new Circuit(breaker(name), key, this.settings, this.time, this.pauses, this.outcomeFaults, this::changed,
-				() -> this.laneTime);
+		return new Circuit(breaker(name), key, this.settings, this.time, this.pauseLogLimit, this.outcomeFaultLogLimit,
+				this::changed, () -> this.laneTime);
 	}
 
 	private CircuitBreaker breaker(String name) {
@@ -181,7 +181,7 @@ public final class Circuits {
 		catch (Throwable ex) {
 			// User code; Kotlin code may also throw checked exceptions.
 			Circuit.rethrowIfFatal(ex);
-			this.keyFaults.warn(LOGGER, "No circuit breaker key for {}-{}@{}, using circuit breaker '{}': {}",
+			this.keyFaultLogLimit.warn(LOGGER, "No circuit breaker key for {}-{}@{}, using circuit breaker '{}': {}",
 					record.topic(), record.partition(), record.offset(), this.settings.name(), Errors.describe(ex));
 			return this.common;
 		}

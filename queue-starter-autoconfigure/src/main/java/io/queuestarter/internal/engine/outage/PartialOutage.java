@@ -27,7 +27,7 @@ public final class PartialOutage {
 	 * Limits memory. So many tenants are measured on their own, and further tenants are
 	 * hashed into as many buckets.
 	 */
-	private static final int SHARES = 251;
+	private static final int MAX_TENANTS = 251;
 
 	private final TimeoutShare all;
 
@@ -62,8 +62,8 @@ public final class PartialOutage {
 	 * separately.
 	 */
 	public TimeoutShare of(String tenant) {
-		boolean hasOwn = this.tenants.size() < SHARES || this.tenants.containsKey(tenant);
-		return this.tenants.computeIfAbsent(hasOwn ? tenant : Math.floorMod(tenant.hashCode(), SHARES),
+		boolean hasOwn = this.tenants.size() < MAX_TENANTS || this.tenants.containsKey(tenant);
+		return this.tenants.computeIfAbsent(hasOwn ? tenant : Math.floorMod(tenant.hashCode(), MAX_TENANTS),
 				(same) -> new TimeoutShare(this.time));
 	}
 
@@ -77,7 +77,7 @@ public final class PartialOutage {
 	 * @param tenant tenant of its record, or {@code null} without tenants
 	 */
 	public void mayHang(@Nullable String tenant) {
-		sharesOf(tenant).forEach((share) -> share.mayHang(this.workingNanos.getAsLong()));
+		sharesOf(tenant).forEach((share) -> share.restartRun(this.workingNanos.getAsLong()));
 	}
 
 	/** Reports that a record has started, but has reached no service that could hang. */

@@ -34,13 +34,13 @@ public final class TimeWithoutSuccess {
 	 * Notes a failure. Returns the nanoseconds since the first failure, or 0 while only
 	 * one record has failed.
 	 */
-	public synchronized long failed(Object record, long nowNanos) {
+	public synchronized long failed(Object recordId, long nowNanos) {
 		if (this.first == null) {
-			this.first = record;
+			this.first = recordId;
 			this.sinceNanos = nowNanos;
 			this.hasSeveral = false;
 		}
-		this.hasSeveral |= !record.equals(this.first);
+		this.hasSeveral |= !recordId.equals(this.first);
 		return this.hasSeveral ? nowNanos - this.sinceNanos : 0;
 	}
 
@@ -48,8 +48,8 @@ public final class TimeWithoutSuccess {
 	 * Forgets a dead-lettered record if no other has failed, so that the next failing
 	 * record also counts as the only one.
 	 */
-	public synchronized void gone(Object record) {
-		if (record.equals(this.first) && !this.hasSeveral) {
+	public synchronized void forget(Object recordId) {
+		if (recordId.equals(this.first) && !this.hasSeveral) {
 			this.first = null;
 		}
 	}
@@ -61,7 +61,7 @@ public final class TimeWithoutSuccess {
 	}
 
 	/** Starts over, after a success or when a pause starts or ends. */
-	void end() {
+	void reset() {
 		if (this.unanswered != 0) {
 			this.unanswered = 0;
 		}

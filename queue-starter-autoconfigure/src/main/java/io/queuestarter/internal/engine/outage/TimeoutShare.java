@@ -43,7 +43,7 @@ public final class TimeoutShare {
 	 */
 	private static final int MARGIN = 7;
 
-	private static final int MOST = 200;
+	private static final int MAX_REMEMBERED = 200;
 
 	/**
 	 * A run of records without a timeout shows a recovery if it is this many times as
@@ -61,7 +61,7 @@ public final class TimeoutShare {
 
 	/** Weight of the latest records that have timed out and not succeeded, by number. */
 	@GuardedBy("this")
-	private final NavigableMap<Long, Integer> numbers = new TreeMap<>();
+	private final NavigableMap<Long, Integer> weightsByNumber = new TreeMap<>();
 
 	/**
 	 * Average number of records per timeout, in the span that exceeds the tolerated share
@@ -120,18 +120,18 @@ public final class TimeoutShare {
 	 */
 	public synchronized void timedOut(long number, int weight, long tookNanos, long nowNanos) {
 		forgetIfDue(nowNanos);
-		this.numbers.put(number, weight);
-		if (this.numbers.size() > MOST) {
-			this.numbers.pollFirstEntry();
+		this.weightsByNumber.put(number, weight);
+		if (this.weightsByNumber.size() > MAX_REMEMBERED) {
+			this.weightsByNumber.pollFirstEntry();
 		}
 		this.timeoutNanos = tookNanos;
-		mayHang(nowNanos);
+		restartRun(nowNanos);
 		assess();
 	}
 
 	/** Whether a record has timed out recently, and has not succeeded since. */
 	public synchronized boolean hasTimedOut(long number) {
-		return this.numbers.containsKey(number);
+		return this.weightsByNumber.containsKey(number);
 	}
 
 	/** A record that has called no service does not prolong the run without a timeout. */
@@ -140,7 +140,7 @@ public final class TimeoutShare {
 	}
 
 	/** Starts the run of records without a timeout anew. */
-	synchronized void mayHang(long nowNanos) {
+	synchronized void restartRun(long nowNanos) {
 		this.runFrom = this.started.get();
 		this.hasLongRun = false;
 		this.forgetNanos = nowNanos + this.timeoutNanos + FORGET_NANOS;
@@ -164,7 +164,7 @@ public final class TimeoutShare {
 	 * @param number result of {@link #started()}
 	 */
 	public synchronized void recovered(long number) {
-		if (this.numbers.remove(number) != null) {
+		if (this.weightsByNumber.remove(number) != null) {
 			assess();
 		}
 	}
@@ -186,7 +186,7 @@ public final class TimeoutShare {
 			this.forgetNanos = Math.min(this.forgetNanos - nowNanos, this.timeoutNanos * 3 / 2) + nowNanos;
 		}
 		if (nowNanos - this.forgetNanos > 0) {
-			this.numbers.clear();
+			this.weightsByNumber.clear();
 			assess();
 		}
 	}
@@ -196,17 +196,17 @@ public final class TimeoutShare {
 	 */
 	@GuardedBy("this")
 	private void assess() {
-		long mostExcess = 0;
+		long maxExcess = 0;
 		long timeouts = 0;
-		for (Map.Entry<Long, Integer> first : this.numbers.descendingMap().entrySet()) {
-			long records = this.numbers.lastKey() - first.getKey();
+		for (Map.Entry<Long, Integer> first : this.weightsByNumber.descendingMap().entrySet()) {
+			long records = this.weightsByNumber.lastKey() - first.getKey();
 			timeouts += first.getValue();
-			if (timeouts * ONE_IN - records > mostExcess) {
-				mostExcess = timeouts * ONE_IN - records;
+			if (timeouts * ONE_IN - records > maxExcess) {
+				maxExcess = timeouts * ONE_IN - records;
 				this.usualRun = records / timeouts + 1;
 			}
 		}
-		this.since = (mostExcess > MARGIN * ONE_IN) ? Objects.requireNonNullElseGet(this.since, this.time::now) : null;
+		this.since = (maxExcess > MARGIN * ONE_IN) ? Objects.requireNonNullElseGet(this.since, this.time::now) : null;
 	}
 
 }

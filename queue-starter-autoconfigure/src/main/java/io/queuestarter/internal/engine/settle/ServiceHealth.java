@@ -130,7 +130,7 @@ final class ServiceHealth {
 	/** Removes a dead-lettered record from the evidence for an outage. */
 	void gaveUp(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.kind() == Kind.OUTAGE) {
-			attempt.circuit().withoutSuccess().gone(idOf(attempt));
+			attempt.circuit().withoutSuccess().forget(idOf(attempt));
 		}
 		else if (failure.kind() == Kind.TIMEOUT) {
 			attempt.circuit().withoutSuccess().addUnanswered(-1);
@@ -143,7 +143,7 @@ final class ServiceHealth {
 		if (attempt.circuit().isPaused()) {
 			return State.PAUSED;
 		}
-		return (attempt.circuit().workingSince(nowNanos) < nowNanos - attempt.startedNanos()) ? State.WAS_PAUSED
+		return (attempt.circuit().nanosSinceLastPause(nowNanos) < nowNanos - attempt.startedNanos()) ? State.WAS_PAUSED
 				: otherwise;
 	}
 

@@ -52,7 +52,7 @@ class TimeoutShareTests {
 		hang(0);
 
 		start(100);
-		this.share.mayHang(TIMEOUT);
+		this.share.restartRun(TIMEOUT);
 
 		assertThat(List.of(TIMEOUT, 3 * TIMEOUT)).allMatch(this::lastsAt);
 	}
