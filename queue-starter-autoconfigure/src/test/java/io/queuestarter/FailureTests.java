@@ -78,7 +78,7 @@ class FailureTests {
 			assertThat(DeadLetter.count(topic + "-dlq")).isLessThanOrEqualTo(200);
 
 			QueueApp.eventually().until(() -> {
-				app.queue("charges").giveUpPaused(false);
+				app.queue("charges").deadLetterPaused(false);
 				return DeadLetter.count(topic + "-dlq") == 2_000;
 			});
 

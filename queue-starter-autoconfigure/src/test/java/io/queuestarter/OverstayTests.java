@@ -80,7 +80,7 @@ class OverstayTests {
 			QueueControl.of(app.queue("stubborn"))
 				.commands()
 				.give(new Command(Command.Action.LIMIT, "/max-in-flight", Instant.now(), null, "ops", "INC-7", "8"));
-			QueueApp.eventually().until(() -> app.queue("stubborn").mostInFlight() == 8);
+			QueueApp.eventually().until(() -> app.queue("stubborn").maxInFlight() == 8);
 			Broker.sendNumbers(topic, 1, 20);
 
 			QueueApp.eventually().until(() -> !stuck(app).isEmpty());

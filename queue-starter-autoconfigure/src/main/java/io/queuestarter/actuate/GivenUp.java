@@ -49,7 +49,7 @@ record GivenUp(boolean dryRun, int records, boolean complete) {
 			LOGGER.warn(
 					"Queue '{}' gives up only the records of this instance, because the command does not reach the others. {}",
 					queue.id(), ex.getMessage());
-			return new GivenUp(false, queue.giveUpPaused(false), false);
+			return new GivenUp(false, queue.deadLetterPaused(false), false);
 		}
 	}
 

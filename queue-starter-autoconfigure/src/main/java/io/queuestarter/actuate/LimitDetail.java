@@ -28,15 +28,16 @@ public record LimitDetail(String setting, String lane, @Nullable String configur
 		List<LimitDetail> all = new ArrayList<>();
 		for (LiveSetting setting : LiveSetting.of(queue.settings())) {
 			Command change = change(queue, setting.target(""));
-			String configured = setting.of(queue.ownLimits());
+			String configured = setting.of(queue.configuredLimits());
 			all.add(new LimitDetail(setting.id(), "", configured, (change != null) ? change.value() : configured,
 					change));
 		}
 		for (LaneEngine lane : queue.servedLanes().isEmpty() ? List.<LaneEngine>of() : queue.engines()) {
 			Stream.of(LiveSetting.values())
 				.filter(LiveSetting::isForLanes)
-				.forEach((setting) -> all.add(new LimitDetail(setting.id(), lane.lane(), setting.of(lane.ownLimits()),
-						setting.of(lane.limits()), change(queue, setting.target(lane.lane())))));
+				.forEach((setting) -> all
+					.add(new LimitDetail(setting.id(), lane.lane(), setting.of(lane.configuredLimits()),
+							setting.of(lane.limits()), change(queue, setting.target(lane.lane())))));
 		}
 		return all;
 	}

@@ -65,7 +65,7 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 	 * Whether a topic is a source or side topic of a queue. Schedule topics do not count.
 	 */
 	private static boolean reads(Queue queue, String topic) {
-		return queue.topics().consumes(topic) || (queue.topics().waiting().contains(topic)
+		return queue.topics().consumes(topic) || (queue.topics().sideAndScheduleTopics().contains(topic)
 				&& queue.topics().role(topic).buffer() == TopicRole.Buffer.ASIDE);
 	}
 

@@ -47,7 +47,7 @@ final class SimulatedConsumer {
 	SimulatedConsumer(Queue queue, TimeSource clock) {
 		this.clock = clock;
 		queue.topics().subscription().forEach((topic) -> this.ends.put(new TopicPartition(topic, 0), 0L));
-		this.consumer = queue.gate(() -> this.kafka, Readers.NONE, OffsetReset.BY_CLIENT);
+		this.consumer = queue.createConsumer(() -> this.kafka, Readers.NONE, OffsetReset.BY_CLIENT);
 		this.consumer.subscribe(queue.topics().subscription(), new ConsumerRebalanceListener() {
 
 			@Override

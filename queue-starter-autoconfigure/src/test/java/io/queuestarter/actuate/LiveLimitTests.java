@@ -63,7 +63,7 @@ class LiveLimitTests {
 
 			Http.actuator(app).post(QUEUE + "/rate", Map.of("value", "configured"));
 			Http.actuator(app).post(QUEUE + "/max-in-flight", Map.of("value", 1, "duration", "1s", "reason", "INC-7"));
-			QueueApp.eventually().until(() -> app.queue(Charges.ID).mostInFlight() == 250);
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).maxInFlight() == 250);
 		}
 	}
 
@@ -114,7 +114,7 @@ class LiveLimitTests {
 				.containsExactlyInAnyOrder("default 500", "test 2");
 
 			http.post(QUEUE + "/max-in-flight", Map.of("value", 4, "target", "test", "reason", "INC-7"));
-			assertThat(app.queue(Charges.ID).mostInFlight()).isEqualTo(504);
+			assertThat(app.queue(Charges.ID).maxInFlight()).isEqualTo(504);
 
 			limit(http, "rate", "20");
 			assertThat(http.post(QUEUE + "/rate", Map.of("value", 100, "target", "test", "reason", "INC-7")).body())

@@ -119,7 +119,7 @@ class QueueConfigurationTests {
 	void freshFirstIsSwitchedWithoutAnAge(String one, String two, String three, Duration age) {
 		this.billing.withPropertyValues("kafka-queue." + one, "kafka-queue." + two, "kafka-queue." + three)
 			.run((context) -> assertThat(
-					context.getBean(Queues.class).find("billing").orElseThrow().ownLimits().freshFirst())
+					context.getBean(Queues.class).find("billing").orElseThrow().configuredLimits().freshFirst())
 				.isEqualTo(age));
 	}
 

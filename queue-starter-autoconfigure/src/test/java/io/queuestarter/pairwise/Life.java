@@ -108,7 +108,7 @@ final class Life {
 	 */
 	private void giveUpPaused() {
 		this.world.history.add("an operator dead-letters the records of outage pauses");
-		this.world.instances.forEach((instance) -> instance.queue.giveUpPaused(false));
+		this.world.instances.forEach((instance) -> instance.queue.deadLetterPaused(false));
 		this.world.later(GIVE_UP_MILLIS, this::giveUpPaused);
 	}
 

@@ -159,7 +159,7 @@ class OutageOrBadDataTests {
 		world.run(180 * millis);
 		world.runUntil(2_000, () -> queue.inFlight() == 1);
 
-		assertThat(queue.giveUpPaused(false)).isEqualTo(60);
+		assertThat(queue.deadLetterPaused(false)).isEqualTo(60);
 
 		world.run(1_000);
 		assertThat(bad).allMatch((trip) -> trip.letter != null);

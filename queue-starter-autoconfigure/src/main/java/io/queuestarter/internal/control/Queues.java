@@ -30,7 +30,7 @@ public final class Queues implements AutoCloseable {
 	 * {@link #add} the queue or call {@link QueueControl#discard()}.
 	 */
 	public Queue prepare(Queue queue) {
-		queue.tell(new QueueControl(queue, this.catalog));
+		queue.setEvents(new QueueControl(queue, this.catalog));
 		this.catalog.add(queue);
 		return queue;
 	}

@@ -293,7 +293,7 @@ public final class Commands {
 		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
 			return partition;
 		}
-		String any = this.queue.topics().any();
+		String any = this.queue.topics().anySource();
 		return (any != null) ? new TopicPartition(any, 0) : null;
 	}
 
@@ -322,7 +322,7 @@ public final class Commands {
 		if (this.mayHidePause) {
 			paused.add("");
 		}
-		this.queue.follow(new Directives(this.answeredRequest, paused,
+		this.queue.applyDirectives(new Directives(this.answeredRequest, paused,
 				this.queue.engines()
 					.stream()
 					.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits)))));

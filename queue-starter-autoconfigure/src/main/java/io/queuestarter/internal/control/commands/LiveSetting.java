@@ -131,7 +131,7 @@ public enum LiveSetting {
 	static Limits limitsOf(LaneEngine engine, List<Command> changes) {
 		QueueSettings settings = engine.settings();
 		String lane = engine.lane();
-		Limits limits = engine.ownLimits();
+		Limits limits = engine.configuredLimits();
 		if (changes.isEmpty()) {
 			return limits;
 		}

@@ -88,7 +88,7 @@ public final class OneTimeCommands {
 	private @Nullable Integer carryOut(Command command) {
 		return switch (command.action()) {
 			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
-			case GIVE_UP -> this.queue.giveUpPaused(false);
+			case GIVE_UP -> this.queue.deadLetterPaused(false);
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobHandler.apply(command);
 			case END_SEARCH -> this.queue.endCrashSearches();
 			case RETRY_ALL -> this.retryAll.start(command);

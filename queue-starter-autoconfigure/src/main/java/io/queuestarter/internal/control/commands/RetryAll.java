@@ -67,7 +67,7 @@ public final class RetryAll {
 	/** Creates the command for the records that wait now. Waits for the broker. */
 	public static Command command(Queue queue, String by, String reason) {
 		TopicAdmin topics = queue.cluster().topics();
-		List<TopicPartition> partitions = topics.states(queue.topics().waiting())
+		List<TopicPartition> partitions = topics.states(queue.topics().sideAndScheduleTopics())
 			.values()
 			.stream()
 			.flatMap((topic) -> topic.partitions().stream())

@@ -58,7 +58,7 @@ final class NestedTopics {
 	 * Waits for the broker.
 	 */
 	Optional<Finding> findDeletable() {
-		if (!this.queue.topics().hasPattern() || !this.queue.topics().creates()) {
+		if (!this.queue.topics().hasPattern() || !this.queue.topics().createsTargets()) {
 			return Optional.empty();
 		}
 		try {

@@ -81,7 +81,7 @@ public final class TakeoverCheck {
 				.warn("Queue '{}' continues from offsets of group '{}' that seem to be those of a plain consumer, and 'ordering' is not set. "
 						+ "Up to {} records now run at once, in any order. If the code relies on order, set ordering to key or partition. "
 						+ "If it relies on one thread, also set maxInFlight to 1. With ordering 'unordered', this warning ends",
-						this.queue.id(), this.queue.group(), this.queue.ownLimits().maxInFlight());
+						this.queue.id(), this.queue.group(), this.queue.configuredLimits().maxInFlight());
 		}
 	}
 

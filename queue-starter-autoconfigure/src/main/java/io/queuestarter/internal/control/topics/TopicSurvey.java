@@ -156,10 +156,10 @@ final class TopicSurvey {
 		TopicState state = state(target.name());
 		try {
 			target.requireLegalName();
-			if (!state.isDenied()
-					&& (state.exists() || (this.topics.isAwaited(target) && !visibleSources(target).isEmpty()))) {
+			if (!state.isDenied() && (state.exists()
+					|| (this.topics.isNeededInAdvance(target) && !visibleSources(target).isEmpty()))) {
 				state = target.ensure(state, this.cluster,
-						this.topics.creates() ? this.cluster.writtenTopics().withDenialBackoff() : null);
+						this.topics.createsTargets() ? this.cluster.writtenTopics().withDenialBackoff() : null);
 				this.states.put(target.name(), state);
 			}
 		}
@@ -254,7 +254,7 @@ final class TopicSurvey {
 			return;
 		}
 		this.grants.needed(topic, AclOperation.WRITE, target.consequence());
-		if (topic.isDenied() && this.topics.creates()) {
+		if (topic.isDenied() && this.topics.createsTargets()) {
 			this.grants.needed(topic, AclOperation.CREATE, target.consequence());
 		}
 		if (target.kind().isRead()) {

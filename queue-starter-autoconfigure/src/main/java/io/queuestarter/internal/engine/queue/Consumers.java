@@ -81,7 +81,7 @@ final class Consumers implements ConsumerHost {
 	private volatile boolean hasRebalanceListener;
 
 	/** Limits the log lines about records that are moved to unblock a partition. */
-	private final LogLimit moves;
+	private final LogLimit moveLogLimit;
 
 	private final List<QueueConsumer> all = new CopyOnWriteArrayList<>();
 
@@ -100,16 +100,16 @@ final class Consumers implements ConsumerHost {
 	/** Volatile; set before the first consumer of a container is added. */
 	private volatile Duration longestSilence = ConsumerHost.super.longestSilence();
 
-	private final StarvationGuard turns;
+	private final StarvationGuard starvationGuard;
 
 	/** Number of partitions by source topic; written by the consumer threads. */
-	private final Map<String, Integer> sizes = new ConcurrentHashMap<>();
+	private final Map<String, Integer> partitionCounts = new ConcurrentHashMap<>();
 
 	/**
 	 * The last {@link #share()} that was passed to the concurrency limits of the lanes.
 	 */
 	@GuardedBy("this")
-	private double pacedShare;
+	private double appliedShare;
 
 	private final PausesAndLimits pauses;
 
@@ -120,7 +120,7 @@ final class Consumers implements ConsumerHost {
 	 */
 	private final AtomicInteger endedSearches = new AtomicInteger();
 
-	private final CrashHost crashes;
+	private final CrashHost crashHost;
 
 	private final ActiveFindings findings;
 
@@ -143,14 +143,14 @@ final class Consumers implements ConsumerHost {
 		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().sightings());
 		this.handovers = new Handovers(settings.id(), this.time, () -> runtime.randomness().newId());
 		this.runtime = runtime;
-		this.moves = new LogLimit(this.time::nanoTime);
+		this.moveLogLimit = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
 		this.events = queue.events();
-		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
-				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(), lanes::convict,
-				queue.isOutOfMemory(), this.endedSearches::get);
+		this.crashHost = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
+				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(),
+				lanes::deadLetterCrashing, queue.isOutOfMemory(), this.endedSearches::get);
 		this.findings = queue.findings();
-		this.turns = new StarvationGuard(settings.id(), settings.properties().priority(), this::roleOf,
+		this.starvationGuard = new StarvationGuard(settings.id(), settings.properties().priority(), this::roleOf,
 				lanes.engines());
 	}
 
@@ -159,8 +159,9 @@ final class Consumers implements ConsumerHost {
 		IntakeLimits limits = this.settings.limits().within(this.lanes.heapShare());
 		Refetcher refetcher = new Refetcher(readers, limits.bytes(), limits.partitionBytes(), limits.share().dropped(),
 				this.lanes.intakeCounts()::lost, this.time);
-		PartitionUnblocker unblocker = this.lanes.admission().unblocker(refetcher, this.moves, this.time.nanoTime());
-		Intake intake = new Intake(limits, this::roleOf, this.lanes.intake(unblocker), this.lanes.bytes(),
+		PartitionUnblocker unblocker = this.lanes.admission()
+			.unblocker(refetcher, this.moveLogLimit, this.time.nanoTime());
+		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(unblocker), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
 		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		added.delayFirstPollWhile(this.runtime.addConsumer(this.settings));
@@ -175,8 +176,8 @@ final class Consumers implements ConsumerHost {
 				this.settings.properties().priority().rankOf(role.source()));
 	}
 
-	StarvationGuard turns() {
-		return this.turns;
+	StarvationGuard starvationGuard() {
+		return this.starvationGuard;
 	}
 
 	PausesAndLimits pauses() {
@@ -199,7 +200,7 @@ final class Consumers implements ConsumerHost {
 	 * Wakes the consumer threads, because a full buffer may be able to take records
 	 * again.
 	 */
-	void raise() {
+	void wakeAll() {
 		this.all.forEach((consumer) -> consumer.signal().raise());
 	}
 
@@ -237,8 +238,10 @@ final class Consumers implements ConsumerHost {
 
 	/** Part of the group's partitions that this instance reads, from 0 to 1. */
 	double share() {
-		long own = partitions().stream().filter((view) -> this.sizes.containsKey(view.partition().topic())).count();
-		int all = this.sizes.values().stream().mapToInt(Integer::intValue).sum();
+		long own = partitions().stream()
+			.filter((view) -> this.partitionCounts.containsKey(view.partition().topic()))
+			.count();
+		int all = this.partitionCounts.values().stream().mapToInt(Integer::intValue).sum();
 		return (own > 0) ? (double) own / Math.max(own, all) : 0;
 	}
 
@@ -246,8 +249,8 @@ final class Consumers implements ConsumerHost {
 		return this.all.stream().mapToInt((consumer) -> consumer.views().size()).max().orElse(0);
 	}
 
-	Map<String, Integer> sizes() {
-		return OrderedCopy.of(this.sizes);
+	Map<String, Integer> partitionCounts() {
+		return OrderedCopy.of(this.partitionCounts);
 	}
 
 	/** Sets the log bounds that the broker reported. */
@@ -327,10 +330,10 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public void waitBehindWorkers(long mostNanos) {
+	public void waitBehindWorkers(long maxNanos) {
 		CpuLimiter limiter = this.runtime.cpuLimiter(this.settings);
 		if (limiter != null) {
-			limiter.waitBehindWorkers(mostNanos);
+			limiter.waitBehindWorkers(maxNanos);
 		}
 	}
 
@@ -350,7 +353,7 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public boolean appliesPriorities() {
-		return this.settings.properties().priority().applies() && !this.turns.isSuspended();
+		return this.settings.properties().priority().applies() && !this.starvationGuard.isSuspended();
 	}
 
 	@Override
@@ -401,7 +404,7 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public @Nullable CrashHost crashHost() {
-		return this.settings.properties().retry().crashSearch() ? this.crashes : null;
+		return this.settings.properties().retry().crashSearch() ? this.crashHost : null;
 	}
 
 	@Override
@@ -413,22 +416,22 @@ final class Consumers implements ConsumerHost {
 		this.events.get().topicsChanged();
 		subscription.stream()
 			.filter(this.topics::isSource)
-			.forEach((topic) -> this.sizes.put(topic, partitionsOf.applyAsInt(topic)));
-		this.sizes.keySet().retainAll(subscription);
+			.forEach((topic) -> this.partitionCounts.put(topic, partitionsOf.applyAsInt(topic)));
+		this.partitionCounts.keySet().retainAll(subscription);
 	}
 
 	@Override
 	public synchronized void assignmentChanged() {
 		double share = share();
-		if (share > 0 && share != this.pacedShare) {
-			this.pacedShare = share;
-			this.lanes.engines().forEach((engine) -> engine.pace().share(share, this.time.nanoTime()));
+		if (share > 0 && share != this.appliedShare) {
+			this.appliedShare = share;
+			this.lanes.engines().forEach((engine) -> engine.concurrencyLimit().share(share, this.time.nanoTime()));
 		}
 	}
 
 	@Override
 	public void polled(Instant now) {
-		this.turns.lookIfDue(now, this.time.nanoTime(), this::partitions);
+		this.starvationGuard.checkIfDue(now, this.time.nanoTime(), this::partitions);
 		this.lastPoll = now;
 	}
 
@@ -453,10 +456,10 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public void cutOff(Object consumer, Set<TopicPartition> partitions) {
-		LocalPauses holds = this.pauses.cutOff();
-		synchronized (holds) {
-			holds.pause(consumer, partitions);
-			this.findings.report("session", holds.targets().isEmpty() ? List.of() : List.of(Finding.of(
+		LocalPauses cutOffPauses = this.pauses.cutOff();
+		synchronized (cutOffPauses) {
+			cutOffPauses.pause(consumer, partitions);
+			this.findings.report("session", cutOffPauses.targets().isEmpty() ? List.of() : List.of(Finding.of(
 					Finding.Kind.CUT_OFF, null, this.time.now(),
 					"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers")));
 		}

@@ -53,15 +53,15 @@ public final class LaneEngine {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LaneEngine.class);
 
-	private static final long SHORTEST_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+	private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-	private static final long LONGEST_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+	private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
 	/** Longest time between two checks if the lane has a rate limit. */
 	private static final long REFILL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
 	/** Longest time between two checks if the concurrency limit is adaptive. */
-	private static final long ADAPTIVE_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+	private static final long ADAPTIVE_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	private final String lane;
 
@@ -87,13 +87,13 @@ public final class LaneEngine {
 
 	private final Lane parts;
 
-	private final StartCheck gate;
+	private final StartCheck startCheck;
 
-	private final ConcurrencyLimit pace;
+	private final ConcurrencyLimit concurrencyLimit;
 
 	private final Outcomes outcomes;
 
-	private final ParkedRecords room;
+	private final ParkedRecords parkedRecords;
 
 	private final Circuits circuits;
 
@@ -119,19 +119,19 @@ public final class LaneEngine {
 	private volatile @Nullable ContentDecoders contentDecoders;
 
 	/** The task that runs the periodic checks; replaced at each start. */
-	private volatile @Nullable ScheduledFuture<?> timeouts;
+	private volatile @Nullable ScheduledFuture<?> periodicChecks;
 
 	/**
 	 * Creates an engine.
 	 * @param routes side and dead-letter topics of the lane
-	 * @param deadLetters writes records to these topics
+	 * @param copyWriter writes records to these topics
 	 * @param time the clock of the queue, which knows how far it differs from the
 	 * broker's
-	 * @param roomListener called when a full buffer can take records again
+	 * @param capacityListener called when a full buffer can take records again
 	 * @param fatal called with an error after which the queue must stop
 	 */
-	LaneEngine(String lane, QueueSettings settings, String group, Routes routes, KafkaCopyWriter deadLetters,
-			QueueRuntime runtime, TimeSource time, Runnable roomListener, Rates rates, Consumer<Throwable> fatal) {
+	LaneEngine(String lane, QueueSettings settings, String group, Routes routes, KafkaCopyWriter copyWriter,
+			QueueRuntime runtime, TimeSource time, Runnable capacityListener, Rates rates, Consumer<Throwable> fatal) {
 		this.lane = lane;
 		this.settings = settings;
 		this.runtime = runtime;
@@ -141,26 +141,27 @@ public final class LaneEngine {
 		this.cpuLimiter = runtime.cpuLimiter(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
 				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
-				this::run, roomListener, order, batching(), tenancy());
+				this::run, capacityListener, order, batching(), tenancy());
 		this.rates = rates;
-		this.outcomes = new Outcomes(List.of(), deadLetters.journal());
+		this.outcomes = new Outcomes(List.of(), copyWriter.journal());
 		this.concurrency = settings.concurrency();
 		this.limits = Limits.of(settings, runtime.shares(), this.concurrency);
 		this.refill = rates.limit(this.dispatcher, this.limits);
-		this.pace = new ConcurrencyLimit(this.dispatcher, settings.properties().dispatch().adaptive().enabled(),
-				runtime.time().nanoTime());
-		this.room = new ParkedRecords(runtime.timer(), this.dispatcher, time);
+		this.concurrencyLimit = new ConcurrencyLimit(this.dispatcher,
+				settings.properties().dispatch().adaptive().enabled(), runtime.time().nanoTime());
+		this.parkedRecords = new ParkedRecords(runtime.timer(), this.dispatcher, time);
 		this.circuits = runtime.circuits(settings);
-		this.circuits.onChange(() -> this.pace.beginSlowStart(runtime.time().nanoTime()));
+		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(runtime.time().nanoTime()));
 		QueueSettings.Retry retry = settings.retry();
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, settings.properties().dispatch().grace(),
 				settings.properties().dispatch().maxLeaked(), runtime.time());
-		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, deadLetters, this.dispatcher,
-				this.pace, this.room, this.stuckHandlers, this.outcomes, time, fatal);
-		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler,
+		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, copyWriter, this.dispatcher,
+				this.concurrencyLimit, this.parkedRecords, this.stuckHandlers, this.outcomes, time, fatal);
+		this.parts = new Lane(this.dispatcher, this.circuits, this.parkedRecords, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()));
-		this.gate = new StartCheck(this.dispatcher, this.circuits, this.room, order, this.freezeDetector);
+		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
+				this.freezeDetector);
 		if (this.limits.maxInFlight() < this.dispatcher.size()) {
 			resize(this.limits.maxInFlight());
 		}
@@ -264,7 +265,7 @@ public final class LaneEngine {
 	/** Starts or restarts the dispatcher and the timeout checks. */
 	void start() {
 		this.freezeDetector.restart();
-		startTimeouts();
+		startPeriodicChecks();
 		this.dispatcher.start();
 	}
 
@@ -272,12 +273,12 @@ public final class LaneEngine {
 	 * Schedules the periodic checks ten times per handler timeout, within the bounds
 	 * above.
 	 */
-	private synchronized void startTimeouts() {
-		stopTimeouts();
-		long longest = (this.refill != null) ? REFILL_NANOS
-				: this.settings.properties().dispatch().adaptive().enabled() ? ADAPTIVE_LOOK_NANOS : LONGEST_LOOK_NANOS;
-		long period = Math.max(SHORTEST_LOOK_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
-		this.timeouts = this.workers.look(this::look, period);
+	private synchronized void startPeriodicChecks() {
+		stopPeriodicChecks();
+		long longest = (this.refill != null) ? REFILL_NANOS : this.settings.properties().dispatch().adaptive().enabled()
+				? ADAPTIVE_CHECK_INTERVAL_NANOS : MAX_CHECK_INTERVAL_NANOS;
+		long period = Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
+		this.periodicChecks = this.workers.look(this::runPeriodicChecks, period);
 	}
 
 	/** The limits in force, including the changes by operators. */
@@ -286,7 +287,7 @@ public final class LaneEngine {
 	}
 
 	/** The limits without changes by operators. */
-	public Limits ownLimits() {
+	public Limits configuredLimits() {
 		return Limits.of(this.settings, this.runtime.shares(), this.concurrency);
 	}
 
@@ -308,7 +309,7 @@ public final class LaneEngine {
 	}
 
 	/** Changes the limits. Running attempts continue, and keep their deadline. */
-	synchronized void limit(Limits next) {
+	synchronized void setLimits(Limits next) {
 		Limits before = this.limits;
 		if (next.equals(before)) {
 			return;
@@ -318,34 +319,34 @@ public final class LaneEngine {
 		if (next.maxInFlight() != before.maxInFlight()) {
 			resize(next.maxInFlight());
 		}
-		ScheduledFuture<?> current = this.timeouts;
+		ScheduledFuture<?> current = this.periodicChecks;
 		if (current != null && !current.isCancelled()) {
-			startTimeouts();
+			startPeriodicChecks();
 		}
 	}
 
 	private void resize(int slots) {
 		this.stuckHandlers.grow(slots);
 		this.stuckHandlers.allow(this.settings.maxLeaked(slots));
-		this.pace.resize(slots);
+		this.concurrencyLimit.resize(slots);
 		TenantSurplus tenants = this.parts.tenantSurplus();
 		if (tenants != null) {
 			tenants.resize(slots);
 		}
 	}
 
-	private void look() {
+	private void runPeriodicChecks() {
 		this.freezeDetector.tick();
 		try {
-			Runnable more = this.refill;
-			if (more != null) {
-				more.run();
+			Runnable currentRefill = this.refill;
+			if (currentRefill != null) {
+				currentRefill.run();
 			}
 			if (this.cpuLimiter != null) {
 				this.cpuLimiter.look();
 			}
 			this.settler.look();
-			this.pace.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
+			this.concurrencyLimit.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
 			this.dispatcher.catchUp();
 		}
 		catch (Throwable ex) {
@@ -370,19 +371,19 @@ public final class LaneEngine {
 		}
 		this.circuits.pausedByOperator(isPaused);
 		if (!isPaused) {
-			this.pace.beginSlowStart(this.runtime.time().nanoTime());
+			this.concurrencyLimit.beginSlowStart(this.runtime.time().nanoTime());
 		}
 		this.dispatcher.pause(isPaused);
 	}
 
 	/** Closes the components that do not stop with the container. */
 	void close() {
-		stopTimeouts();
+		stopPeriodicChecks();
 		this.workers.close();
 	}
 
-	synchronized void stopTimeouts() {
-		ScheduledFuture<?> current = this.timeouts;
+	synchronized void stopPeriodicChecks() {
+		ScheduledFuture<?> current = this.periodicChecks;
 		if (current != null) {
 			current.cancel(false);
 		}
@@ -392,8 +393,8 @@ public final class LaneEngine {
 		return this.dispatcher;
 	}
 
-	ConcurrencyLimit pace() {
-		return this.pace;
+	ConcurrencyLimit concurrencyLimit() {
+		return this.concurrencyLimit;
 	}
 
 	/**
@@ -402,15 +403,15 @@ public final class LaneEngine {
 	 */
 	public AttemptOpener opener() {
 		return new AttemptOpener(this.settler, this.runtime.time(), () -> this.limits.timeout(),
-				this.settings.properties().maxTimeout(), this.gate);
+				this.settings.properties().maxTimeout(), this.startCheck);
 	}
 
 	Outcomes outcomes() {
 		return this.outcomes;
 	}
 
-	ParkedRecords room() {
-		return this.room;
+	ParkedRecords parkedRecords() {
+		return this.parkedRecords;
 	}
 
 	Settler settler() {

@@ -36,7 +36,7 @@ public final class PausesAndLimits {
 	private final LocalPauses cutOff;
 
 	/** Topics that were assigned since the start. */
-	private final Set<String> assigned = ConcurrentHashMap.newKeySet();
+	private final Set<String> assignedTopics = ConcurrentHashMap.newKeySet();
 
 	private final AtomicInteger request = new AtomicInteger();
 
@@ -50,7 +50,7 @@ public final class PausesAndLimits {
 	 * Volatile; the request number of the last directives. It is set after they are
 	 * applied, so that no record starts too early.
 	 */
-	private volatile int answered;
+	private volatile int answeredRequest;
 
 	PausesAndLimits(List<LaneEngine> engines, Supplier<List<OpenRecords>> partitions, TimeSource time) {
 		this.engines = engines;
@@ -69,11 +69,11 @@ public final class PausesAndLimits {
 
 	/** Whether the current request is answered, so that new records may start. */
 	public boolean areKnown() {
-		return this.answered >= this.request.get();
+		return this.answeredRequest >= this.request.get();
 	}
 
 	void starting() {
-		this.assigned.clear();
+		this.assignedTopics.clear();
 		this.request.incrementAndGet();
 	}
 
@@ -82,7 +82,7 @@ public final class PausesAndLimits {
 	 * the topic was denied until now, Kafka has left its commands out of each answer.
 	 */
 	void assigned(Collection<TopicPartition> added) {
-		if (this.assigned.addAll(added.stream().map(TopicPartition::topic).toList())) {
+		if (this.assignedTopics.addAll(added.stream().map(TopicPartition::topic).toList())) {
 			this.request.incrementAndGet();
 		}
 	}
@@ -103,10 +103,10 @@ public final class PausesAndLimits {
 				|| this.cutOff.isPaused(target);
 	}
 
-	synchronized void follow(Directives next) {
+	synchronized void applyDirectives(Directives next) {
 		this.directives = next;
 		apply();
-		this.answered = next.request();
+		this.answeredRequest = next.request();
 	}
 
 	private synchronized void apply() {
@@ -114,8 +114,9 @@ public final class PausesAndLimits {
 			.flatMap(Set::stream)
 			.collect(OrderedCopy.toSet());
 		for (LaneEngine engine : this.engines) {
-			engine.limit(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()), engine::ownLimits));
-			engine.room().pause(paused);
+			engine.setLimits(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()),
+					engine::configuredLimits));
+			engine.parkedRecords().pause(paused);
 			engine.pause(paused.contains("") || paused.contains(engine.lane()));
 		}
 		this.partitions.get().forEach((records) -> records.pause(paused.contains(records.partition().toString())));

@@ -67,7 +67,7 @@ public final class Queue extends QueueFigures {
 
 	private final Consumers consumers;
 
-	private final QueueLifecycle life;
+	private final QueueLifecycle lifecycle;
 
 	private final ClusterLink cluster;
 
@@ -103,17 +103,17 @@ public final class Queue extends QueueFigures {
 		this.cluster = new ClusterLink(() -> runtime.clusters().of(overrides));
 		this.time = new TimeWithSkew(runtime.time(), () -> this.cluster.get().clock());
 		this.findings = new ActiveFindings(settings.id(), runtime.time());
-		this.life = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
+		this.lifecycle = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
-		KafkaCopyWriter publisher = runtime.deadLetters(settings, group,
+		KafkaCopyWriter copyWriter = runtime.deadLetters(settings, group,
 				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, access, this.time);
 		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
-		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, this.time, publisher, this::raise,
-				this::share, this.life::fail);
-		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.life::fail);
-		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime,
-				new Consumers.Links(group, this.time, access, this.findings, this.life::isOutOfMemory, this::events));
+		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, this.time, copyWriter,
+				this::wakeConsumers, this::share, this.lifecycle::fail);
+		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.lifecycle::fail);
+		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(group, this.time,
+				access, this.findings, this.lifecycle::isOutOfMemory, this::events));
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))
@@ -124,8 +124,8 @@ public final class Queue extends QueueFigures {
 		this.topics.ensure(source, topic, kind, cluster());
 	}
 
-	private void raise() {
-		this.consumers.raise();
+	private void wakeConsumers() {
+		this.consumers.wakeAll();
 	}
 
 	private double share() {
@@ -141,7 +141,7 @@ public final class Queue extends QueueFigures {
 	 * @return the members
 	 */
 	public StaticMembers staticMembers() {
-		return this.life.staticMembers();
+		return this.lifecycle.staticMembers();
 	}
 
 	/**
@@ -153,7 +153,7 @@ public final class Queue extends QueueFigures {
 	public void bind(MessageListenerContainer listenerContainer, int minBytes) {
 		this.fetchMinBytes = minBytes;
 		this.topics.bind(listenerContainer.getContainerProperties().getTopicPattern());
-		this.life.bind(listenerContainer);
+		this.lifecycle.bind(listenerContainer);
 		GroupMembership membership = this.runtime.spread().membership(id());
 		if (membership != null) {
 			membership.onHandOver(() -> {
@@ -169,21 +169,21 @@ public final class Queue extends QueueFigures {
 	 * @return {@code false} before its first start
 	 */
 	public boolean isStarted() {
-		return this.life.isStarted();
+		return this.lifecycle.isStarted();
 	}
 
 	/**
 	 * Starts the workers. Called before the container starts.
 	 */
 	public void starting() {
-		this.life.starting();
+		this.lifecycle.starting();
 		this.topics.starting();
 		this.cluster.update();
 		pausesAndLimits().starting();
 		this.events.topicsChanged();
 		this.lanes.start();
 		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}", id(), this.group,
-				ownLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
+				configuredLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
 				this.settings.lanes().summary(), (bytes().limit() < this.settings.limits().bytes())
 						? "; its share of the heap lowers buffer.max-size to " + bytes().limit() / 1024 + "KB" : "");
 	}
@@ -195,7 +195,7 @@ public final class Queue extends QueueFigures {
 	 * @param reset where partitions without a committed offset start
 	 * @return the consumer for the container
 	 */
-	public Consumer<byte[], byte[]> gate(Supplier<Consumer<byte[], byte[]>> members, Readers readers,
+	public Consumer<byte[], byte[]> createConsumer(Supplier<Consumer<byte[], byte[]>> members, Readers readers,
 			OffsetReset reset) {
 		return new ConsumerProxyHandler(() -> add(members.get(), readers, new ConsumerSignal(), reset)).proxy();
 	}
@@ -286,7 +286,7 @@ public final class Queue extends QueueFigures {
 	 * The limits of the queue without changes by operators.
 	 * @return the limits
 	 */
-	public Limits ownLimits() {
+	public Limits configuredLimits() {
 		return Limits.of(this.settings, this.runtime.shares(), engines().get(0).concurrency());
 	}
 
@@ -302,7 +302,7 @@ public final class Queue extends QueueFigures {
 
 	/** Stops the queue. Unsettled records are delivered again. */
 	public void fail(Throwable error) {
-		this.life.fail(error);
+		this.lifecycle.fail(error);
 	}
 
 	/**
@@ -328,7 +328,7 @@ public final class Queue extends QueueFigures {
 	 * @param dryRun whether to only count them
 	 * @return the number of records
 	 */
-	public int giveUpPaused(boolean dryRun) {
+	public int deadLetterPaused(boolean dryRun) {
 		return this.lanes.sum((engine) -> engine.settler().interventions().giveUpPaused(dryRun));
 	}
 
@@ -382,8 +382,8 @@ public final class Queue extends QueueFigures {
 	}
 
 	/** Applies pauses and limits. No record starts before the first have arrived. */
-	public void follow(Directives directives) {
-		pausesAndLimits().follow(directives);
+	public void applyDirectives(Directives directives) {
+		pausesAndLimits().applyDirectives(directives);
 	}
 
 	public PausesAndLimits pausesAndLimits() {
@@ -391,7 +391,7 @@ public final class Queue extends QueueFigures {
 	}
 
 	/** Sets who hears of the queue's events. Call it once, before the queue starts. */
-	public void tell(QueueEvents control) {
+	public void setEvents(QueueEvents control) {
 		this.events = control;
 	}
 
@@ -437,7 +437,7 @@ public final class Queue extends QueueFigures {
 	 * @return the state
 	 */
 	public QueueState state() {
-		QueueState state = this.life.state(this.consumers);
+		QueueState state = this.lifecycle.state(this.consumers);
 		boolean paused = isPaused() || pausesAndLimits().isPaused("");
 		return (state == QueueState.RUNNING && paused) ? QueueState.PAUSED : state;
 	}
@@ -447,7 +447,7 @@ public final class Queue extends QueueFigures {
 	 * @return the error, or {@code null}
 	 */
 	public @Nullable Throwable failure() {
-		return this.life.failure();
+		return this.lifecycle.failure();
 	}
 
 	/**

@@ -114,7 +114,7 @@ public abstract class QueueFigures {
 	 * @return {@code false} also without priorities
 	 */
 	public boolean isPrioritySuspended() {
-		return consumers().turns().isSuspended();
+		return consumers().starvationGuard().isSuspended();
 	}
 
 	/**
@@ -146,14 +146,14 @@ public abstract class QueueFigures {
 	 * @return the number
 	 */
 	public int limit() {
-		return lanes().sum((engine) -> engine.pace().limit().tasks());
+		return lanes().sum((engine) -> engine.concurrencyLimit().limit().tasks());
 	}
 
 	/**
 	 * Maximum number of records in flight, over all lanes, if no service is busy.
 	 * @return the configured number, or that of an operator
 	 */
-	public int mostInFlight() {
+	public int maxInFlight() {
 		return lanes().sum((engine) -> engine.limits().maxInFlight());
 	}
 
@@ -186,7 +186,7 @@ public abstract class QueueFigures {
 	 * @return their number by topic, as of the last rebalance
 	 */
 	public Map<String, Integer> sourcePartitions() {
-		return consumers().sizes();
+		return consumers().partitionCounts();
 	}
 
 	/**
@@ -234,7 +234,7 @@ public abstract class QueueFigures {
 	 * @return the number
 	 */
 	public int retryWaiting() {
-		return lanes().sum((engine) -> engine.room().waiting());
+		return lanes().sum((engine) -> engine.parkedRecords().waiting());
 	}
 
 	/**
@@ -290,7 +290,7 @@ public abstract class QueueFigures {
 	 * @return the publisher with its counters
 	 */
 	public KafkaCopyWriter deadLetters() {
-		return lanes().deadLetters();
+		return lanes().copyWriter();
 	}
 
 	/**

@@ -33,12 +33,12 @@ public final class QueueLane {
 
 	/** Maximum number of records in flight. */
 	public int limit() {
-		return this.engine.pace().limit().tasks();
+		return this.engine.concurrencyLimit().limit().tasks();
 	}
 
 	/** Why no more records may be in flight. */
 	public LimitReason limitReason() {
-		return this.engine.pace().limit().reason();
+		return this.engine.concurrencyLimit().limit().reason();
 	}
 
 	/** Buffered records, which wait for a thread. */
@@ -48,7 +48,7 @@ public final class QueueLane {
 
 	/** Records waiting for retry or for the end of a pause. */
 	public int retryWaiting() {
-		return this.engine.room().waiting();
+		return this.engine.parkedRecords().waiting();
 	}
 
 	/** Polled records that are not settled. */

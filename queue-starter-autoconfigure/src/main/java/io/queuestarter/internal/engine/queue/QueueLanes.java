@@ -51,7 +51,7 @@ public final class QueueLanes {
 
 	private final List<LaneEngine> engines = new ArrayList<>();
 
-	private final KafkaCopyWriter deadLetters;
+	private final KafkaCopyWriter copyWriter;
 
 	private final ByteBudget bytes;
 
@@ -75,26 +75,26 @@ public final class QueueLanes {
 	private final List<List<ExpectedHeader>> headersOfLanes = new ArrayList<>();
 
 	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, NeighbourRule neighbours,
-			QueueRuntime runtime, TimeSource time, KafkaCopyWriter deadLetters, Runnable roomListener,
+			QueueRuntime runtime, TimeSource time, KafkaCopyWriter copyWriter, Runnable capacityListener,
 			DoubleSupplier share, Consumer<Throwable> fatal) {
 		this.settings = settings;
 		this.rates = new Rates(share, time);
 		this.heapShare = runtime.shares().add(settings);
-		this.bytes = new ByteBudget(settings.limits().bytes(), this.heapShare::buffer, roomListener);
-		this.deadLetters = deadLetters;
+		this.bytes = new ByteBudget(settings.limits().bytes(), this.heapShare::buffer, capacityListener);
+		this.copyWriter = copyWriter;
 		for (Map.Entry<String, QueueSettings> lane : settings.lanes().settings(settings).entrySet()) {
 			this.headersOfLanes.add(ExpectedHeader.allOf(lane.getValue().properties(), this.headers));
 			Routes own = routes(lane.getValue(), sideTopics);
-			this.engines.add(new LaneEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime, time,
-					roomListener, this.rates, fatal));
+			this.engines.add(new LaneEngine(lane.getKey(), lane.getValue(), group, own, this.copyWriter, runtime, time,
+					capacityListener, this.rates, fatal));
 		}
 		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
 				new AdmissionSettings(group, settings.properties(), routes(settings, sideTopics),
 						this.rates::hasNoShare, neighbours, defaultLane, settings.followsSchedules(),
 						settings.readsLetters()),
-				deadLetters, time);
-		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), deadLetters.journal());
+				copyWriter, time);
+		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), copyWriter.journal());
 	}
 
 	private static Routes routes(QueueSettings lane, SideTopics sideTopics) {
@@ -118,7 +118,7 @@ public final class QueueLanes {
 	}
 
 	/** Creates the sorter by which a new consumer submits its records to the lanes. */
-	LaneSorter intake(PartitionUnblocker unblocker) {
+	LaneSorter newSorter(PartitionUnblocker unblocker) {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
 				this.settings.properties().zone().own() != null,
@@ -159,8 +159,8 @@ public final class QueueLanes {
 	}
 
 	void close() {
-		this.engines.forEach(LaneEngine::stopTimeouts);
-		this.deadLetters.close();
+		this.engines.forEach(LaneEngine::stopPeriodicChecks);
+		this.copyWriter.close();
 		this.engines.forEach(LaneEngine::close);
 	}
 
@@ -174,7 +174,7 @@ public final class QueueLanes {
 	 * Dead-letters a record that crashes the process. Returns false if it has no
 	 * dead-letter topic.
 	 */
-	boolean convict(Delivery delivery, String why) {
+	boolean deadLetterCrashing(Delivery delivery, String why) {
 		Destination letters = this.admission.deadLetterOf(delivery);
 		if (letters != null) {
 			this.engines.get(delivery.context().index()).settler().interventions().convict(delivery, letters, why);
@@ -198,7 +198,7 @@ public final class QueueLanes {
 	/** The most serious reason that limits the concurrency of any lane. */
 	LimitReason limitReason() {
 		return this.engines.stream()
-			.map((engine) -> engine.pace().limit().reason())
+			.map((engine) -> engine.concurrencyLimit().limit().reason())
 			.max(Comparator.naturalOrder())
 			.orElse(LimitReason.MAX_IN_FLIGHT);
 	}
@@ -207,8 +207,8 @@ public final class QueueLanes {
 		return this.engines.stream().mapToInt(number).sum();
 	}
 
-	KafkaCopyWriter deadLetters() {
-		return this.deadLetters;
+	KafkaCopyWriter copyWriter() {
+		return this.copyWriter;
 	}
 
 	ByteBudget bytes() {

@@ -21,7 +21,7 @@ final class QueueLifecycle {
 
 	private final String queue;
 
-	private final Runnable stop;
+	private final Runnable stopWorkers;
 
 	private final QueueThreads threads;
 
@@ -38,10 +38,10 @@ final class QueueLifecycle {
 	/** Set by any thread on a fatal error; reset at startup. */
 	private volatile @Nullable Throwable failure;
 
-	QueueLifecycle(String queue, String group, Runnable stop, QueueRuntime runtime) {
+	QueueLifecycle(String queue, String group, Runnable stopWorkers, QueueRuntime runtime) {
 		this.threads = runtime.threads();
 		this.queue = queue;
-		this.stop = stop;
+		this.stopWorkers = stopWorkers;
 		this.staticMembers = new StaticMembers(queue, group, this::fail, runtime.time());
 	}
 
@@ -85,10 +85,10 @@ final class QueueLifecycle {
 	 * Stops the queue after a fatal error. Unsettled records are delivered again.
 	 */
 	void fail(Throwable error) {
-		boolean stops = this.failure == null;
+		boolean isFirstFailure = this.failure == null;
 		this.failure = error;
-		this.stop.run();
-		if (!stops) {
+		this.stopWorkers.run();
+		if (!isFirstFailure) {
 			// The queue is stopping already. For example, each record of a failed batch
 			// reports the same error.
 			return;

@@ -60,10 +60,10 @@ public final class QueueTopics {
 	private final Consumer<Throwable> fatal;
 
 	/** Source topics of all subscriptions since the start. */
-	private final Set<String> seen = ConcurrentHashMap.newKeySet();
+	private final Set<String> seenSources = ConcurrentHashMap.newKeySet();
 
 	/** Targets that were found to exist since the start. */
-	private final Set<String> prepared = ConcurrentHashMap.newKeySet();
+	private final Set<String> existingTargets = ConcurrentHashMap.newKeySet();
 
 	/** Set once before the container starts; null unless the queue consumes a pattern. */
 	private volatile @Nullable Pattern pattern;
@@ -122,8 +122,8 @@ public final class QueueTopics {
 
 	/** Forgets known topics, because they may have changed since the last run. */
 	void starting() {
-		this.seen.clear();
-		this.prepared.clear();
+		this.seenSources.clear();
+		this.existingTargets.clear();
 	}
 
 	public SideTopics sideTopics() {
@@ -150,7 +150,7 @@ public final class QueueTopics {
 	void assigned(Set<String> subscribed) {
 		this.current = OrderedCopy.of(subscribed);
 		subscribed.stream().map((topic) -> this.sideTopics.role(topic).source()).distinct().forEach((source) -> {
-			if (this.seen.add(source)) {
+			if (this.seenSources.add(source)) {
 				this.settings.lanes().forwardTopics(source).forEach(this::refuseLoop);
 				this.lanes.deadLetterTopics(source).forEach(this::refuseLoop);
 			}
@@ -179,7 +179,7 @@ public final class QueueTopics {
 	}
 
 	/** Whether missing targets are created. */
-	public boolean creates() {
+	public boolean createsTargets() {
 		return this.settings.properties().dlq().create();
 	}
 
@@ -200,10 +200,10 @@ public final class QueueTopics {
 	 * only until it has existed once: if somebody deletes it, the next record creates it
 	 * again.
 	 */
-	public boolean isAwaited(TargetTopic target) {
-		return !this.prepared.contains(target.name()) && !target.sources().stream().allMatch(this::mayBeOfNeighbour)
-				&& switch (target.kind()) {
-					case DEAD_LETTER -> !isSecondOfItsKind(target.sources().get(0), target.name());
+	public boolean isNeededInAdvance(TargetTopic target) {
+		return !this.existingTargets.contains(target.name())
+				&& !target.sources().stream().allMatch(this::mayBeOfNeighbour) && switch (target.kind()) {
+					case DEAD_LETTER -> !repeatsSuffix(target.sources().get(0), target.name());
 					case SIDE -> true;
 					case SCHEDULED, FORWARD -> false;
 				};
@@ -216,8 +216,8 @@ public final class QueueTopics {
 	 * suspicious, because the name of a side topic always contains that of its source.
 	 */
 	public boolean mayBeOfNeighbour(String source) {
-		return isUnproven(source) && (isLikelyOfNeighbour(source)
-				|| this.seen.stream().anyMatch((other) -> other.length() < source.length() && source.contains(other)));
+		return isUnproven(source) && (isLikelyOfNeighbour(source) || this.seenSources.stream()
+			.anyMatch((other) -> other.length() < source.length() && source.contains(other)));
 	}
 
 	/**
@@ -232,7 +232,7 @@ public final class QueueTopics {
 	public boolean isPrepared(String source) {
 		return Stream.of(Destination.Kind.SIDE, Destination.Kind.DEAD_LETTER)
 			.flatMap((kind) -> names(kind, source))
-			.allMatch(this.prepared::contains);
+			.allMatch(this.existingTargets::contains);
 	}
 
 	/**
@@ -269,7 +269,7 @@ public final class QueueTopics {
 	 */
 	public void found(TargetTopic target, TopicState state) {
 		if (state.description() != null) {
-			this.prepared.add(target.name());
+			this.existingTargets.add(target.name());
 		}
 		if (target.kind().isRead()) {
 			this.sideTopics.deny(target.name(),
@@ -291,7 +291,7 @@ public final class QueueTopics {
 		if (state.isDenied()) {
 			state.require(AclOperation.WRITE);
 		}
-		state = target.ensure(state, cluster, creates() ? written : null);
+		state = target.ensure(state, cluster, createsTargets() ? written : null);
 		// The list of permissions may be incomplete. A write shows whether it works, but
 		// not whether the record can be read again.
 		if (kind.isRead()) {
@@ -318,7 +318,7 @@ public final class QueueTopics {
 	 * Whether a queue that reads {@code x-dlq} would write to {@code x-dlq-dlq}. Such a
 	 * topic is created only for its first dead letter.
 	 */
-	private static boolean isSecondOfItsKind(String source, String written) {
+	private static boolean repeatsSuffix(String source, String written) {
 		return source.contains(written.replace(source, ""));
 	}
 
@@ -330,7 +330,7 @@ public final class QueueTopics {
 	}
 
 	/** One of the source topics that exist, or null if none is known. */
-	public @Nullable String any() {
+	public @Nullable String anySource() {
 		Collection<String> known = sources();
 		return known.stream()
 			.filter((topic) -> this.current.isEmpty() || this.current.contains(topic))
@@ -343,7 +343,7 @@ public final class QueueTopics {
 	 * so far.
 	 */
 	public Collection<String> sources() {
-		return (this.pattern != null) ? this.seen : this.sources;
+		return (this.pattern != null) ? this.seenSources : this.sources;
 	}
 
 	/**
@@ -376,7 +376,7 @@ public final class QueueTopics {
 	 * Topics in which records of the queue may wait.
 	 * @return names of side and schedule topics, also of those that do not exist
 	 */
-	public Set<String> waiting() {
+	public Set<String> sideAndScheduleTopics() {
 		return Stream.concat(sources().stream().flatMap(this.sideTopics::allFor), this.sideTopics.toRead().stream())
 			.collect(Collectors.toSet());
 	}

@@ -40,24 +40,24 @@ final class StarvationGuard {
 
 	private final Priority priorities;
 
-	private final Function<String, TopicRole> stages;
+	private final Function<String, TopicRole> roles;
 
 	private final List<LaneEngine> engines;
 
 	@GuardedBy("this")
-	private long lookedNanos;
+	private long checkedNanos;
 
 	private volatile boolean suspended;
 
-	StarvationGuard(String queue, Priority priorities, Function<String, TopicRole> stages, List<LaneEngine> engines) {
+	StarvationGuard(String queue, Priority priorities, Function<String, TopicRole> roles, List<LaneEngine> engines) {
 		this.queue = queue;
 		this.priorities = priorities;
-		this.stages = stages;
+		this.roles = roles;
 		this.engines = engines;
-		rank(this.priorities.applies());
+		applyPriorities(this.priorities.applies());
 	}
 
-	private void rank(boolean isRanked) {
+	private void applyPriorities(boolean isRanked) {
 		this.engines.forEach((engine) -> engine.dispatcher().useRanks(isRanked));
 	}
 
@@ -66,24 +66,24 @@ final class StarvationGuard {
 		return this.suspended;
 	}
 
-	void lookIfDue(Instant now, long nowNanos, Supplier<List<PartitionView>> partitions) {
+	void checkIfDue(Instant now, long nowNanos, Supplier<List<PartitionView>> partitions) {
 		if (this.priorities.applies() && isDue(nowNanos)) {
-			look(now, nowNanos, partitions.get());
+			check(now, nowNanos, partitions.get());
 		}
 	}
 
 	private synchronized boolean isDue(long nowNanos) {
-		if (nowNanos - this.lookedNanos < INTERVAL_NANOS) {
+		if (nowNanos - this.checkedNanos < INTERVAL_NANOS) {
 			return false;
 		}
-		this.lookedNanos = nowNanos;
+		this.checkedNanos = nowNanos;
 		return true;
 	}
 
-	private void look(Instant now, long nowNanos, List<PartitionView> partitions) {
+	private void check(Instant now, long nowNanos, List<PartitionView> partitions) {
 		NavigableMap<Integer, Instant> oldest = new TreeMap<>();
 		for (PartitionView view : partitions) {
-			TopicRole role = this.stages.apply(view.partition().topic());
+			TopicRole role = this.roles.apply(view.partition().topic());
 			if (view.waitsSince() != null) {
 				oldest.merge(role.rank(), view.waitsSince(), EARLIER);
 			}
@@ -103,11 +103,11 @@ final class StarvationGuard {
 			delta = (rank.getKey() < 0 && behind.compareTo(delta) > 0) ? behind : delta;
 			higher = rank.getValue().isBefore(higher) ? rank.getValue() : higher;
 		}
-		Duration most = this.suspended ? this.priorities.maxDelta().dividedBy(2) : this.priorities.maxDelta();
-		boolean suspends = delta.compareTo(most) > 0;
+		Duration maxDelta = this.suspended ? this.priorities.maxDelta().dividedBy(2) : this.priorities.maxDelta();
+		boolean suspends = delta.compareTo(maxDelta) > 0;
 		if (suspends != this.suspended) {
 			this.suspended = suspends;
-			rank(!suspends);
+			applyPriorities(!suspends);
 			LOGGER.info("Queue '{}' {} topic priorities: records of a lower priority wait {} longer than others",
 					this.queue, suspends ? "suspended its" : "resumed its", delta);
 		}

@@ -161,10 +161,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		Supplier<Consumer<byte[], byte[]>> members = () -> this.wrapper
 			.apply(this.bytes.create(groupId, clientIdPrefix, clientIdSuffix, properties));
 		if (instanceId == null) {
-			return this.queue.gate(members, readers, reset);
+			return this.queue.createConsumer(members, readers, reset);
 		}
 		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
-		return this.queue.gate(() -> this.queue.staticMembers().member(instanceId, members), readers, reset);
+		return this.queue.createConsumer(() -> this.queue.staticMembers().member(instanceId, members), readers, reset);
 	}
 
 	/**

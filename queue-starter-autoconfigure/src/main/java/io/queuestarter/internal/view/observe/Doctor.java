@@ -151,7 +151,7 @@ public final class Doctor {
 	 * most the number of these partitions, because each instance needs one.
 	 */
 	double wantedInstances(Queue queue) {
-		return Math.min(wanted(queue) / queue.mostInFlight(),
+		return Math.min(wanted(queue) / queue.maxInFlight(),
 				(double) queue.partitions()
 					.stream()
 					.filter((view) -> queue.topics().consumes(view.partition().topic()))

@@ -169,7 +169,7 @@ final class ReportTopic {
 	/** Returns why the topic cannot be used, or null if it can. */
 	private @Nullable String examine(Queue queue, KafkaCluster cluster) {
 		if (queue.topics().consumes(this.name) || queue.topics().deadLetters().contains(this.name)
-				|| queue.topics().waiting().contains(this.name)) {
+				|| queue.topics().sideAndScheduleTopics().contains(this.name)) {
 			return "Queue '" + queue.id() + "' has records in '" + this.name
 					+ "'. Set 'reports.topic' to another name.";
 		}

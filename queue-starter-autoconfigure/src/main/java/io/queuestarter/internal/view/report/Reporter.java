@@ -253,7 +253,7 @@ final class Reporter {
 							lane.outcomes().acknowledgedCount()))
 					.toList(),
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
-						QueueControl.of(own).commands().oneTimeCommands().results(), own.giveUpPaused(true)),
+						QueueControl.of(own).commands().oneTimeCommands().results(), own.deadLetterPaused(true)),
 				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
 				TenantStatus.largest(own), this.outcomes.recent(), true);
 	}

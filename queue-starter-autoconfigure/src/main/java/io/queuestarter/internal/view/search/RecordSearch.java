@@ -163,7 +163,7 @@ public final class RecordSearch {
 
 	private List<TopicPartition> partitions() {
 		List<TopicPartition> partitions = new ArrayList<>();
-		Set<String> names = new TreeSet<>(this.queue.topics().waiting());
+		Set<String> names = new TreeSet<>(this.queue.topics().sideAndScheduleTopics());
 		names.addAll(this.queue.topics().sources());
 		for (TopicState topic : this.queue.cluster().topics().withDenialBackoff().states(names).values()) {
 			if (topic.allows(AclOperation.READ)) {

@@ -52,12 +52,12 @@ class ConsumerProxyHandlerTests {
 
 	private final Queue queue = new Queue(settings(), "group", List.of("orders"), ConsumerOverrides.NONE, this.runtime);
 
-	private final Consumer<byte[], byte[]> consumer = this.queue.gate(() -> this.kafka, Readers.NONE,
+	private final Consumer<byte[], byte[]> consumer = this.queue.createConsumer(() -> this.kafka, Readers.NONE,
 			OffsetReset.BY_CLIENT);
 
 	@BeforeEach
 	void runWithoutControl() {
-		this.queue.follow(Directives.NONE);
+		this.queue.applyDirectives(Directives.NONE);
 	}
 
 	@AfterEach

@@ -89,7 +89,7 @@ final class SimulatedProcess {
 		this.queue = new Queue(settings, "group", List.of("orders"), ConsumerOverrides.NONE, runtime);
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
-		this.queue.follow(Directives.NONE);
+		this.queue.applyDirectives(Directives.NONE);
 		this.queue.starting();
 	}
 

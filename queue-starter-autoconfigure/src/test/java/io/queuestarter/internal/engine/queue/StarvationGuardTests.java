@@ -47,7 +47,7 @@ class StarvationGuardTests {
 
 	private boolean isSuspended(@Nullable Instant high, @Nullable Instant low) {
 		this.nanos += SECOND;
-		this.turns.lookIfDue(NOW, this.nanos, () -> List.of(view("high", high), view("low", low)));
+		this.turns.checkIfDue(NOW, this.nanos, () -> List.of(view("high", high), view("low", low)));
 		return this.turns.isSuspended();
 	}
 
