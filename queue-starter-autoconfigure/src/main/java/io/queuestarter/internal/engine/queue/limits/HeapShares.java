@@ -25,15 +25,15 @@ public final class HeapShares {
 	 * The shares add up to a twelfth of the heap. A queue with a backlog takes about
 	 * three times its share.
 	 */
-	private static final int SHARES_PART = 12;
+	private static final int SHARES_DIVISOR = 12;
 
 	/** The requests of all push queues get an eighth of the heap. */
-	private static final int REQUESTS_PART = 8;
+	private static final int REQUESTS_DIVISOR = 8;
 
 	/** What a request and its connection take, besides the record. */
 	private static final int REQUEST_BYTES = 32 * 1024;
 
-	private static final int LEAST_IN_FLIGHT = 4;
+	private static final int MIN_IN_FLIGHT = 4;
 
 	private static final int MANY_QUEUES = 50;
 
@@ -73,8 +73,8 @@ public final class HeapShares {
 
 	/** Returns the share of a new queue. The other shares shrink until it is removed. */
 	public synchronized HeapShare add(QueueSettings queue) {
-		boolean isFree = queue.isDefault("buffer.max-size") && queue.isDefault("buffer.partition.max-size");
-		HeapShare share = isFree ? new HeapShare(() -> this.shareBytes) : HeapShare.unlimited();
+		boolean hasDefaultSizes = queue.isDefault("buffer.max-size") && queue.isDefault("buffer.partition.max-size");
+		HeapShare share = hasDefaultSizes ? new HeapShare(() -> this.shareBytes) : HeapShare.unlimited();
 		this.open.put(share, queue.id());
 		divide();
 		return share;
@@ -88,7 +88,7 @@ public final class HeapShares {
 	@GuardedBy("this")
 	private void divide() {
 		long queues = Stream.concat(this.open.values().stream(), this.pushQueues.stream()).distinct().count();
-		this.shareBytes = this.heapBytes / SHARES_PART / Math.max(1, queues);
+		this.shareBytes = this.heapBytes / SHARES_DIVISOR / Math.max(1, queues);
 	}
 
 	/**
@@ -98,13 +98,12 @@ public final class HeapShares {
 	int maxInFlight(QueueSettings lane) {
 		int configured = lane.properties().dispatch().maxInFlight();
 		return lane.isDefault("dispatch.max-in-flight")
-				? (int) Math.min(configured, Math.max(LEAST_IN_FLIGHT, requestBytes(lane) / REQUEST_BYTES))
-				: configured;
+				? (int) Math.min(configured, Math.max(MIN_IN_FLIGHT, requestBytes(lane) / REQUEST_BYTES)) : configured;
 	}
 
 	private long requestBytes(QueueSettings queue) {
 		Set<String> all = this.pushQueues;
-		return all.contains(queue.id()) ? this.heapBytes / REQUESTS_PART / all.size() : Long.MAX_VALUE;
+		return all.contains(queue.id()) ? this.heapBytes / REQUESTS_DIVISOR / all.size() : Long.MAX_VALUE;
 	}
 
 }

@@ -59,7 +59,7 @@ public final class RateShare {
 	 * Borrowed parts do not count if a rebalance has changed the own part, because the
 	 * lender may have nothing left to lend.
 	 */
-	synchronized double of(double ownNow, long nowNanos) {
+	synchronized double currentPart(double ownNow, long nowNanos) {
 		if (this.lent.isEmpty() && this.borrowed.isEmpty()) {
 			return ownNow;
 		}
@@ -74,7 +74,7 @@ public final class RateShare {
 	private static double sum(List<Loan> loans, long nowNanos) {
 		Map<String, Double> parts = new HashMap<>();
 		loans.stream()
-			.filter((loan) -> loan.holds(nowNanos))
+			.filter((loan) -> loan.isActive(nowNanos))
 			.forEach((loan) -> parts.merge(loan.instance(), loan.part(), Math::max));
 		return parts.values().stream().mapToDouble(Double::doubleValue).sum();
 	}
@@ -95,11 +95,11 @@ public final class RateShare {
 		this.own = ownNow;
 		// New partitions have not delivered records yet, so the need is unknown, not
 		// small.
-		double least = (nowNanos - this.changedNanos < LOAN_NANOS) ? ownNow : ownNow * RESERVE;
-		double wanted = (ownNow > 0) ? Math.min(1, Math.max(need * MARGIN, least)) : 0;
+		double minPart = (nowNanos - this.changedNanos < LOAN_NANOS) ? ownNow : ownNow * RESERVE;
+		double wanted = (ownNow > 0) ? Math.min(1, Math.max(need * MARGIN, minPart)) : 0;
 		double lacking = peers.stream().mapToDouble((peer) -> peer.use().lack()).sum();
 		double spare = Math.min(ownNow - wanted, lacking);
-		this.lent.removeIf((loan) -> !loan.holds(nowNanos));
+		this.lent.removeIf((loan) -> !loan.isActive(nowNanos));
 		Map<String, Double> loans = new HashMap<>();
 		for (Peer peer : peers) {
 			List<Loan> others = this.lent.stream().filter((loan) -> !loan.instance().equals(peer.instance())).toList();
@@ -143,7 +143,7 @@ public final class RateShare {
 
 	private record Loan(String instance, double part, long sinceNanos) {
 
-		boolean holds(long nowNanos) {
+		boolean isActive(long nowNanos) {
 			return nowNanos - this.sinceNanos < LOAN_NANOS;
 		}
 

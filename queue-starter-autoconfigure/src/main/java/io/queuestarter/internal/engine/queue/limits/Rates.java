@@ -52,17 +52,17 @@ public final class Rates {
 		Limit before = (limit != null) ? changed.put(dispatcher, limit) : changed.remove(dispatcher);
 		this.limits = changed;
 		if (before != null && !before.equals(limit)) {
-			before.throttle().detach(dispatcher, (limit != null) ? limit.throttle() : null);
+			before.limiter().detach(dispatcher, (limit != null) ? limit.limiter() : null);
 		}
 		else if (before == null && limit != null) {
-			limit.throttle().attach(dispatcher);
+			limit.limiter().attach(dispatcher);
 		}
 		return (limit != null) ? () -> refill(limit) : null;
 	}
 
 	private Limit limitOf(Limits lane) {
 		Rate rate = lane.rate();
-		RateLimiter.Rate most = new RateLimiter.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
+		RateLimiter.Rate maxRate = new RateLimiter.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
 				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE);
 		List<Limit> owned = this.limits.values()
 			.stream()
@@ -74,16 +74,16 @@ public final class Rates {
 			.filter((limit) -> limit.rate().equals(rate))
 			.findAny()
 			.orElseGet(() -> new Limit(rate, lane.rateOwner(),
-					new RateLimiter<>(most, Delivery::size, this.time.nanoTime()), loans));
+					new RateLimiter<>(maxRate, Delivery::size, this.time.nanoTime()), loans));
 	}
 
 	private void refill(Limit limit) {
 		long now = this.time.nanoTime();
-		limit.throttle().refill(limit.isShared() ? limit.loans().of(this.share.getAsDouble(), now) : 1, now);
+		limit.limiter().refill(limit.isGroupWide() ? limit.loans().currentPart(this.share.getAsDouble(), now) : 1, now);
 	}
 
-	private Stream<Limit> shared() {
-		return this.limits.values().stream().filter(Limit::isShared).distinct();
+	private Stream<Limit> groupWideLimits() {
+		return this.limits.values().stream().filter(Limit::isGroupWide).distinct();
 	}
 
 	/**
@@ -91,7 +91,7 @@ public final class Rates {
 	 * because it owns no source partition.
 	 */
 	public boolean hasNoShare() {
-		return shared().findAny().isPresent() && this.share.getAsDouble() == 0;
+		return groupWideLimits().findAny().isPresent() && this.share.getAsDouble() == 0;
 	}
 
 	/**
@@ -100,7 +100,7 @@ public final class Rates {
 	 */
 	public boolean isDivided() {
 		double own = this.share.getAsDouble();
-		return shared().findAny().isPresent() && own > 0 && own < 1;
+		return groupWideLimits().findAny().isPresent() && own > 0 && own < 1;
 	}
 
 	/**
@@ -112,21 +112,21 @@ public final class Rates {
 	 */
 	public Map<String, RateShare.Use> exchange(String self, Function<String, List<RateShare.Peer>> peers) {
 		Map<String, RateShare.Use> uses = new HashMap<>();
-		shared().forEach((limit) -> uses.put(limit.lane(),
+		groupWideLimits().forEach((limit) -> uses.put(limit.lane(),
 				limit.loans()
-					.exchange(self, this.share.getAsDouble(), limit.throttle().takeDemand(), peers.apply(limit.lane()),
+					.exchange(self, this.share.getAsDouble(), limit.limiter().takeDemand(), peers.apply(limit.lane()),
 							this.time.nanoTime())));
 		return uses;
 	}
 
 	/** Notes that the broker has the result of the last exchange. Never blocks. */
 	public void reported() {
-		shared().forEach((limit) -> limit.loans().reported(this.time.nanoTime()));
+		groupWideLimits().forEach((limit) -> limit.loans().reported(this.time.nanoTime()));
 	}
 
-	private record Limit(Rate rate, String lane, RateLimiter<Delivery> throttle, RateShare loans) {
+	private record Limit(Rate rate, String lane, RateLimiter<Delivery> limiter, RateShare loans) {
 
-		boolean isShared() {
+		boolean isGroupWide() {
 			return this.rate.scope() == Scope.GROUP;
 		}
 

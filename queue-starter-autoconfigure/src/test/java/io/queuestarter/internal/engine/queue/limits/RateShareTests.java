@@ -50,7 +50,7 @@ class RateShareTests {
 		add(0.5, 0);
 		run(8, () -> true);
 
-		assertThat(busy.share.of(0.6, this.now)).isEqualTo(0.6);
+		assertThat(busy.share.currentPart(0.6, this.now)).isEqualTo(0.6);
 		run(5, () -> false);
 		assertThat(busy.part()).isEqualTo(0.5);
 	}
@@ -75,8 +75,8 @@ class RateShareTests {
 
 		lender.reported(10 * SECOND);
 
-		assertThat(lender.of(0.5, 13 * SECOND)).isCloseTo(0.025, within(0.001));
-		assertThat(lender.of(0.5, 14 * SECOND)).isEqualTo(0.5);
+		assertThat(lender.currentPart(0.5, 13 * SECOND)).isCloseTo(0.025, within(0.001));
+		assertThat(lender.currentPart(0.5, 14 * SECOND)).isEqualTo(0.5);
 	}
 
 	@ParameterizedTest
@@ -137,7 +137,7 @@ class RateShareTests {
 		}
 
 		double part() {
-			return this.share.of(this.own, RateShareTests.this.now);
+			return this.share.currentPart(this.own, RateShareTests.this.now);
 		}
 
 	}
