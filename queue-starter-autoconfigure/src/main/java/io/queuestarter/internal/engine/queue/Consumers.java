@@ -140,7 +140,7 @@ final class Consumers implements ConsumerHost {
 		this.topics = topics;
 		this.time = queue.time();
 		this.group = () -> queue.cluster().groups().apply(queue.group());
-		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().sightings());
+		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().topicDescriptions());
 		this.handovers = new Handovers(settings.id(), this.time, () -> runtime.randomness().newId());
 		this.runtime = runtime;
 		this.moveLogLimit = new LogLimit(this.time::nanoTime);

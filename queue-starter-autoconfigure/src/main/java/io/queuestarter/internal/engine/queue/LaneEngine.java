@@ -278,7 +278,7 @@ public final class LaneEngine {
 		long longest = (this.refill != null) ? REFILL_NANOS : this.settings.properties().dispatch().adaptive().enabled()
 				? ADAPTIVE_CHECK_INTERVAL_NANOS : MAX_CHECK_INTERVAL_NANOS;
 		long period = Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
-		this.periodicChecks = this.workers.look(this::runPeriodicChecks, period);
+		this.periodicChecks = this.workers.scheduleCheck(this::runPeriodicChecks, period);
 	}
 
 	/** The limits in force, including the changes by operators. */
@@ -343,7 +343,7 @@ public final class LaneEngine {
 				currentRefill.run();
 			}
 			if (this.cpuLimiter != null) {
-				this.cpuLimiter.look();
+				this.cpuLimiter.expireTurns();
 			}
 			this.settler.look();
 			this.concurrencyLimit.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());

@@ -106,7 +106,7 @@ public final class Queue extends QueueFigures {
 		this.lifecycle = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
-		KafkaCopyWriter copyWriter = runtime.deadLetters(settings, group,
+		KafkaCopyWriter copyWriter = runtime.newCopyWriter(settings, group,
 				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, access, this.time);
 		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
 		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, this.time, copyWriter,

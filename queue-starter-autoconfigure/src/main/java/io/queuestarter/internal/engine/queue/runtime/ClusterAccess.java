@@ -17,11 +17,12 @@ import io.queuestarter.internal.engine.deadletter.CopyTopics;
  *
  * @param producers write copies
  * @param targets checks and creates the topics that copies are written to
- * @param sightings requests topic descriptions with their ids without waiting, or {@code
+ * @param topicDescriptions requests topic descriptions with their ids without waiting, or
+ * {@code
  * null} if topics have no ids
  * @param groups describes a consumer group without waiting
  */
 public record ClusterAccess(CopyProducers producers, CopyTopics targets,
-		@Nullable Function<Collection<String>, PendingDescriptions> sightings,
+		@Nullable Function<Collection<String>, PendingDescriptions> topicDescriptions,
 		Function<String, CompletableFuture<GroupDescription>> groups) {
 }

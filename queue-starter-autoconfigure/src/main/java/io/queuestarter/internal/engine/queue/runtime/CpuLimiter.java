@@ -24,7 +24,7 @@ public final class CpuLimiter {
 	private static final long STUCK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	/** Turns only save processor time, so a worker may as well continue without one. */
-	private static final long PATIENCE_MILLIS = 5000;
+	private static final long MAX_WAIT_MILLIS = 5000;
 
 	/** One for the urgent work, and one for the threads that take no turns. */
 	private static final int RESERVED_TURNS = 2;
@@ -76,7 +76,7 @@ public final class CpuLimiter {
 		}
 		leave();
 		try {
-			if (this.free.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+			if (this.free.tryAcquire(MAX_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
 				this.turns.put(Thread.currentThread(), this.nanoTime.getAsLong());
 			}
 		}
@@ -89,9 +89,9 @@ public final class CpuLimiter {
 	 * Waits until the workers that wait now have had their turn, but takes no turn. It
 	 * returns at once while processors are free.
 	 */
-	public void waitBehindWorkers(long mostNanos) {
+	public void waitBehindWorkers(long maxNanos) {
 		try {
-			if (this.free.hasQueuedThreads() && this.free.tryAcquire(mostNanos, TimeUnit.NANOSECONDS)) {
+			if (this.free.hasQueuedThreads() && this.free.tryAcquire(maxNanos, TimeUnit.NANOSECONDS)) {
 				this.free.release();
 			}
 		}
@@ -140,7 +140,7 @@ public final class CpuLimiter {
 	 * Ends the turns of workers that are blocked, for example in a DNS lookup, and a
 	 * reservation that is too long.
 	 */
-	public void look() {
+	public void expireTurns() {
 		long now = this.nanoTime.getAsLong();
 		Reservation current = this.reservation.get();
 		if (current != null && now - current.sinceNanos() > LONGEST_RESERVATION_NANOS) {

@@ -39,9 +39,9 @@ import io.queuestarter.internal.engine.spread.Spread;
 public class QueueRuntime implements AutoCloseable {
 
 	/** First delay before a failed write of a copy is tried again. */
-	private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+	private static final Duration FIRST_COPY_BACKOFF = Duration.ofSeconds(1);
 
-	private static final Duration MAX_PAUSE = Duration.ofSeconds(30);
+	private static final Duration MAX_COPY_BACKOFF = Duration.ofSeconds(30);
 
 	private final TimeSource time;
 
@@ -186,12 +186,12 @@ public class QueueRuntime implements AutoCloseable {
 		return WorkerThreads.of(settings, !this.shares.isPushQueue(settings), this.threads);
 	}
 
-	public KafkaCopyWriter deadLetters(QueueSettings settings, String group,
+	public KafkaCopyWriter newCopyWriter(QueueSettings settings, String group,
 			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterAccess cluster,
 			TimeSource clock) {
 		return new KafkaCopyWriter(
 				new CopySettings(settings.id(), group, fallback, written, settings.properties().dlq().onTooLarge(),
-						settings.properties().dlq().exceptionDetails(), FIRST_PAUSE, MAX_PAUSE),
+						settings.properties().dlq().exceptionDetails(), FIRST_COPY_BACKOFF, MAX_COPY_BACKOFF),
 				cluster.producers(), cluster.targets(), clock, this.threads, sharedWriter());
 	}
 

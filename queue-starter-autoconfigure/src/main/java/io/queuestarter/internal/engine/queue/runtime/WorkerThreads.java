@@ -23,7 +23,7 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
  */
 public final class WorkerThreads implements Executor, AutoCloseable {
 
-	private static final int FEW = 2;
+	private static final int NON_BLOCKING_THREADS = 2;
 
 	private final Executor delegate;
 
@@ -31,13 +31,13 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 	 * Checks timeouts. Each queue has its own thread, because slow circuit breaker
 	 * listeners may block it.
 	 */
-	private final ScheduledExecutorService lookout;
+	private final ScheduledExecutorService timeoutScheduler;
 
 	private final Runnable close;
 
-	WorkerThreads(Executor delegate, ScheduledExecutorService lookout, Runnable close) {
+	WorkerThreads(Executor delegate, ScheduledExecutorService timeoutScheduler, Runnable close) {
 		this.delegate = delegate;
-		this.lookout = lookout;
+		this.timeoutScheduler = timeoutScheduler;
 		this.close = close;
 	}
 
@@ -47,23 +47,23 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 	 */
 	static WorkerThreads of(QueueSettings settings, boolean blocks, QueueThreads factory) {
 		String prefix = "queue-" + settings.id() + "-";
-		ScheduledExecutorService lookout = Executors
+		ScheduledExecutorService timeoutScheduler = Executors
 			.newSingleThreadScheduledExecutor(factory.named(prefix + "timeouts"));
 		if (settings.isVirtual()) {
 			// Threads are started directly, because tracing agents would carry the
 			// caller's trace through Spring's executor into the worker.
 			ThreadFactory virtual = factory.virtual(prefix);
 			return new WorkerThreads((worker) -> {
-				if (lookout.isShutdown()) {
+				if (timeoutScheduler.isShutdown()) {
 					throw new RejectedExecutionException("Queue '" + settings.id() + "' is closed");
 				}
 				Objects.requireNonNull(virtual.newThread(worker)).start();
-			}, lookout, () -> {
+			}, timeoutScheduler, () -> {
 			});
 		}
 		ThreadFactory threads = factory.numbered(prefix);
-		ExecutorService pool = blocks ? onDemand(threads) : few(threads);
-		return new WorkerThreads(pool, lookout, pool::shutdownNow);
+		ExecutorService pool = blocks ? onDemand(threads) : smallFixedPool(threads);
+		return new WorkerThreads(pool, timeoutScheduler, pool::shutdownNow);
 	}
 
 	/**
@@ -74,8 +74,8 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 		return new UntracedPool(0, Integer.MAX_VALUE, new SynchronousQueue<>(), threads);
 	}
 
-	private static ExecutorService few(ThreadFactory threads) {
-		return new UntracedPool(FEW, FEW, new LinkedBlockingQueue<>(), threads);
+	private static ExecutorService smallFixedPool(ThreadFactory threads) {
+		return new UntracedPool(NON_BLOCKING_THREADS, NON_BLOCKING_THREADS, new LinkedBlockingQueue<>(), threads);
 	}
 
 	@Override
@@ -84,13 +84,13 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 	}
 
 	/** Schedules a periodic check on the timeout thread. */
-	public ScheduledFuture<?> look(Runnable look, long periodNanos) {
-		return this.lookout.scheduleWithFixedDelay(look, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
+	public ScheduledFuture<?> scheduleCheck(Runnable check, long periodNanos) {
+		return this.timeoutScheduler.scheduleWithFixedDelay(check, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
 	}
 
 	@Override
 	public void close() {
-		this.lookout.shutdownNow();
+		this.timeoutScheduler.shutdownNow();
 		this.close.run();
 	}
 

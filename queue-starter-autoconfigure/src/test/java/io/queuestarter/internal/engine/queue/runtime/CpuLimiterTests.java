@@ -28,7 +28,7 @@ class CpuLimiterTests {
 		cpuLimiter.waitBehindWorkers(TimeUnit.MILLISECONDS.toNanos(100));
 		assertThat(workers).allMatch(Thread::isAlive);
 		time.set(TimeUnit.SECONDS.toNanos(4));
-		cpuLimiter.look();
+		cpuLimiter.expireTurns();
 
 		QueueApp.eventually().atMost(Duration.ofSeconds(4)).until(() -> workers.stream().noneMatch(Thread::isAlive));
 	}
@@ -92,11 +92,11 @@ class CpuLimiterTests {
 		Thread next = new Thread(cpuLimiter::enter);
 		next.start();
 		QueueApp.eventually().until(() -> next.getState() == Thread.State.TIMED_WAITING);
-		cpuLimiter.look();
+		cpuLimiter.expireTurns();
 		assertThat(next.getState()).isEqualTo(Thread.State.TIMED_WAITING);
 
 		time.set(TimeUnit.SECONDS.toNanos(1));
-		cpuLimiter.look();
+		cpuLimiter.expireTurns();
 
 		QueueApp.eventually().atMost(Duration.ofSeconds(4)).until(() -> !next.isAlive());
 	}
