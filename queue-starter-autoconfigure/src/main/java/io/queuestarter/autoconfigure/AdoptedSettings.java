@@ -40,7 +40,7 @@ final class AdoptedSettings {
 	 */
 	private static final Pattern RANDOM_GROUP = Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
 
-	private static final int MAX_SLOTS = QueueSettings.Adopted.MOST_SLOTS;
+	private static final int MAX_SLOTS = QueueSettings.Adopted.MAX_SLOTS;
 
 	private final AdoptedListener listener;
 

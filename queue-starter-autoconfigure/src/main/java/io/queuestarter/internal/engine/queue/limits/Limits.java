@@ -31,7 +31,7 @@ public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rat
 		long slots = shares.maxInFlight(settings);
 		if (settings.concurrency() > 0) {
 			slots = Math.max(1,
-					Math.min(QueueSettings.Adopted.MOST_SLOTS, slots * concurrency / settings.concurrency()));
+					Math.min(QueueSettings.Adopted.MAX_SLOTS, slots * concurrency / settings.concurrency()));
 		}
 		return new Limits((int) slots, settings.properties().timeout(), settings.properties().dispatch().rate(),
 				settings.rateOwner(),

@@ -144,7 +144,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	public record Adopted(int concurrency, Duration rebalanceTimeout) {
 
 		/** The upper bound of {@code dispatch.max-in-flight}. */
-		public static final int MOST_SLOTS = 100_000;
+		public static final int MAX_SLOTS = 100_000;
 
 	}
 
