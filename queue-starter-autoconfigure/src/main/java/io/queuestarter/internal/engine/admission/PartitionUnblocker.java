@@ -215,7 +215,7 @@ public final class PartitionUnblocker {
 		boolean isSource = !isMoved(delivery.range());
 		// Without a side topic, only a dead letter can free the partition.
 		if (!routes.sideTopics().exist()) {
-			boolean mayDeadLetter = !lane.settler().ofListener().decidesFailures() && attempt != null
+			boolean mayDeadLetter = !lane.settler().listenerDecisions().decidesFailures() && attempt != null
 					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
 					&& !(delivery.hasFailed() && delivery.failedAttempts().isOnlyRefused());
 			return (isSource && mayDeadLetter) ? routes.deadLetter(delivery) : null;

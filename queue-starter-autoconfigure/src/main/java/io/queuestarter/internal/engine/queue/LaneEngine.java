@@ -327,7 +327,7 @@ public final class LaneEngine {
 
 	private void resize(int slots) {
 		this.stuckHandlers.grow(slots);
-		this.stuckHandlers.allow(this.settings.maxLeaked(slots));
+		this.stuckHandlers.maxLeaked(this.settings.maxLeaked(slots));
 		this.concurrencyLimit.resize(slots);
 		TenantSurplus tenants = this.parts.tenantSurplus();
 		if (tenants != null) {
@@ -345,7 +345,7 @@ public final class LaneEngine {
 			if (this.cpuLimiter != null) {
 				this.cpuLimiter.expireTurns();
 			}
-			this.settler.look();
+			this.settler.runPeriodicChecks();
 			this.concurrencyLimit.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
 			this.dispatcher.catchUp();
 		}
@@ -420,7 +420,7 @@ public final class LaneEngine {
 
 	/** Receives what an adopted {@code @KafkaListener} decides about its records. */
 	public ListenerDecisions decisions() {
-		return this.settler.ofListener();
+		return this.settler.listenerDecisions();
 	}
 
 }

@@ -329,7 +329,7 @@ public final class Queue extends QueueFigures {
 	 * @return the number of records
 	 */
 	public int deadLetterPaused(boolean dryRun) {
-		return this.lanes.sum((engine) -> engine.settler().interventions().giveUpPaused(dryRun));
+		return this.lanes.sum((engine) -> engine.settler().interventions().deadLetterPaused(dryRun));
 	}
 
 	/**

@@ -177,7 +177,10 @@ public final class QueueLanes {
 	boolean deadLetterCrashing(Delivery delivery, String why) {
 		Destination letters = this.admission.deadLetterOf(delivery);
 		if (letters != null) {
-			this.engines.get(delivery.context().index()).settler().interventions().convict(delivery, letters, why);
+			this.engines.get(delivery.context().index())
+				.settler()
+				.interventions()
+				.deadLetterForCrash(delivery, letters, why);
 		}
 		return letters != null;
 	}

@@ -46,8 +46,8 @@ public final class Backoff {
 	}
 
 	/** A random time from zero to {@code maxNanos}. */
-	Duration jitter(long mostNanos) {
-		return Duration.ofNanos((long) (mostNanos * this.random.getAsDouble()));
+	Duration jitter(long maxNanos) {
+		return Duration.ofNanos((long) (maxNanos * this.random.getAsDouble()));
 	}
 
 	/**

@@ -26,14 +26,14 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * log text for the failure, such as "timed out". <em>Thread-safe.</em>
  *
  * @param backoff the usual retry delays
- * @param parked holds records until their next attempt
+ * @param parkedRecords holds records until their next attempt
  * @param interventions writes copies
  * @param routes has the dead-letter topic
  * @param outcomes counts retries
  * @param log the log of failures
  * @param time the clock
  */
-record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions interventions, Routes routes,
+record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterventions interventions, Routes routes,
 		Outcomes outcomes, FailureLog log, TimeSource time) {
 
 	private static final Duration LONGEST_DELAY = Duration.ofDays(1);
@@ -43,15 +43,15 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 	private static final Duration LONGEST_FOR_RESOURCE = Duration.ofSeconds(5);
 
 	/** Dead-letters the record, or retries it if there is no dead-letter topic. */
-	void deadLetter(Attempt attempt, AttemptFailure failure, int attempts, String what) {
+	void deadLetter(Attempt attempt, AttemptFailure failure, int attempts, String description) {
 		Destination destination = this.routes.deadLetter(attempt.delivery());
 		if (destination == null) {
 			attempt.delivery().failedAttempts().decided("not dead-lettered: dlq.enabled is false");
-			retry(attempt, failure, what + " and has no dead-letter topic");
+			retry(attempt, failure, description + " and has no dead-letter topic");
 			return;
 		}
 		if (attempt.delivery().state() == DeliveryState.DECIDING) {
-			tell(attempt, failure, what, "it will be dead-lettered to '" + destination.topic() + "'");
+			logFailure(attempt, failure, description, "it will be dead-lettered to '" + destination.topic() + "'");
 			this.interventions.publish(attempt.delivery(), destination,
 					new Failure(failure.reason(), attempts, failure.error()));
 		}
@@ -59,12 +59,12 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 		// In an outage pause, an unreadable record has not tested the service, so
 		// another record does.
 		if (failure.kind() == Kind.UNREADABLE) {
-			this.parked.tryNext(attempt.circuit());
+			this.parkedRecords.tryNext(attempt.circuit());
 		}
 	}
 
-	void retry(Attempt attempt, AttemptFailure failure, String what) {
-		retryAfter(delayOf(attempt, failure), attempt, failure, what);
+	void retry(Attempt attempt, AttemptFailure failure, String description) {
+		retryAfter(delayOf(attempt, failure), attempt, failure, description);
 		if (failure.kind() == Kind.DELAYED) {
 			this.interventions.storeLongDelay(attempt);
 		}
@@ -97,15 +97,15 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 		return within(asked, SHORTEST_AFTER_REFUSAL, FailureClassifier.LONGEST_BUSY);
 	}
 
-	private static Duration within(Duration delay, Duration least, Duration most) {
-		return (delay.compareTo(least) < 0) ? least : Collections.min(List.of(delay, most));
+	private static Duration within(Duration delay, Duration min, Duration max) {
+		return (delay.compareTo(min) < 0) ? min : Collections.min(List.of(delay, max));
 	}
 
 	/**
 	 * Parks the record for a delay. In an outage pause it waits for the end of the pause
 	 * instead, unless the handler has asked for the delay.
 	 */
-	void retryAfter(Duration delay, Attempt attempt, AttemptFailure failure, String what) {
+	void retryAfter(Duration delay, Attempt attempt, AttemptFailure failure, String description) {
 		Delivery delivery = attempt.delivery();
 		WaitReason reason = (failure.kind() == Kind.DELAYED) ? WaitReason.RETRY_AFTER
 				: attempt.circuit().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
@@ -113,13 +113,13 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
 			this.outcomes.retried();
 			if (reason == WaitReason.OUTAGE) {
-				this.parked.hold(delivery, attempt.circuit());
+				this.parkedRecords.hold(delivery, attempt.circuit());
 			}
 			else {
-				this.parked.schedule(delivery, delay);
+				this.parkedRecords.schedule(delivery, delay);
 			}
 			if (reason != WaitReason.RETRY_AFTER) {
-				this.log.tell(attempt, what, failure.error(), (reason == WaitReason.OUTAGE)
+				this.log.logFailure(attempt, description, failure.error(), (reason == WaitReason.OUTAGE)
 						? "next attempt when the pause ends" : "next attempt in " + delay.toMillis() + " ms");
 			}
 		}
@@ -130,9 +130,9 @@ record FailedRecords(Backoff backoff, ParkedRecords parked, RecordInterventions 
 	 * Logs a failure that is not retried here, unless the handler has rejected the record
 	 * or asked for a delay.
 	 */
-	void tell(Attempt attempt, AttemptFailure failure, String what, String next) {
+	void logFailure(Attempt attempt, AttemptFailure failure, String description, String nextStep) {
 		if (!failure.isChosenByHandler()) {
-			this.log.tell(attempt, what, failure.error(), next);
+			this.log.logFailure(attempt, description, failure.error(), nextStep);
 		}
 	}
 

@@ -31,15 +31,15 @@ import io.queuestarter.internal.engine.outage.Scope;
  *
  * @param rule classifies and decides
  * @param health collects the evidence from the outcomes of all records
- * @param limit falls after timeouts
+ * @param concurrencyLimit falls after timeouts
  * @param refusals has the limits that fall when a busy service refuses records
- * @param records retries and dead-letters
- * @param ofListener takes over if the error handler of an adopted {@code @KafkaListener}
- * decides about failures
+ * @param failedRecords retries and dead-letters
+ * @param listenerDecisions takes over if the error handler of an adopted
+ * {@code @KafkaListener} decides about failures
  * @param time the clock
  */
-record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit limit, Refusals refusals,
-		FailedRecords records, ListenerDecisions ofListener, TimeSource time) {
+record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit concurrencyLimit, Refusals refusals,
+		FailedRecords failedRecords, ListenerDecisions listenerDecisions, TimeSource time) {
 
 	/**
 	 * Handles an exception.
@@ -84,9 +84,9 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 	}
 
 	private void handle(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
-		if (this.ofListener.decidesFailures() && !failure.isRefusal() && !history.isMerged()
+		if (this.listenerDecisions.decidesFailures() && !failure.isRefusal() && !history.isMerged()
 				&& !history.isInFailedBatch()) {
-			this.ofListener.retryWithoutEnd(attempt, failure);
+			this.listenerDecisions.retryWithoutEnd(attempt, failure);
 			return;
 		}
 		Evidence evidence = this.health.failed(attempt, failure, history, nowNanos);
@@ -102,15 +102,15 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 		if (!failure.isRefusal()) {
 			this.refusals.ended(attempt, false);
 		}
-		String what = describe(attempt, failure, history);
+		String description = describe(attempt, failure, history);
 		if (decision.action() == Action.DEAD_LETTER) {
 			if (!history.isMerged()) {
-				this.health.gaveUp(attempt, failure, nowNanos);
+				this.health.deadLettered(attempt, failure, nowNanos);
 			}
-			this.records.deadLetter(attempt, failure, attempt.attempt(), what);
+			this.failedRecords.deadLetter(attempt, failure, attempt.attempt(), description);
 		}
 		else {
-			this.records.retry(attempt, failure, what);
+			this.failedRecords.retry(attempt, failure, description);
 		}
 	}
 
@@ -144,13 +144,14 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 			this.refusals.lowerLimit(attempt, evidence.scope(), failure.kind() == Kind.RESOURCE_BUSY, nowNanos);
 		}
 		else {
-			this.limit.timedOut(Objects.requireNonNull(evidence.timeoutCause()), attempt.startedNanos(), nowNanos);
+			this.concurrencyLimit.timedOut(Objects.requireNonNull(evidence.timeoutCause()), attempt.startedNanos(),
+					nowNanos);
 		}
 	}
 
 	private static String describe(Attempt attempt, AttemptFailure failure, RecordHistory history) {
 		if (failure.kind() == Kind.TIMEOUT) {
-			return failure.describe() + missingCall(attempt);
+			return failure.describe() + missingAcknowledgmentHint(attempt);
 		}
 		return (history.isInFailedBatch() && !failure.isRefusal())
 				? "failed in a batch with " + Errors.describe(failure.error()) : failure.describe();
@@ -160,7 +161,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 	 * A hint for the log if a timeout is due to a missing acknowledgment; otherwise an
 	 * empty text.
 	 */
-	static String missingCall(Attempt attempt) {
+	static String missingAcknowledgmentHint(Attempt attempt) {
 		return attempt.awaitsAcknowledgment() ? ": the method returned, but acknowledge() was not called" : "";
 	}
 

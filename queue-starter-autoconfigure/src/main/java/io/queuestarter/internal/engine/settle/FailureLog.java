@@ -22,7 +22,7 @@ final class FailureLog {
 	 * Name of the logger of the other classes in this package. It must not change,
 	 * because a released guide names it.
 	 */
-	static final String SETTLE = "io.queuestarter.settle";
+	static final String SETTLE_LOGGER = "io.queuestarter.settle";
 
 	private static final Logger LOGGER = LoggerFactory.getLogger("io.queuestarter.failures");
 
@@ -45,10 +45,10 @@ final class FailureLog {
 
 	/**
 	 * Logs a failure.
-	 * @param what what happened; the same text for all failures of one cause
-	 * @param next what happens to the record next
+	 * @param description what happened; the same text for all failures of one cause
+	 * @param nextStep what happens to the record next
 	 */
-	void tell(Attempt attempt, String what, Throwable error, String next) {
+	void logFailure(Attempt attempt, String description, Throwable error, String nextStep) {
 		if (this.causes.size() >= MAX_CAUSES) {
 			this.causes.clear();
 		}
@@ -56,13 +56,13 @@ final class FailureLog {
 		String reason = (decision != null) ? " (" + decision + ")" : "";
 		// The attempt is passed as text, because the log limit keeps its arguments in
 		// memory until its next line.
-		this.causes.computeIfAbsent(what + reason, (cause) -> new LogLimit(this.nanoTime))
-			.warn(LOGGER, "Queue '{}': {} {}; {}", this.queue, attempt.toString(), what, next + reason);
+		this.causes.computeIfAbsent(description + reason, (cause) -> new LogLimit(this.nanoTime))
+			.warn(LOGGER, "Queue '{}': {} {}; {}", this.queue, attempt.toString(), description, nextStep + reason);
 		try {
 			LOGGER.debug("{}", attempt, error);
 		}
 		catch (Throwable ex) {
-			LOGGER.debug("{} {}; its exception cannot be printed", attempt, what);
+			LOGGER.debug("{} {}; its exception cannot be printed", attempt, description);
 		}
 	}
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HangingKeys {
 
-	private static final int MOST = 1_000;
+	private static final int MAX_KEYS = 1_000;
 
 	/** Time of the dead letter, by key; the oldest first. */
 	@GuardedBy("this")
@@ -25,7 +25,7 @@ final class HangingKeys {
 		if (key != null) {
 			this.times.put(key, nowNanos);
 		}
-		if (this.times.size() > MOST) {
+		if (this.times.size() > MAX_KEYS) {
 			this.times.remove(this.times.keySet().iterator().next());
 		}
 	}

@@ -25,19 +25,20 @@ public final class ListenerDecisions {
 
 	private final OutcomeApplier applier;
 
-	private final FailedRecords records;
+	private final FailedRecords failedRecords;
 
-	private final ParkedRecords room;
+	private final ParkedRecords parkedRecords;
 
 	private final Outcomes outcomes;
 
 	/** Volatile; set before the queue starts. */
 	private volatile boolean decidesFailures;
 
-	ListenerDecisions(OutcomeApplier applier, FailedRecords records, ParkedRecords room, Outcomes outcomes) {
+	ListenerDecisions(OutcomeApplier applier, FailedRecords failedRecords, ParkedRecords parkedRecords,
+			Outcomes outcomes) {
 		this.applier = applier;
-		this.records = records;
-		this.room = room;
+		this.failedRecords = failedRecords;
+		this.parkedRecords = parkedRecords;
 		this.outcomes = outcomes;
 		applier.onUnfinished(outcomes::unfinished);
 	}
@@ -56,8 +57,8 @@ public final class ListenerDecisions {
 
 	public void retry(Attempt attempt, Throwable error, Duration delay) {
 		Throwable cause = Failures.unwrap(error);
-		this.applier.answer(attempt,
-				() -> this.records.retryAfter(delay, attempt, failureOf(cause), note(attempt, cause)));
+		this.applier.applyResult(attempt,
+				() -> this.failedRecords.retryAfter(delay, attempt, failureOf(cause), recordFailure(attempt, cause)));
 	}
 
 	/**
@@ -65,8 +66,8 @@ public final class ListenerDecisions {
 	 * a timeout.
 	 */
 	void retryWithoutEnd(Attempt attempt, AttemptFailure failure) {
-		this.records.retryAfter(this.records.delayOf(attempt, failure), attempt, failure,
-				note(attempt, failure.error()));
+		this.failedRecords.retryAfter(this.failedRecords.delayOf(attempt, failure), attempt, failure,
+				recordFailure(attempt, failure.error()));
 	}
 
 	/**
@@ -75,26 +76,27 @@ public final class ListenerDecisions {
 	 */
 	public void failedCall(Attempt attempt, Throwable error) {
 		Throwable cause = Failures.unwrap(error);
-		this.records.tell(attempt, failureOf(cause), note(attempt, cause), "its error handler decides about the batch");
+		this.failedRecords.logFailure(attempt, failureOf(cause), recordFailure(attempt, cause),
+				"its error handler decides about the batch");
 	}
 
 	/** Retries a record, and uses up no attempt. */
 	public void nack(Attempt attempt, Duration delay) {
-		this.applier.answer(attempt, () -> {
+		this.applier.applyResult(attempt, () -> {
 			attempt.delivery().failedAttempts().excludeLastAttempt();
 			// The nack is recorded as a failure, so that the operators' page shows a
 			// record that never gets further.
 			QueueException cause = new QueueException("The listener called nack", null);
-			note(attempt, cause);
-			this.records.retryAfter(delay, attempt, failureOf(cause), "was refused with nack");
+			recordFailure(attempt, cause);
+			this.failedRecords.retryAfter(delay, attempt, failureOf(cause), "was refused with nack");
 		});
 	}
 
 	/** Settles a failed record that the application's recoverer has taken. */
 	public void recovered(Attempt attempt, Throwable error) {
 		Throwable cause = Failures.unwrap(error);
-		this.applier.answer(attempt, () -> {
-			this.records.tell(attempt, failureOf(cause), note(attempt, cause),
+		this.applier.applyResult(attempt, () -> {
+			this.failedRecords.logFailure(attempt, failureOf(cause), recordFailure(attempt, cause),
 					"the recoverer of its error handler has taken it");
 			this.outcomes.recovered(attempt, cause);
 			attempt.delivery().settle(DeliveryState.DECIDING);
@@ -104,9 +106,9 @@ public final class ListenerDecisions {
 
 	public void deadLetter(Attempt attempt, Throwable error, DeadLetterReason reason, int calls) {
 		Throwable cause = Failures.unwrap(error);
-		this.applier.answer(attempt,
-				() -> this.records.deadLetter(attempt, FailureClassifier.decidedElsewhere(cause, reason),
-						Math.max(calls, attempt.attempt()), note(attempt, cause)));
+		this.applier.applyResult(attempt,
+				() -> this.failedRecords.deadLetter(attempt, FailureClassifier.decidedElsewhere(cause, reason),
+						Math.max(calls, attempt.attempt()), recordFailure(attempt, cause)));
 	}
 
 	/** Stops the queue, and leaves the record unsettled. */
@@ -127,7 +129,7 @@ public final class ListenerDecisions {
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
 			onEnd.run();
 		};
-		if (!this.applier.answer(attempt, () -> {
+		if (!this.applier.applyResult(attempt, () -> {
 			attempt.delivery().onRelease(ended);
 			attempt.delivery().park(DeliveryState.DECIDING, WaitReason.RESULT, Delivery.NOT_KNOWN);
 		})) {
@@ -151,7 +153,7 @@ public final class ListenerDecisions {
 		if (isAwaited(attempt)) {
 			attempt.concluded(AttemptOutcome.RETRIED, error);
 			attempt.delivery().failedAttempts().excludeLastAttempt();
-			this.room.dispatch(attempt.delivery());
+			this.parkedRecords.dispatch(attempt.delivery());
 		}
 	}
 
@@ -180,7 +182,7 @@ public final class ListenerDecisions {
 	}
 
 	/** Adds a failure to the record's history, and returns its text for the log. */
-	private static String note(Attempt attempt, Throwable cause) {
+	private static String recordFailure(Attempt attempt, Throwable cause) {
 		attempt.delivery().failedAttempts().decided(null);
 		attempt.delivery().failedAttempts().add(cause, attempt.circuit().workingNanos(attempt.startedNanos()));
 		return "failed with " + attempt.delivery().lastError();

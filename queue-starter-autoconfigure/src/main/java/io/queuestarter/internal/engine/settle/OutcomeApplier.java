@@ -16,21 +16,21 @@ final class OutcomeApplier {
 
 	private final Dispatcher<Delivery> dispatcher;
 
-	private final Consumer<Throwable> fatal;
+	private final Consumer<Throwable> onFatalError;
 
 	/** Set before the queue starts. */
-	private Consumer<Attempt> unfinished = (attempt) -> {
+	private Consumer<Attempt> unfinishedListener = (attempt) -> {
 	};
 
-	OutcomeApplier(Dispatcher<Delivery> dispatcher, Consumer<Throwable> fatal) {
+	OutcomeApplier(Dispatcher<Delivery> dispatcher, Consumer<Throwable> onFatalError) {
 		this.dispatcher = dispatcher;
-		this.fatal = fatal;
+		this.onFatalError = onFatalError;
 	}
 
 	/**
 	 * Applies the handler's result. Returns false if the attempt already has an outcome.
 	 */
-	boolean answer(Attempt attempt, Runnable consequence) {
+	boolean applyResult(Attempt attempt, Runnable consequence) {
 		boolean first = attempt.claim();
 		if (first) {
 			conclude(attempt, consequence);
@@ -55,7 +55,7 @@ final class OutcomeApplier {
 		try {
 			consequence.run();
 			if (attempt.delivery().state() != DeliveryState.SETTLED && !attempt.delivery().awaitsResult()) {
-				this.unfinished.accept(attempt);
+				this.unfinishedListener.accept(attempt);
 			}
 		}
 		catch (Throwable ex) {
@@ -76,7 +76,7 @@ final class OutcomeApplier {
 	 */
 	void stop(Delivery delivery, Throwable error) {
 		try {
-			this.fatal.accept(error);
+			this.onFatalError.accept(error);
 		}
 		finally {
 			delivery.release();
@@ -85,7 +85,7 @@ final class OutcomeApplier {
 
 	/** Sets the listener for each attempt that has failed or was cancelled. */
 	void onUnfinished(Consumer<Attempt> listener) {
-		this.unfinished = listener;
+		this.unfinishedListener = listener;
 	}
 
 }

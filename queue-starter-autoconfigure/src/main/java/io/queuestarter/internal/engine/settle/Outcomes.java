@@ -57,15 +57,15 @@ public final class Outcomes {
 		return own.sum() + this.parts.stream().mapToLong(count).sum();
 	}
 
-	void acknowledged(Attempt attempt, RecordEvent.Kind how) {
-		if (how == RecordEvent.Kind.FILTERED) {
+	void acknowledged(Attempt attempt, RecordEvent.Kind kind) {
+		if (kind == RecordEvent.Kind.FILTERED) {
 			filtered(attempt);
 		}
-		else if (how == RecordEvent.Kind.PROCESSED && attempt.hasNotes()) {
+		else if (kind == RecordEvent.Kind.PROCESSED && attempt.hasNotes()) {
 			adoptedCallEnded(attempt, attempt.notes().swallowed());
 		}
 		else {
-			this.journal.add(attempt.delivery(), how);
+			this.journal.add(attempt.delivery(), kind);
 		}
 		this.acknowledged.increment();
 	}

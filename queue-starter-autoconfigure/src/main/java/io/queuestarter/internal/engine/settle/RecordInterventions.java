@@ -42,15 +42,15 @@ public final class RecordInterventions {
 	 * Minimum time to try a write to the schedule topic. It is needed because, once
 	 * writes fail, none is tried for a record that is due already.
 	 */
-	private static final long LEAST_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
+	private static final long MIN_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	private final Routes routes;
 
-	private final CopyWriter deadLetters;
+	private final CopyWriter copyWriter;
 
-	private final OutcomeApplier decisions;
+	private final OutcomeApplier applier;
 
-	private final ParkedRecords room;
+	private final ParkedRecords parkedRecords;
 
 	private final StuckHandlers stuckHandlers;
 
@@ -58,12 +58,12 @@ public final class RecordInterventions {
 
 	private final TimeSource time;
 
-	RecordInterventions(Routes routes, CopyWriter deadLetters, OutcomeApplier decisions, ParkedRecords room,
+	RecordInterventions(Routes routes, CopyWriter copyWriter, OutcomeApplier applier, ParkedRecords parkedRecords,
 			StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
 		this.routes = routes;
-		this.deadLetters = deadLetters;
-		this.decisions = decisions;
-		this.room = room;
+		this.copyWriter = copyWriter;
+		this.applier = applier;
+		this.parkedRecords = parkedRecords;
 		this.stuckHandlers = stuckHandlers;
 		this.isOrdered = isOrdered;
 		this.time = time;
@@ -79,7 +79,7 @@ public final class RecordInterventions {
 		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
 		// A retry may have started since the record was chosen.
 		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime());
-		return take(delivery, true, isSlow, blocking.error(), () -> {
+		return intervene(delivery, true, isSlow, blocking.error(), () -> {
 			Attempt last = delivery.attempt();
 			if (last != null && !delivery.hasFailed()) {
 				ServiceHealth.mayHang(last);
@@ -87,7 +87,7 @@ public final class RecordInterventions {
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);
 			}
-			Failure failure = (last != null) ? withRetry(last, blocking) : unattempted(delivery);
+			Failure failure = (last != null) ? withRetryState(last, blocking) : unattempted(delivery);
 			delivery.noteWait(WaitReason.MOVE, fallbackNanos(destination));
 			return publish(delivery, destination, failure);
 		});
@@ -111,7 +111,7 @@ public final class RecordInterventions {
 	private long fallbackNanos(Destination destination) {
 		long now = this.time.nanoTime();
 		return (destination.kind() == Destination.Kind.SCHEDULED)
-				? now + Math.max(destination.dueNanos() - now, LEAST_WRITE_NANOS) : Delivery.NOT_KNOWN;
+				? now + Math.max(destination.dueNanos() - now, MIN_WRITE_NANOS) : Delivery.NOT_KNOWN;
 	}
 
 	/**
@@ -129,18 +129,18 @@ public final class RecordInterventions {
 		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;
 		if (destination != null && delivery.move(DeliveryState.WAITING, DeliveryState.DECIDING)) {
 			delivery.runReleaseAction();
-			Failure failure = withRetry(attempt,
+			Failure failure = withRetryState(attempt,
 					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
 			delivery.noteWait(WaitReason.MOVE, until);
 			if (delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING)) {
-				this.deadLetters.offer(delivery, failure, destination, () -> waitHere(delivery, until));
+				this.copyWriter.offer(delivery, failure, destination, () -> waitHere(delivery, until));
 			}
 		}
 	}
 
 	private void waitHere(Delivery delivery, long until) {
 		if (delivery.park(DeliveryState.DECIDING, WaitReason.RETRY_AFTER, until)) {
-			this.room.schedule(delivery, Duration.ofNanos(until - this.time.nanoTime()));
+			this.parkedRecords.schedule(delivery, Duration.ofNanos(until - this.time.nanoTime()));
 		}
 	}
 
@@ -148,7 +148,7 @@ public final class RecordInterventions {
 	 * Adds the record's failure counts and the end of its retry delay, so that its copy
 	 * keeps them.
 	 */
-	private Failure withRetry(Attempt last, Failure failure) {
+	private Failure withRetryState(Attempt last, Failure failure) {
 		Delivery delivery = last.delivery();
 		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
@@ -174,9 +174,9 @@ public final class RecordInterventions {
 	 * Dead-letters a record that crashes the process. If its content was dropped from
 	 * memory, it is fetched first.
 	 */
-	public void convict(Delivery delivery, Destination destination, String why) {
+	public void deadLetterForCrash(Delivery delivery, Destination destination, String why) {
 		if (!write(delivery, destination, failure(delivery, DeadLetterReason.CRASH, why))) {
-			delivery.refetchThen(() -> convict(delivery, destination, why));
+			delivery.refetchThen(() -> deadLetterForCrash(delivery, destination, why));
 		}
 	}
 
@@ -186,7 +186,8 @@ public final class RecordInterventions {
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean skip(Delivery delivery, String why) {
-		return take(delivery, false, ANY, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDING));
+		return intervene(delivery, false, ANY, new QueueException(why, null),
+				() -> delivery.settle(DeliveryState.DECIDING));
 	}
 
 	/**
@@ -199,7 +200,7 @@ public final class RecordInterventions {
 		if (queue == null || delivery.state() == DeliveryState.QUEUED) {
 			return queue != null;
 		}
-		return take(delivery, false, ANY, new QueueException(why, null), () -> {
+		return intervene(delivery, false, ANY, new QueueException(why, null), () -> {
 			boolean isQueued = delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED);
 			if (isQueued) {
 				queue.resubmit(delivery);
@@ -213,9 +214,9 @@ public final class RecordInterventions {
 	 * @param dryRun whether to only count them
 	 * @return the number of records
 	 */
-	public int giveUpPaused(boolean dryRun) {
+	public int deadLetterPaused(boolean dryRun) {
 		int count = 0;
-		for (Delivery delivery : this.room.paused()) {
+		for (Delivery delivery : this.parkedRecords.paused()) {
 			Destination destination = this.routes.deadLetter(delivery);
 			if (destination != null
 					&& (dryRun || deadLetter(delivery, destination, "Dead-lettered by an operator during a pause"))) {
@@ -233,13 +234,13 @@ public final class RecordInterventions {
 		}
 		delivery.runReleaseAction();
 		if (delivery.park(DeliveryState.DECIDING, WaitReason.RETRY, this.time.nanoTime())) {
-			this.room.dispatch(delivery);
+			this.parkedRecords.dispatch(delivery);
 		}
 		return true;
 	}
 
 	private boolean write(Delivery delivery, Destination destination, Failure failure) {
-		return take(delivery, true, ANY, failure.error(), () -> publish(delivery, destination, failure));
+		return intervene(delivery, true, ANY, failure.error(), () -> publish(delivery, destination, failure));
 	}
 
 	/**
@@ -249,7 +250,7 @@ public final class RecordInterventions {
 	boolean publish(Delivery delivery, Destination destination, Failure failure) {
 		boolean isOurs = delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING);
 		if (isOurs) {
-			this.deadLetters.publish(delivery, failure, destination);
+			this.copyWriter.publish(delivery, failure, destination);
 		}
 		return isOurs;
 	}
@@ -262,14 +263,14 @@ public final class RecordInterventions {
 	 * @param consequence finds the record in state {@code DECIDING}, unless it was
 	 * released meanwhile, and returns whether it had an effect
 	 */
-	private boolean take(Delivery delivery, boolean needsContent, Predicate<Attempt> mayCancel, @Nullable Throwable why,
-			BooleanSupplier consequence) {
+	private boolean intervene(Delivery delivery, boolean needsContent, Predicate<Attempt> mayCancel,
+			@Nullable Throwable why, BooleanSupplier consequence) {
 		if (delivery.claimWaiting(needsContent)) {
 			return consequence.getAsBoolean();
 		}
 		Attempt attempt = delivery.attempt();
 		AtomicBoolean taken = new AtomicBoolean();
-		if (attempt == null || !mayCancel.test(attempt) || !this.decisions.cutOff(attempt, () -> {
+		if (attempt == null || !mayCancel.test(attempt) || !this.applier.cutOff(attempt, () -> {
 			attempt.concluded(AttemptOutcome.CANCELLED, why);
 			taken.set(consequence.getAsBoolean());
 		})) {

@@ -34,21 +34,21 @@ final class Refusals {
 	private static final int MANY_PARTS = 10;
 
 	/** Limits memory. The refusals of further tenants count for their wider scope. */
-	private static final int MOST_CALLERS = 1_000;
+	private static final int MAX_CALLERS = 1_000;
 
 	private final Dispatcher<Delivery> dispatcher;
 
 	private final ConcurrencyLimit laneLimit;
 
-	private final CallerLimits limits;
+	private final CallerLimits callerLimits;
 
 	/** For each scope, the narrower callers that were refused since its last success. */
 	private final Map<Caller, Set<Caller>> refusedParts = new ConcurrentHashMap<>();
 
-	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, CallerLimits limits) {
+	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, CallerLimits callerLimits) {
 		this.dispatcher = dispatcher;
 		this.laneLimit = laneLimit;
-		this.limits = limits;
+		this.callerLimits = callerLimits;
 	}
 
 	/** Notes a refusal, and returns which records it concerns. No limit changes. */
@@ -65,12 +65,13 @@ final class Refusals {
 
 	/** Counts a refusal for a caller. Returns false if it concerns the wider scope. */
 	private boolean isRefusedAlone(Caller caller, long nowNanos) {
-		if (caller.scope() == Scope.TENANT && this.limits.size() >= MOST_CALLERS && !this.limits.has(caller)) {
+		if (caller.scope() == Scope.TENANT && this.callerLimits.size() >= MAX_CALLERS
+				&& !this.callerLimits.has(caller)) {
 			return false;
 		}
 		// A caller that is always refused tries one record a second. These trials say
 		// nothing about other callers.
-		if (this.limits.noteRefusal(caller, nowNanos)) {
+		if (this.callerLimits.noteRefusal(caller, nowNanos)) {
 			return true;
 		}
 		Set<Caller> parts = this.refusedParts.computeIfAbsent(caller.wider(), (wider) -> ConcurrentHashMap.newKeySet());
@@ -84,7 +85,7 @@ final class Refusals {
 	 */
 	boolean runsAlone(Attempt attempt, Scope scope) {
 		return (scope == Scope.LANE) ? this.dispatcher.limit() == 1 && !attempt.isInSharedCall()
-				: this.limits.inFlight(callerOf(attempt, scope)) == 1;
+				: this.callerLimits.inFlight(callerOf(attempt, scope)) == 1;
 	}
 
 	void lowerLimit(Attempt attempt, Scope scope, boolean isByResource, long nowNanos) {
@@ -92,7 +93,7 @@ final class Refusals {
 			this.laneLimit.refused(isByResource, nowNanos);
 		}
 		else {
-			this.limits.lower(callerOf(attempt, scope), attempt, isByResource, nowNanos);
+			this.callerLimits.lower(callerOf(attempt, scope), attempt, isByResource, nowNanos);
 		}
 	}
 
@@ -105,9 +106,9 @@ final class Refusals {
 	 * An attempt has ended without a refusal, so another record of its scopes may start.
 	 */
 	void ended(Attempt attempt, boolean isSuccess) {
-		if (this.limits.size() > 0) {
+		if (this.callerLimits.size() > 0) {
 			for (Caller caller : Caller.of(attempt.delivery(), attempt.circuit()).withWider()) {
-				this.limits.ended(caller, isSuccess);
+				this.callerLimits.ended(caller, isSuccess);
 				if (isSuccess) {
 					this.refusedParts.remove(caller.wider());
 				}
@@ -116,8 +117,8 @@ final class Refusals {
 	}
 
 	/** Lets trials start, and forgets old refusals. Call it several times a second. */
-	void look(long nowNanos) {
-		List<Caller> forgotten = this.limits.update(nowNanos);
+	void update(long nowNanos) {
+		List<Caller> forgotten = this.callerLimits.update(nowNanos);
 		this.refusedParts.values().removeIf((parts) -> parts.removeAll(forgotten) && parts.isEmpty());
 		// The pause of a key protects its service, so the other keys need no lower limit.
 		if (forgotten.stream().anyMatch(Caller::isPaused)) {

@@ -46,21 +46,21 @@ final class ServiceHealth {
 
 	private final Dispatcher<Delivery> dispatcher;
 
-	private final ConcurrencyLimit limit;
+	private final ConcurrencyLimit concurrencyLimit;
 
 	private final Refusals refusals;
 
-	private final HangingKeys keys = new HangingKeys();
+	private final HangingKeys hangingOrderKeys = new HangingKeys();
 
-	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit limit, Refusals refusals) {
+	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals) {
 		this.dispatcher = dispatcher;
-		this.limit = limit;
+		this.concurrencyLimit = concurrencyLimit;
 		this.refusals = refusals;
 	}
 
 	void succeeded(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
-		this.limit.succeeded(attempt.startedNanos(), nowNanos);
+		this.concurrencyLimit.succeeded(attempt.startedNanos(), nowNanos);
 		attempt.circuit().succeeded(attempt.startedNanos(), nowNanos);
 		this.refusals.ended(attempt, true);
 		if (delivery.hasFailed() && delivery.failedAttempts().hasTimedOut()) {
@@ -83,7 +83,7 @@ final class ServiceHealth {
 
 	/** The queue has cancelled an attempt, on which the service may still work. */
 	void cancelled(Attempt attempt) {
-		this.limit.cancelled();
+		this.concurrencyLimit.cancelled();
 		mayHang(attempt);
 	}
 
@@ -101,7 +101,7 @@ final class ServiceHealth {
 			return Evidence.busyFor(noteRefusal(attempt, failure, nowNanos));
 		}
 		TimeoutCause cause = looksLikeTimeout(attempt, failure, nowNanos)
-				? this.limit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
+				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
 		State ofLane = (cause == TimeoutCause.OVERLOAD) ? State.OVERLOADED : State.WELL;
 		if (history.isMerged() || history.isInFailedBatch()) {
 			return new Evidence(ofLane, Scope.LANE, cause, Duration.ZERO, 0);
@@ -115,7 +115,7 @@ final class ServiceHealth {
 		if (failure.kind() == Kind.UNREADABLE) {
 			circuit.partialOutage().notCalled(attempt.delivery().tenantOrNull());
 		}
-		boolean hangsForSome = failure.kind() == Kind.TIMEOUT && noteInShares(attempt, nowNanos);
+		boolean hangsForSome = failure.kind() == Kind.TIMEOUT && noteInTimeoutShares(attempt, nowNanos);
 		long downNanos = (failure.kind() == Kind.OUTAGE && circuit.canPause())
 				? circuit.withoutSuccess().failed(idOf(attempt), circuit.workingNanos(nowNanos)) : 0;
 		int hangingKeys = (failure.kind() == Kind.TIMEOUT && circuit.canPause()) ? noteUnanswered(attempt, nowNanos)
@@ -128,13 +128,13 @@ final class ServiceHealth {
 	}
 
 	/** Removes a dead-lettered record from the evidence for an outage. */
-	void gaveUp(Attempt attempt, AttemptFailure failure, long nowNanos) {
+	void deadLettered(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.kind() == Kind.OUTAGE) {
 			attempt.circuit().withoutSuccess().forget(idOf(attempt));
 		}
 		else if (failure.kind() == Kind.TIMEOUT) {
 			attempt.circuit().withoutSuccess().addUnanswered(-1);
-			this.keys.deadLettered(orderKey(attempt), nowNanos);
+			this.hangingOrderKeys.deadLettered(orderKey(attempt), nowNanos);
 		}
 	}
 
@@ -149,7 +149,7 @@ final class ServiceHealth {
 
 	private boolean looksLikeTimeout(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		return failure.kind() != Kind.UNREADABLE && (failure.isAnyTimeout()
-				|| (!failure.isChosenByHandler() && this.limit.isLate(attempt.startedNanos(), nowNanos)));
+				|| (!failure.isChosenByHandler() && this.concurrencyLimit.isLate(attempt.startedNanos(), nowNanos)));
 	}
 
 	/**
@@ -189,7 +189,7 @@ final class ServiceHealth {
 	 * success, or 0 if no record waits for its key.
 	 */
 	private int noteUnanswered(Attempt attempt, long nowNanos) {
-		boolean isNew = attempt.attempt() == 1 && !this.limit.isOvertaken(attempt.startedNanos(), nowNanos);
+		boolean isNew = attempt.attempt() == 1 && !this.concurrencyLimit.isOvertaken(attempt.startedNanos(), nowNanos);
 		int unanswered = attempt.circuit().withoutSuccess().addUnanswered(isNew ? 1 : 0);
 		return (this.dispatcher.waitingForKey() > 0) ? unanswered : 0;
 	}
@@ -198,7 +198,7 @@ final class ServiceHealth {
 	 * Notes a timeout, and returns whether a high share of the records of the circuit or
 	 * tenant time out.
 	 */
-	private boolean noteInShares(Attempt attempt, long nowNanos) {
+	private boolean noteInTimeoutShares(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
 		Circuit circuit = attempt.circuit();
 		long took = nowNanos - attempt.startedNanos();
@@ -217,8 +217,8 @@ final class ServiceHealth {
 			}
 		}
 		else {
-			int weight = this.keys.hangsAgain(orderKey(attempt), attempt.startedNanos(), nowNanos) ? SAME_KEY_WEIGHT
-					: 1;
+			int weight = this.hangingOrderKeys.hangsAgain(orderKey(attempt), attempt.startedNanos(), nowNanos)
+					? SAME_KEY_WEIGHT : 1;
 			outage.ofAll().timedOut(delivery.startNumber(), weight, took, working);
 			if (tenant != null) {
 				TimeoutShare own = outage.of(tenant);

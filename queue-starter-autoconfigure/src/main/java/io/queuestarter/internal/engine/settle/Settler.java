@@ -35,15 +35,15 @@ import io.queuestarter.internal.engine.waiting.Routes;
  */
 public final class Settler implements AttemptResultListener {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE);
+	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE_LOGGER);
 
 	private static final Duration NOT_STARTED_PAUSE = Duration.ofSeconds(1);
 
 	private final Dispatcher<Delivery> dispatcher;
 
-	private final OutcomeApplier decisions;
+	private final OutcomeApplier applier;
 
-	private final ParkedRecords room;
+	private final ParkedRecords parkedRecords;
 
 	private final StuckHandlers stuckHandlers;
 
@@ -53,51 +53,52 @@ public final class Settler implements AttemptResultListener {
 
 	private final TimeSource time;
 
-	private final ListenerDecisions ofListener;
+	private final ListenerDecisions listenerDecisions;
 
 	private final Refusals refusals;
 
 	private final ServiceHealth health;
 
-	private final FailureHandler failures;
+	private final FailureHandler failureHandler;
 
 	private final SlowRecordWatch slowRecords;
 
-	private final LogLimit outOfMemory;
+	private final LogLimit outOfMemoryLogLimit;
 
-	private final LogLimit failedStarts;
+	private final LogLimit failedStartLogLimit;
 
-	private final LogLimit failedAnswered;
+	private final LogLimit lateFailureLogLimit;
 
 	/**
 	 * Creates a settler.
 	 * @param queue id of the queue
 	 * @param routes destinations of dead letters; without a dead-letter topic, a record
 	 * is retried forever
-	 * @param fatal called on {@code OutOfMemoryError}, or if an outcome could not be
-	 * applied; the state of the record is unknown then
+	 * @param onFatalError called on {@code OutOfMemoryError}, or if an outcome could not
+	 * be applied; the state of the record is unknown then
 	 */
-	public Settler(String queue, FailureRule rule, Backoff backoff, Routes routes, CopyWriter deadLetters,
-			Dispatcher<Delivery> dispatcher, ConcurrencyLimit pace, ParkedRecords room, StuckHandlers stuckHandlers,
-			Outcomes outcomes, TimeSource time, Consumer<Throwable> fatal) {
+	public Settler(String queue, FailureRule rule, Backoff backoff, Routes routes, CopyWriter copyWriter,
+			Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, ParkedRecords parkedRecords,
+			StuckHandlers stuckHandlers, Outcomes outcomes, TimeSource time, Consumer<Throwable> onFatalError) {
 		this.dispatcher = dispatcher;
-		this.decisions = new OutcomeApplier(dispatcher, fatal);
-		this.room = room;
+		this.applier = new OutcomeApplier(dispatcher, onFatalError);
+		this.parkedRecords = parkedRecords;
 		this.stuckHandlers = stuckHandlers;
-		this.interventions = new RecordInterventions(routes, deadLetters, this.decisions, room, stuckHandlers,
+		this.interventions = new RecordInterventions(routes, copyWriter, this.applier, parkedRecords, stuckHandlers,
 				dispatcher.isOrdered(), time);
 		this.outcomes = outcomes;
 		this.time = time;
-		FailedRecords records = new FailedRecords(backoff, room, this.interventions, routes, outcomes,
+		FailedRecords records = new FailedRecords(backoff, parkedRecords, this.interventions, routes, outcomes,
 				new FailureLog(queue, time::nanoTime), time);
-		this.ofListener = new ListenerDecisions(this.decisions, records, room, outcomes);
-		this.refusals = new Refusals(dispatcher, pace, room.callerLimits());
-		this.health = new ServiceHealth(dispatcher, pace, this.refusals);
-		this.failures = new FailureHandler(rule, this.health, pace, this.refusals, records, this.ofListener, time);
+		this.listenerDecisions = new ListenerDecisions(this.applier, records, parkedRecords, outcomes);
+		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.callerLimits());
+		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals);
+		this.failureHandler = new FailureHandler(rule, this.health, concurrencyLimit, this.refusals, records,
+				this.listenerDecisions, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
-		this.outOfMemory = new LogLimit(time::nanoTime);
-		this.failedStarts = new LogLimit(time::nanoTime);
-		this.failedAnswered = new LogLimit(time::nanoTime);
+		this.outOfMemoryLogLimit = new LogLimit(time::nanoTime);
+		this.failedStartLogLimit = new LogLimit(time::nanoTime);
+		this.lateFailureLogLimit = new LogLimit(time::nanoTime);
 	}
 
 	@Override
@@ -115,10 +116,10 @@ public final class Settler implements AttemptResultListener {
 		succeeded(attempt, RecordEvent.Kind.PROCESSED);
 	}
 
-	private void succeeded(Attempt attempt, RecordEvent.Kind how) {
+	private void succeeded(Attempt attempt, RecordEvent.Kind kind) {
 		if (attempt.delivery().settle(attempt)) {
-			this.decisions.conclude(attempt, () -> {
-				this.outcomes.acknowledged(attempt, how);
+			this.applier.conclude(attempt, () -> {
+				this.outcomes.acknowledged(attempt, kind);
 				long now = this.time.nanoTime();
 				this.health.succeeded(attempt, now);
 				this.slowRecords.succeeded(now - attempt.startedNanos());
@@ -139,11 +140,11 @@ public final class Settler implements AttemptResultListener {
 	@Override
 	public void filtered(Attempt attempt) {
 		if (attempt.delivery().settle(attempt)) {
-			this.decisions.conclude(attempt, () -> {
+			this.applier.conclude(attempt, () -> {
 				this.outcomes.acknowledged(attempt, RecordEvent.Kind.FILTERED);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 				this.health.filtered(attempt);
-				this.room.tryNext(attempt.circuit());
+				this.parkedRecords.tryNext(attempt.circuit());
 			});
 		}
 	}
@@ -151,20 +152,20 @@ public final class Settler implements AttemptResultListener {
 	@Override
 	public void failed(Attempt attempt, Throwable error) {
 		if (Failures.isOutOfMemory(error)) {
-			this.decisions.answer(attempt, () -> {
+			this.applier.applyResult(attempt, () -> {
 				attempt.concluded(AttemptOutcome.CANCELLED, error);
-				this.decisions.stop(attempt.delivery(), error);
+				this.applier.stop(attempt.delivery(), error);
 			});
-			this.outOfMemory.warn(LOGGER,
+			this.outOfMemoryLogLimit.warn(LOGGER,
 					"Handler of {} ran out of memory; the record is dead-lettered if that repeats", attempt);
 			return;
 		}
 		Throwable cause = Failures.unwrap(error);
-		boolean first = answer(attempt, cause);
+		boolean first = applyFailure(attempt, cause);
 		if (!first && !attempt.isCutOff()) {
 			// Only the class name is logged, because the exception's toString() is user
 			// code and may throw.
-			this.failedAnswered.warn(LOGGER,
+			this.lateFailureLogLimit.warn(LOGGER,
 					"Handler of {} threw {} after it had settled its record; the record stays settled", attempt,
 					cause.getClass().getName());
 		}
@@ -172,12 +173,12 @@ public final class Settler implements AttemptResultListener {
 
 	@Override
 	public void failedTogether(Attempt attempt, Throwable error) {
-		this.decisions.answer(attempt, () -> this.failures.threw(attempt, Failures.unwrap(error), true));
+		this.applier.applyResult(attempt, () -> this.failureHandler.threw(attempt, Failures.unwrap(error), true));
 	}
 
 	@Override
 	public void notReached(Attempt attempt) {
-		this.decisions.answer(attempt, () -> {
+		this.applier.applyResult(attempt, () -> {
 			Delivery delivery = attempt.delivery();
 			delivery.failedAttempts().excludeLastAttempt();
 			if (delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED)) {
@@ -188,30 +189,30 @@ public final class Settler implements AttemptResultListener {
 
 	@Override
 	public void retryAfter(Attempt attempt, Duration delay) {
-		answer(attempt, new QueueRetryException(delay));
+		applyFailure(attempt, new QueueRetryException(delay));
 	}
 
 	@Override
 	public void rejected(Attempt attempt, String reason) {
-		answer(attempt, new QueueRejectException(reason));
+		applyFailure(attempt, new QueueRejectException(reason));
 	}
 
 	/**
 	 * Handles a failure, and returns whether it was the first outcome of the attempt.
 	 */
-	private boolean answer(Attempt attempt, Throwable cause) {
-		return this.decisions.answer(attempt, () -> this.failures.threw(attempt, cause, false));
+	private boolean applyFailure(Attempt attempt, Throwable cause) {
+		return this.applier.applyResult(attempt, () -> this.failureHandler.threw(attempt, cause, false));
 	}
 
 	@Override
 	public void notStarted(Delivery delivery, Throwable error) {
 		if (Failures.isOutOfMemory(error)) {
-			this.decisions.stop(delivery, error);
+			this.applier.stop(delivery, error);
 		}
 		else if (delivery.park(DeliveryState.QUEUED, WaitReason.RETRY,
 				this.time.nanoTime() + NOT_STARTED_PAUSE.toNanos())) {
-			this.room.schedule(delivery, NOT_STARTED_PAUSE);
-			this.failedStarts.warn(LOGGER, "Attempt for {} could not start; next attempt in {} ms", delivery,
+			this.parkedRecords.schedule(delivery, NOT_STARTED_PAUSE);
+			this.failedStartLogLimit.warn(LOGGER, "Attempt for {} could not start; next attempt in {} ms", delivery,
 					NOT_STARTED_PAUSE.toMillis(), error);
 		}
 	}
@@ -223,7 +224,7 @@ public final class Settler implements AttemptResultListener {
 
 	@Override
 	public void abandoned(Attempt attempt) {
-		attempt.run(() -> this.decisions.conclude(attempt, () -> {
+		attempt.run(() -> this.applier.conclude(attempt, () -> {
 			this.outcomes.abandoned();
 			this.health.cancelled(attempt);
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
@@ -235,7 +236,7 @@ public final class Settler implements AttemptResultListener {
 	 * Times out and cancels overdue attempts, releases slots of stuck handlers and
 	 * dispatches records whose pause has ended. Must not be called concurrently.
 	 */
-	public void look() {
+	public void runPeriodicChecks() {
 		long nowNanos = this.time.nanoTime();
 		this.dispatcher.forEachInFlight((delivery) -> {
 			Attempt attempt = delivery.attempt();
@@ -243,24 +244,24 @@ public final class Settler implements AttemptResultListener {
 				timeOut(attempt, nowNanos);
 			}
 		});
-		this.stuckHandlers.look(nowNanos);
-		this.room.look();
-		this.refusals.look(nowNanos);
-		this.slowRecords.look(nowNanos);
+		this.stuckHandlers.cancelAndRelease(nowNanos);
+		this.parkedRecords.look();
+		this.refusals.update(nowNanos);
+		this.slowRecords.checkIfDue(nowNanos);
 	}
 
 	private void timeOut(Attempt attempt, long nowNanos) {
 		RequestState request = attempt.request();
 		String obstacle = (request != null) ? request.obstacle() : null;
 		TimeoutException timeout = new TimeoutException(
-				"Not processed before " + attempt.deadline() + FailureHandler.missingCall(attempt)
+				"Not processed before " + attempt.deadline() + FailureHandler.missingAcknowledgmentHint(attempt)
 						+ ((obstacle != null) ? "; the request was still waiting for " + obstacle : ""));
 		// With the handler's stack, logs and dead letters show where it hangs.
 		timeout.setStackTrace(attempt.stack().toArray(StackTraceElement[]::new));
-		if (this.decisions.cutOff(attempt, () -> {
+		if (this.applier.cutOff(attempt, () -> {
 			this.outcomes.timedOut();
 			attempt.concluded(AttemptOutcome.TIMED_OUT, timeout);
-			this.failures.timedOut(attempt, timeout, obstacle != null);
+			this.failureHandler.timedOut(attempt, timeout, obstacle != null);
 		})) {
 			attempt.cancel();
 			this.stuckHandlers.add(attempt, nowNanos);
@@ -275,8 +276,8 @@ public final class Settler implements AttemptResultListener {
 	/**
 	 * Carries out the decisions of a plain {@code @KafkaListener} that runs as a queue.
 	 */
-	public ListenerDecisions ofListener() {
-		return this.ofListener;
+	public ListenerDecisions listenerDecisions() {
+		return this.listenerDecisions;
 	}
 
 	/**

@@ -43,9 +43,9 @@ public final class SlowRecordWatch {
 	 * The fraction of the samples that must be quick. If calls only vary by chance, about
 	 * one in seven is that quick.
 	 */
-	private static final double LEAST_QUICK = 0.2;
+	private static final double MIN_QUICK_FRACTION = 0.2;
 
-	private static final int LEAST_SAMPLES = 20;
+	private static final int MIN_SAMPLES = 20;
 
 	private final Dispatcher<Delivery> dispatcher;
 
@@ -62,11 +62,11 @@ public final class SlowRecordWatch {
 	 */
 	private volatile boolean isSampling;
 
-	/** Volatile; written by {@link #look}. */
+	/** Volatile; written by {@link #checkIfDue}. */
 	private volatile @Nullable Instant since;
 
-	/** This and the following fields are confined to {@link #look}. */
-	private long lookedNanos;
+	/** This and the following fields are confined to {@link #checkIfDue}. */
+	private long lastCheckNanos;
 
 	/** Last time at which a slow attempt was running. */
 	private long slowNanos;
@@ -80,9 +80,9 @@ public final class SlowRecordWatch {
 	SlowRecordWatch(Dispatcher<Delivery> dispatcher, TimeSource time) {
 		this.dispatcher = dispatcher;
 		this.time = time;
-		this.lookedNanos = time.nanoTime();
-		this.clearNanos = this.lookedNanos;
-		this.slowNanos = this.lookedNanos - LASTING_NANOS;
+		this.lastCheckNanos = time.nanoTime();
+		this.clearNanos = this.lastCheckNanos;
+		this.slowNanos = this.lastCheckNanos - LASTING_NANOS;
 		this.seenNanos = this.slowNanos;
 	}
 
@@ -93,11 +93,11 @@ public final class SlowRecordWatch {
 	}
 
 	/** Must not be called concurrently. */
-	void look(long nowNanos) {
-		if (nowNanos - this.lookedNanos < INTERVAL_NANOS) {
+	void checkIfDue(long nowNanos) {
+		if (nowNanos - this.lastCheckNanos < INTERVAL_NANOS) {
 			return;
 		}
-		this.lookedNanos = nowNanos;
+		this.lastCheckNanos = nowNanos;
 		long[] running = slowRunning(nowNanos);
 		int limit = this.dispatcher.limit();
 		this.slowNanos = (running.length > 0) ? nowNanos : this.slowNanos;
@@ -135,16 +135,17 @@ public final class SlowRecordWatch {
 		long[] ended = IntStream.range(0, (int) Math.min(this.count.get(), this.durations.length()))
 			.mapToLong(this.durations::get)
 			.toArray();
-		long slow = Math.max(typicalOfSlot(ended), LongStream.of(running).sorted().toArray()[running.length / 2]);
-		return ended.length >= LEAST_SAMPLES
-				&& LongStream.of(ended).filter((nanos) -> nanos * FACTOR <= slow).count() >= LEAST_QUICK * ended.length;
+		long slow = Math.max(weightedMedian(ended), LongStream.of(running).sorted().toArray()[running.length / 2]);
+		return ended.length >= MIN_SAMPLES
+				&& LongStream.of(ended).filter((nanos) -> nanos * FACTOR <= slow).count() >= MIN_QUICK_FRACTION
+						* ended.length;
 	}
 
 	/**
 	 * The median weighted by duration: records that took at least this long have used
 	 * half of the slots' time.
 	 */
-	private static long typicalOfSlot(long[] ended) {
+	private static long weightedMedian(long[] ended) {
 		long left = LongStream.of(ended).sum() / 2;
 		for (long nanos : LongStream.of(ended).sorted().toArray()) {
 			left -= nanos;

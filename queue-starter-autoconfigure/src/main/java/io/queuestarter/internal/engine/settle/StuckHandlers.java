@@ -30,7 +30,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
  */
 public final class StuckHandlers {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE);
+	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE_LOGGER);
 
 	private final Dispatcher<?> dispatcher;
 
@@ -40,7 +40,7 @@ public final class StuckHandlers {
 	 * Maximum number of stuck handlers whose slots are released. Volatile; written by the
 	 * thread that changes the limits.
 	 */
-	private volatile int allowed;
+	private volatile int maxLeaked;
 
 	/**
 	 * Running handlers by slot. Volatile; when slots are added, the new list reuses the
@@ -52,28 +52,28 @@ public final class StuckHandlers {
 
 	private final AtomicInteger leaked = new AtomicInteger();
 
-	/** Volatile; written by {@link #look}. */
+	/** Volatile; written by {@link #cancelAndRelease}. */
 	private volatile @Nullable Blockage blockage;
 
-	private final LogLimit answered;
+	private final LogLimit overdueLogLimit;
 
-	private final LogLimit leaks;
+	private final LogLimit leakLogLimit;
 
 	private final TimeSource time;
 
 	/**
 	 * Creates an empty tracker.
 	 * @param grace time for a cancelled handler to return
-	 * @param allowed maximum number of threads beyond the dispatcher's slots
+	 * @param maxLeaked maximum number of threads beyond the dispatcher's slots
 	 */
-	public StuckHandlers(Dispatcher<?> dispatcher, Duration grace, int allowed, TimeSource time) {
+	public StuckHandlers(Dispatcher<?> dispatcher, Duration grace, int maxLeaked, TimeSource time) {
 		this.time = time;
 		this.dispatcher = dispatcher;
 		this.graceNanos = grace.toNanos();
-		this.allowed = allowed;
+		this.maxLeaked = maxLeaked;
 
-		this.answered = new LogLimit(time::nanoTime);
-		this.leaks = new LogLimit(time::nanoTime);
+		this.overdueLogLimit = new LogLimit(time::nanoTime);
+		this.leakLogLimit = new LogLimit(time::nanoTime);
 		grow(dispatcher.size());
 	}
 
@@ -89,8 +89,8 @@ public final class StuckHandlers {
 	/**
 	 * Changes the maximum number of extra threads. Released slots are not taken back.
 	 */
-	public void allow(int threads) {
-		this.allowed = threads;
+	public void maxLeaked(int threads) {
+		this.maxLeaked = threads;
 	}
 
 	/** Called on the worker thread before the handler. */
@@ -112,18 +112,18 @@ public final class StuckHandlers {
 	 * Cancels settled handlers that passed their deadline, and releases slots. Must not
 	 * be called concurrently.
 	 */
-	void look(long nowNanos) {
+	void cancelAndRelease(long nowNanos) {
 		for (AtomicReference<@Nullable Attempt> slot : this.handlers) {
 			Attempt attempt = slot.get();
 			if (attempt != null && attempt.isOverdueAfterResult(nowNanos)) {
 				attempt.cancel();
 				add(attempt, nowNanos);
-				this.answered.warn(LOGGER,
+				this.overdueLogLimit.warn(LOGGER,
 						"Handler of {} settled its record but did not return before its deadline; it was cancelled",
 						attempt);
 			}
 		}
-		this.cancelled.removeIf((handler) -> isOver(handler, nowNanos));
+		this.cancelled.removeIf((handler) -> checkCancelled(handler, nowNanos));
 		this.blockage = blockageAt(nowNanos);
 	}
 
@@ -137,7 +137,7 @@ public final class StuckHandlers {
 			.distinct()
 			.count();
 		int released = this.leaked.get();
-		if (released < this.allowed || stuck <= released) {
+		if (released < this.maxLeaked || stuck <= released) {
 			return null;
 		}
 		Blockage before = this.blockage;
@@ -148,7 +148,7 @@ public final class StuckHandlers {
 	 * Releases the slot of a handler whose grace period is over, if the maximum allows.
 	 * @return whether the handler has returned, and can be forgotten
 	 */
-	private boolean isOver(Cancelled handler, long nowNanos) {
+	private boolean checkCancelled(Cancelled handler, long nowNanos) {
 		Attempt attempt = handler.attempt;
 		if (attempt.hasLeft()) {
 			if (handler.leaked) {
@@ -156,13 +156,14 @@ public final class StuckHandlers {
 			}
 			return true;
 		}
-		if (!handler.leaked && nowNanos - handler.sinceNanos >= this.graceNanos && this.leaked.get() < this.allowed
+		if (!handler.leaked && nowNanos - handler.sinceNanos >= this.graceNanos && this.leaked.get() < this.maxLeaked
 				&& attempt.claimSlot()) {
 			handler.leaked = true;
 			int lost = this.leaked.incrementAndGet();
 			this.dispatcher.release(attempt.slot());
-			this.leaks.warn(LOGGER, "Handler of {} ignored cancellation; its slot was released ({} of {} allowed)",
-					attempt, lost, this.allowed);
+			this.leakLogLimit.warn(LOGGER,
+					"Handler of {} ignored cancellation; its slot was released ({} of {} allowed)", attempt, lost,
+					this.maxLeaked);
 		}
 		return false;
 	}

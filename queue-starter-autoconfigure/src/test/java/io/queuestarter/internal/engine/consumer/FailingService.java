@@ -237,7 +237,7 @@ final class FailingService {
 			work();
 		}
 		if (this.steps++ % STEPS_PER_LOOK == 0) {
-			this.settler.look();
+			this.settler.runPeriodicChecks();
 			this.concurrencyLimit.update(0, now);
 			this.unblocker.unblockIfDue(this.intake.ranges(), now);
 			this.dispatcher.catchUp();

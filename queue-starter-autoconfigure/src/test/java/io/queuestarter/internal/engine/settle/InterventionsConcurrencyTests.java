@@ -94,7 +94,7 @@ class InterventionsConcurrencyTests {
 					new ConsumerRecord<>("orders", 0, offset, new byte[] { (byte) random.nextInt(20) }, new byte[0]),
 					RecordContext.DEFAULT, 0))
 			.toList();
-		this.timer.scheduleWithFixedDelay(settler[0]::look, 1, 1, TimeUnit.MILLISECONDS);
+		this.timer.scheduleWithFixedDelay(settler[0]::runPeriodicChecks, 1, 1, TimeUnit.MILLISECONDS);
 		range.queues().own().get(0).submit(deliveries);
 
 		RecordInterventions interventions = settler[0].interventions();

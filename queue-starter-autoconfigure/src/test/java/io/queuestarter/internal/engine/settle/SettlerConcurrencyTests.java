@@ -84,8 +84,8 @@ class SettlerConcurrencyTests {
 				});
 		List<Consumer<Attempt>> answers = List.of(Attempt::ack, (attempt) -> attempt.reject("no"),
 				(attempt) -> settler[0].failed(attempt, new IllegalStateException("down")),
-				(attempt) -> settler[0].failed(attempt, new OutOfMemoryError("test")), (attempt) -> settler[0].look(),
-				(attempt) -> attempt.delivery().release());
+				(attempt) -> settler[0].failed(attempt, new OutOfMemoryError("test")),
+				(attempt) -> settler[0].runPeriodicChecks(), (attempt) -> attempt.delivery().release());
 		Map<DeliveryState, Integer> ends = new EnumMap<>(DeliveryState.class);
 		for (int round = 0; round < ROUNDS; round++) {
 			PartitionRange range = Records.range(dispatcher);

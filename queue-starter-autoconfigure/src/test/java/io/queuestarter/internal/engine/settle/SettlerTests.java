@@ -97,7 +97,7 @@ class SettlerTests {
 
 	private ExceptionTypes exceptions = new ExceptionTypes(List.of(), List.of());
 
-	private ParkedRecords room;
+	private ParkedRecords parkedRecords;
 
 	private Routes routes;
 
@@ -232,7 +232,7 @@ class SettlerTests {
 		this.handler = Attempt::expectAsyncResult;
 		Delivery hanging = dispatch();
 		this.clock.advance(Duration.ofSeconds(30));
-		this.settler.look();
+		this.settler.runPeriodicChecks();
 
 		assertThat(hanging.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(this.parked).isEmpty();
@@ -441,7 +441,7 @@ class SettlerTests {
 			this.clock.advance(Duration.ofSeconds(30));
 			// AssertJ stands for the handler's code, because frames of this package are
 			// skipped.
-			assertThatNoException().isThrownBy(this.settler::look);
+			assertThatNoException().isThrownBy(this.settler::runPeriodicChecks);
 			seen.addAll(
 					List.of(attempt.isCancelled(), Thread.currentThread().isInterrupted(), this.dispatcher.inFlight()));
 		};
@@ -464,7 +464,7 @@ class SettlerTests {
 		Delivery delivery = dispatch();
 
 		this.clock.advance(Duration.ofSeconds(30).minusNanos(1));
-		this.settler.look();
+		this.settler.runPeriodicChecks();
 
 		assertThat(delivery.state()).isEqualTo(DeliveryState.IN_FLIGHT);
 		assertThat(this.outcomes.timedOutCount()).isZero();
@@ -478,7 +478,7 @@ class SettlerTests {
 			for (Duration time : List.of(Duration.ofSeconds(30).minusNanos(1), Duration.ofNanos(1),
 					Duration.ofSeconds(5).minusNanos(1), Duration.ofNanos(1))) {
 				this.clock.advance(time);
-				this.settler.look();
+				this.settler.runPeriodicChecks();
 				seen.add("cancelled " + attempt.isCancelled() + ", interrupted "
 						+ Thread.currentThread().isInterrupted() + ", in flight " + this.dispatcher.inFlight()
 						+ ", leaked " + this.stuckHandlers.leaked());
@@ -486,7 +486,7 @@ class SettlerTests {
 		};
 
 		Delivery delivery = dispatch();
-		this.settler.look();
+		this.settler.runPeriodicChecks();
 
 		assertThat(seen).containsExactly("cancelled false, interrupted false, in flight 1, leaked 0",
 				"cancelled true, interrupted true, in flight 1, leaked 0",
@@ -508,7 +508,7 @@ class SettlerTests {
 			if (attempt.attempt() == 1) {
 				attempt.retryAfter(Duration.ZERO);
 				passTime(Duration.ofSeconds(30));
-				this.settler.look();
+				this.settler.runPeriodicChecks();
 			}
 		};
 
@@ -525,7 +525,7 @@ class SettlerTests {
 		dispatch();
 
 		this.clock.advance(Duration.ofHours(1));
-		this.settler.look();
+		this.settler.runPeriodicChecks();
 
 		assertThat(this.attempts).noneMatch(Attempt::isCancelled);
 	}
@@ -540,11 +540,11 @@ class SettlerTests {
 			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.clock.advance(Duration.ofSeconds(5));
-			this.stuckHandlers.look(this.clock.nanoTime());
+			this.stuckHandlers.cancelAndRelease(this.clock.nanoTime());
 		};
 
 		dispatch();
-		this.stuckHandlers.look(this.clock.nanoTime());
+		this.stuckHandlers.cancelAndRelease(this.clock.nanoTime());
 
 		assertThat(this.stuckHandlers.leaked()).isZero();
 	}
@@ -601,7 +601,7 @@ class SettlerTests {
 		assertThat(this.dispatcher.inFlight()).isOne();
 
 		this.clock.advance(Duration.ofSeconds(30));
-		this.settler.look();
+		this.settler.runPeriodicChecks();
 
 		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(this.dispatcher.inFlight()).isZero();
@@ -620,7 +620,7 @@ class SettlerTests {
 		passTime(Duration.ofMillis(100));
 		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
 		PartitionUnblocker unblocker = new PartitionUnblocker(
-				List.of(new Lane(this.dispatcher, this.circuits, this.room, this.routes, this.settler,
+				List.of(new Lane(this.dispatcher, this.circuits, this.parkedRecords, this.routes, this.settler,
 						Duration.ofSeconds(30), null, null)),
 				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), this.clock.nanoTime());
 
@@ -638,7 +638,7 @@ class SettlerTests {
 
 		for (int attempt = 1; attempt <= 3; attempt++) {
 			passTime(Duration.ofSeconds(30));
-			this.settler.look();
+			this.settler.runPeriodicChecks();
 			passTime(Duration.ofSeconds(1));
 		}
 
@@ -655,7 +655,7 @@ class SettlerTests {
 				dispatch();
 				dispatch();
 				passTime(Duration.ofSeconds(30));
-				this.settler.look();
+				this.settler.runPeriodicChecks();
 				this.range.ledger().forEachOutstanding(Delivery::release);
 			}
 
@@ -685,7 +685,7 @@ class SettlerTests {
 		this.handler = (attempt) -> {
 			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.clock.advance(Duration.ofSeconds(5));
-			this.stuckHandlers.look(this.clock.nanoTime());
+			this.stuckHandlers.cancelAndRelease(this.clock.nanoTime());
 		};
 		try (LogLines lines = LogLines.of("io.queuestarter.settle", Level.WARN)) {
 			dispatch();
@@ -926,7 +926,7 @@ class SettlerTests {
 		Delivery delivery = dispatch();
 
 		passTime(Duration.ofSeconds(30));
-		this.settler.look();
+		this.settler.runPeriodicChecks();
 		assertThat(delivery.state()).isEqualTo(DeliveryState.WAITING);
 		assertThat(delivery.hasFailed()).isFalse();
 		assertThat(this.outcomes.timedOutCount()).isOne();
@@ -962,7 +962,7 @@ class SettlerTests {
 			call(attempt);
 		}, new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), new StartCheck(this.dispatcher,
-						this.circuits, this.room, null, new FreezeDetector(this.clock))),
+						this.circuits, this.parkedRecords, null, new FreezeDetector(this.clock))),
 				HandlerEnvironment.NONE)
 			.run(delivery, slot);
 	}
@@ -986,13 +986,13 @@ class SettlerTests {
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.ready("orders", 1);
 		Routes routes = new Routes(sideTopics, (deadLetters != null) ? "{topic}-dlq" : null);
-		this.room = new ParkedRecords(this.timer, this.dispatcher, this.clock);
+		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		this.routes = routes;
 		return new Settler("orders", new FailureRule(3, Duration.ofHours(1), this.exceptions), backoff, routes,
 				(deadLetters != null) ? deadLetters : (delivery, failure, destination) -> {
 					throw new IllegalStateException("Nowhere to go");
-				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), this.room, this.stuckHandlers,
-				this.outcomes, this.clock, this.outOfMemory::set);
+				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), this.parkedRecords,
+				this.stuckHandlers, this.outcomes, this.clock, this.outOfMemory::set);
 	}
 
 	private interface Handler {
