@@ -180,7 +180,7 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	private void announce(Set<String> ids) {
 		QueueRuntime runtime = runtime();
 		runtime.shares().pushQueues(ids);
-		runtime.spread().queues(ids);
+		runtime.spread().setPushQueues(ids);
 	}
 
 	/** Stops all queues before it waits for any, so that they drain in parallel. */

@@ -156,7 +156,7 @@ public final class Queue extends QueueFigures {
 		this.lifecycle.bind(listenerContainer);
 		GroupMembership membership = this.runtime.spread().membership(id());
 		if (membership != null) {
-			membership.onHandOver(() -> {
+			membership.onMove(() -> {
 				if (listenerContainer.isRunning()) {
 					listenerContainer.enforceRebalance();
 				}

@@ -48,7 +48,7 @@ public final class GroupMembership {
 	 * Sets how the queue asks for a rebalance when it moves to another home. The action
 	 * must not block.
 	 */
-	public void onHandOver(Runnable action) {
+	public void onMove(Runnable action) {
 		this.rebalance = action;
 	}
 
@@ -68,7 +68,7 @@ public final class GroupMembership {
 		return this.home.equals(this.spread.instance());
 	}
 
-	SubscriptionData claim(boolean isNew) {
+	SubscriptionData subscriptionData(boolean isNew) {
 		return new SubscriptionData(this.queue, this.spread.instance(), isNew, isNew ? "" : this.home);
 	}
 
@@ -89,7 +89,7 @@ public final class GroupMembership {
 	 * Whether dividing the queue's partitions among the instances leaves this remainder.
 	 * Also true if the number of partitions is unknown.
 	 */
-	boolean mayLeave(int remainder, int instanceCount) {
+	boolean mayHaveRemainder(int remainder, int instanceCount) {
 		int known = this.partitions;
 		return known == 0 || known % instanceCount == remainder;
 	}
@@ -98,7 +98,7 @@ public final class GroupMembership {
 		return this.partitions;
 	}
 
-	void handOver(String instance) {
+	void moveTo(String instance) {
 		this.home = instance;
 		this.rebalance.run();
 	}

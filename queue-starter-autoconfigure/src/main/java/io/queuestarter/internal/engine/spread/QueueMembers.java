@@ -48,19 +48,19 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 			.collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
 		Map<Set<String>, List<Member>> byTopics = new HashMap<>();
 		for (Map.Entry<String, Subscription> member : new TreeMap<>(group).entrySet()) {
-			SubscriptionData claim = SubscriptionData.of(member.getValue().userData());
-			if (claim == null) {
+			SubscriptionData data = SubscriptionData.of(member.getValue().userData());
+			if (data == null) {
 				return List.of();
 			}
 			byTopics.computeIfAbsent(OrderedCopy.of(member.getValue().topics()), (topics) -> new ArrayList<>())
-				.add(new Member(member.getKey(), claim, OrderedCopy.of(member.getValue().ownedPartitions())));
+				.add(new Member(member.getKey(), data, OrderedCopy.of(member.getValue().ownedPartitions())));
 		}
 		List<String> topics = byTopics.keySet().stream().flatMap(Set::stream).toList();
 		return (OrderedCopy.of(topics).size() < topics.size()) ? List.of()
 				: byTopics.entrySet()
 					.stream()
-					.map((same) -> new QueueMembers(same.getValue().get(0).claim().queue(), same.getKey(),
-							same.getValue(), owners))
+					.map((entry) -> new QueueMembers(entry.getValue().get(0).data().queue(), entry.getKey(),
+							entry.getValue(), owners))
 					.toList();
 	}
 
@@ -75,35 +75,35 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 		int count = free.size();
 		List<Member> ranking = ranking(home(spread, count));
 		IntUnaryOperator quota = (rank) -> count / ranking.size() + ((rank < count % ranking.size()) ? 1 : 0);
-		List<List<TopicPartition>> parts = new ArrayList<>();
+		List<List<TopicPartition>> partitionsByRank = new ArrayList<>();
 		for (int rank = 0; rank < ranking.size(); rank++) {
 			List<TopicPartition> kept = free.stream()
 				.filter(ranking.get(rank).owned()::contains)
 				.limit(quota.applyAsInt(rank))
 				.toList();
 			kept.forEach(free::remove);
-			parts.add(new ArrayList<>(kept));
+			partitionsByRank.add(new ArrayList<>(kept));
 		}
 		// The other partitions are assigned round-robin, so that each topic is divided,
 		// too.
 		int turn = 0;
 		for (TopicPartition partition : free) {
-			while (parts.get(turn % parts.size()).size() >= quota.applyAsInt(turn % parts.size())) {
+			while (partitionsByRank.get(turn % partitionsByRank.size()).size() >= quota
+				.applyAsInt(turn % partitionsByRank.size())) {
 				turn++;
 			}
-			parts.get(turn++ % parts.size()).add(partition);
+			partitionsByRank.get(turn++ % partitionsByRank.size()).add(partition);
 		}
 		List<String> answer = Stream
 			.concat(Stream.of(Integer.toString(count)),
-					ranking.stream().map((member) -> member.claim().instance()).distinct())
+					ranking.stream().map((member) -> member.data().instance()).distinct())
 			.toList();
 		Map<String, Assignment> assignments = new HashMap<>();
 		for (int rank = 0; rank < ranking.size(); rank++) {
 			Member member = ranking.get(rank);
-			assignments.put(member.id(),
-					new Assignment(
-							parts.get(rank).stream().filter((partition) -> isFreeFor(member, partition)).toList(),
-							SubscriptionData.encode(answer)));
+			assignments.put(member.id(), new Assignment(
+					partitionsByRank.get(rank).stream().filter((partition) -> isFreeFor(member, partition)).toList(),
+					SubscriptionData.encode(answer)));
 		}
 		return assignments;
 	}
@@ -122,14 +122,18 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 	 */
 	private String home(Spread spread, int partitions) {
 		Set<String> instances = this.members.stream()
-			.map((member) -> member.claim().instance())
+			.map((member) -> member.data().instance())
 			.collect(Collectors.toSet());
 		String planned = spread.homeOf(this.queue, partitions, instances);
-		List<SubscriptionData> claims = this.members.stream().map(Member::claim).toList();
-		if (claims.stream().anyMatch((claim) -> claim.isNew() && claim.instance().equals(planned))) {
+		List<SubscriptionData> subscriptions = this.members.stream().map(Member::data).toList();
+		if (subscriptions.stream().anyMatch((data) -> data.isNew() && data.instance().equals(planned))) {
 			return planned;
 		}
-		return claims.stream().map(SubscriptionData::home).filter(instances::contains).findFirst().orElse(planned);
+		return subscriptions.stream()
+			.map(SubscriptionData::home)
+			.filter(instances::contains)
+			.findFirst()
+			.orElse(planned);
 	}
 
 	/**
@@ -139,17 +143,16 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 	private List<Member> ranking(String home) {
 		Map<String, List<Member>> byInstance = this.members.stream()
 			.sorted(Comparator.comparingInt((Member member) -> -member.owned().size()))
-			.collect(Collectors.groupingBy((member) -> member.claim().instance()));
+			.collect(Collectors.groupingBy((member) -> member.data().instance()));
 		return this.members.stream()
-			.sorted(Comparator
-				.comparingInt((Member member) -> Objects.requireNonNull(byInstance.get(member.claim().instance()))
-					.indexOf(member))
-				.thenComparing((member) -> !member.claim().instance().equals(home))
-				.thenComparingLong((member) -> QueuePlacement.score(this.queue, member.claim().instance())))
+			.sorted(Comparator.comparingInt(
+					(Member member) -> Objects.requireNonNull(byInstance.get(member.data().instance())).indexOf(member))
+				.thenComparing((member) -> !member.data().instance().equals(home))
+				.thenComparingLong((member) -> QueuePlacement.score(this.queue, member.data().instance())))
 			.toList();
 	}
 
-	record Member(String id, SubscriptionData claim, Set<TopicPartition> owned) {
+	record Member(String id, SubscriptionData data, Set<TopicPartition> owned) {
 	}
 
 }

@@ -37,10 +37,10 @@ final class QueuePlacement {
 			.toList();
 		Map<String, String> homes = new HashMap<>();
 		Map<String, Integer> loads = new HashMap<>();
-		int each = queues.size() / instances.size();
-		for (int room : List.of(each, each + 1)) {
+		int queuesPerInstance = queues.size() / instances.size();
+		for (int maxQueues : List.of(queuesPerInstance, queuesPerInstance + 1)) {
 			for (Pair pair : pairs) {
-				if (!homes.containsKey(pair.queue()) && loads.getOrDefault(pair.instance(), 0) < room) {
+				if (!homes.containsKey(pair.queue()) && loads.getOrDefault(pair.instance(), 0) < maxQueues) {
 					homes.put(pair.queue(), pair.instance());
 					loads.merge(pair.instance(), 1, Integer::sum);
 				}

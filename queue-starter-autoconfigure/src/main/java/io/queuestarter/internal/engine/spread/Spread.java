@@ -53,7 +53,7 @@ public final class Spread {
 	 * Sets the ids of the push queues, which deliver to an endpoint. Call it before they
 	 * start.
 	 */
-	public void queues(Collection<String> queues) {
+	public void setPushQueues(Collection<String> queues) {
 		queues.forEach((queue) -> this.memberships.computeIfAbsent(queue, (id) -> new GroupMembership(this, id)));
 		this.memberships.keySet().removeIf((queue) -> !queues.contains(queue) && !this.annotated.contains(queue));
 	}
@@ -90,7 +90,7 @@ public final class Spread {
 	 * just removed it.
 	 */
 	String homeOf(String queue, int partitions, Set<String> instances) {
-		Set<String> queues = alike(partitions % instances.size(), instances);
+		Set<String> queues = queuesWithRemainder(partitions % instances.size(), instances);
 		queues.add(queue);
 		return Objects.requireNonNull(QueuePlacement.of(queues, instances).get(queue));
 	}
@@ -100,10 +100,10 @@ public final class Spread {
 	 * Only these are planned together, so that a queue that divides evenly does not count
 	 * as load against queues with a single partition.
 	 */
-	private Set<String> alike(int remainder, Set<String> instances) {
+	private Set<String> queuesWithRemainder(int remainder, Set<String> instances) {
 		return this.memberships.values()
 			.stream()
-			.filter((membership) -> membership.mayLeave(remainder, instances.size()))
+			.filter((membership) -> membership.mayHaveRemainder(remainder, instances.size()))
 			.map(GroupMembership::queue)
 			.collect(Collectors.toCollection(HashSet::new));
 	}
@@ -113,41 +113,41 @@ public final class Spread {
 	 * happens when queues or instances come and go, because a queue keeps its home. Never
 	 * blocks.
 	 */
-	public void relieve() {
-		Map<Kind, List<GroupMembership>> homes = new HashMap<>();
+	public void moveExcessQueues() {
+		Map<PlanKey, List<GroupMembership>> homes = new HashMap<>();
 		for (GroupMembership membership : this.memberships.values()) {
 			Set<String> instances = membership.instances();
 			if (membership.isHome() && !instances.isEmpty()) {
 				homes
-					.computeIfAbsent(new Kind(membership.partitions() % instances.size(), instances),
-							(kind) -> new ArrayList<>())
+					.computeIfAbsent(new PlanKey(membership.partitions() % instances.size(), instances),
+							(key) -> new ArrayList<>())
 					.add(membership);
 			}
 		}
-		homes.forEach((kind, own) -> {
-			Set<String> queues = alike(kind.remainder(), kind.instances());
+		homes.forEach((key, own) -> {
+			Set<String> queues = queuesWithRemainder(key.remainder(), key.instances());
 			own.forEach((membership) -> queues.add(membership.queue()));
-			double mean = (double) queues.size() / kind.instances().size();
+			double mean = (double) queues.size() / key.instances().size();
 			int excess = own.size() - (int) Math.max(Math.ceil(mean), mean * TOLERANCE);
-			if (excess > 0 && kind.remainder() > 0) {
-				handOver(own, excess, QueuePlacement.of(queues, kind.instances()));
+			if (excess > 0 && key.remainder() > 0) {
+				moveAway(own, excess, QueuePlacement.of(queues, key.instances()));
 			}
 		});
 	}
 
-	private void handOver(List<GroupMembership> own, int count, Map<String, String> plan) {
+	private void moveAway(List<GroupMembership> own, int count, Map<String, String> plan) {
 		own.stream()
 			.filter((membership) -> !this.instance.equals(plan.get(membership.queue())))
 			.limit(count)
 			.forEach((membership) -> {
 				LOGGER.info("Queue '{}' moves to another instance, because this one has {} of {} queues",
 						membership.queue(), own.size(), plan.size());
-				membership.handOver(Objects.requireNonNull(plan.get(membership.queue())));
+				membership.moveTo(Objects.requireNonNull(plan.get(membership.queue())));
 			});
 	}
 
 	/** What the queues of one plan have in common. */
-	private record Kind(int remainder, Set<String> instances) {
+	private record PlanKey(int remainder, Set<String> instances) {
 
 	}
 

@@ -62,7 +62,7 @@ public final class SpreadAssignor implements ConsumerPartitionAssignor, Configur
 		if (this.isNew) {
 			membership().assigned(List.of());
 		}
-		return membership().claim(this.isNew).bytes();
+		return membership().subscriptionData(this.isNew).bytes();
 	}
 
 	@Override

@@ -65,7 +65,7 @@ public final class BackgroundTasks implements AutoCloseable {
 			this.scheduler.add("placement", control.placeSidePartitions());
 			this.scheduler.every("renewal", CommitRenewal.INTERVAL, renewal.add(queue), queue::isClosed);
 			if (this.runtime.spread().membership(queue.id()) != null && !this.isSpreading.getAndSet(true)) {
-				this.scheduler.every("spread", Duration.ofSeconds(10), this.runtime.spread()::relieve);
+				this.scheduler.every("spread", Duration.ofSeconds(10), this.runtime.spread()::moveExcessQueues);
 			}
 		});
 	}

@@ -187,7 +187,7 @@ class SpreadAssignorTests {
 			this.rebalancing.clear();
 			due.forEach((queue) -> rebalance(queue, cluster));
 			if (this.rebalancing.isEmpty()) {
-				this.instances.forEach((instance) -> instance.spread.relieve());
+				this.instances.forEach((instance) -> instance.spread.moveExcessQueues());
 			}
 		}
 	}
@@ -246,11 +246,11 @@ class SpreadAssignorTests {
 
 		void configure() {
 			List<String> wanted = SpreadAssignorTests.this.queues;
-			this.spread.queues(wanted);
+			this.spread.setPushQueues(wanted);
 			this.owned.keySet().retainAll(wanted);
 			wanted.stream().filter((queue) -> this.owned.putIfAbsent(queue, List.of()) == null).forEach((queue) -> {
 				Runnable rebalance = () -> SpreadAssignorTests.this.rebalancing.add(queue);
-				this.spread.membership(queue).onHandOver(rebalance);
+				this.spread.membership(queue).onMove(rebalance);
 				this.assignors.put(queue, new SpreadAssignor());
 				this.assignors.get(queue).configure(Map.of(GroupMembership.PROPERTY, this.spread.membership(queue)));
 				rebalance.run();
