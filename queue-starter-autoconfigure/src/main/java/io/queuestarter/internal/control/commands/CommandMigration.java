@@ -63,7 +63,7 @@ final class CommandMigration {
 		Map<TopicPartition, CommandMetadata> empty = onSources(CommandStore.REMEMBER_CHANGES_FOR);
 		empty.values().removeIf((metadata) -> !metadata.isEmpty(this.time.brokerNow()));
 		delete(empty.keySet());
-		if (this.commandPartitions.sideTopics().exist()) {
+		if (this.commandPartitions.sideTopics().areConfigured()) {
 			onSources(CommandCommits.STABLE_AFTER)
 				.forEach((partition, metadata) -> metadata.inForce(this.time.brokerNow())
 					.stream()

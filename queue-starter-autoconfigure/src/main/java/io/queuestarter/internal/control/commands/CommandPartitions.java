@@ -78,7 +78,7 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 			throw new QueueException("The queue has no topic yet", null);
 		}
 		String topic = targetPartition.topic();
-		List<String> topics = (this.sideTopics.exist() && this.consumes.test(topic))
+		List<String> topics = (this.sideTopics.areConfigured() && this.consumes.test(topic))
 				? List.of(this.sideTopics.nameFor(topic), topic) : List.of(topic);
 		Map<String, TopicState> states = this.cluster.get().topics().withDenialBackoff().states(topics);
 		Stream<TopicPartition> usable = topics.stream()

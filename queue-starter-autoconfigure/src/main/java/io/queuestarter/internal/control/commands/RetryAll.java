@@ -117,8 +117,8 @@ public final class RetryAll {
 		boolean hasPropagated = this.queue.time().nanoTime() - this.startedNanos >= PROPAGATION_TIME.toNanos();
 		for (OpenRecords records : this.queue.records()) {
 			RetryCutOff cutOff = this.queue.admission().retryCutOff(records.partition());
-			if (cutOff.end() > 0
-					&& (hasPropagated || !this.queue.topics().sideTopics().keepsTime(records.partition().topic()))) {
+			if (cutOff.end() > 0 && (hasPropagated
+					|| !this.queue.topics().sideTopics().isScheduleTopic(records.partition().topic()))) {
 				records.endStoredRetryDelays(cutOff);
 				// When the command started, a copy may have passed admission without
 				// waiting yet.

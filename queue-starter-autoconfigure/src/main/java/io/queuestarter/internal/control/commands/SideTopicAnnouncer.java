@@ -50,7 +50,7 @@ final class SideTopicAnnouncer {
 		SideTopics side = this.topics.sideTopics();
 		for (String topic : this.topics.sources().stream().flatMap(side::allFor).toList()) {
 			if (store.commits().showsRecords(topic)) {
-				side.read(topic);
+				side.markForReading(topic);
 			}
 			else if (side.isRead(topic) && side.toRead().contains(topic) && this.announced.add(topic)) {
 				announce(store, topic);

@@ -159,7 +159,7 @@ final class FormerTopics {
 		}
 		TopicRole role = this.found.get(name);
 		if (role != null) {
-			this.topics.sideTopics().former(name, role, false);
+			this.topics.sideTopics().registerFormer(name, role, false);
 		}
 		if ((topic.isDenied() || topic.exists()) && (this.draining.contains(name) || search.isLikelyOwn(name))) {
 			grants.needed(topic, AclOperation.READ, NOT_READ);
@@ -190,7 +190,7 @@ final class FormerTopics {
 		}
 		this.found.put(name, role);
 		this.topics.sideTopics().deny(name, false);
-		this.topics.sideTopics().former(name, role, !ends.isEmpty());
+		this.topics.sideTopics().registerFormer(name, role, !ends.isEmpty());
 		commits.forEach((partition, commit) -> ends.remove(partition, commit.offset()));
 		if (!ends.isEmpty()) {
 			if (this.draining.add(name)) {

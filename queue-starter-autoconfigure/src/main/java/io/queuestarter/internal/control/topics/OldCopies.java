@@ -117,7 +117,7 @@ public final class OldCopies {
 		}
 		// Schedule topics are read first, because a finished copy in the side topic is
 		// noted only if an earlier copy of its record is known.
-		topics.sort(Comparator.comparing((topic) -> !sideTopics.keepsTime(topic.name())));
+		topics.sort(Comparator.comparing((topic) -> !sideTopics.isScheduleTopic(topic.name())));
 		Map<String, OldCopies> bySource = new TreeMap<>();
 		// The consumer does not poll meanwhile, and startup has checked that it may pause
 		// for this long.
@@ -148,7 +148,7 @@ public final class OldCopies {
 	}
 
 	private void read(CopyScanner scanner, TopicState topic) {
-		boolean isScheduleTopic = this.queue.topics().sideTopics().keepsTime(topic.name());
+		boolean isScheduleTopic = this.queue.topics().sideTopics().isScheduleTopic(topic.name());
 		long finishedUntil = isScheduleTopic ? Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS
 				: Math.min(this.nowMillis, certainlyPastMillis(topic));
 		scanner.read(topic, this.queue.group(), Map.of(), (record) -> note(record, isScheduleTopic, finishedUntil))

@@ -108,7 +108,7 @@ public final class SidePlacement {
 	private boolean place(Set<String> topicsToRead) {
 		if (topicsToRead.isEmpty()) {
 			this.topics.orphans(topicsToRead);
-			this.topics.place((topic) -> 0, Set.of());
+			this.topics.assignToSourcePartitions((topic) -> 0, Set.of());
 			return true;
 		}
 		Set<String> names = new HashSet<>(topicsToRead);
@@ -127,7 +127,7 @@ public final class SidePlacement {
 		}
 		assignedByGroup
 			.removeIf((partition) -> !topicsToRead.contains(partition.topic()) || orphans.contains(partition.topic()));
-		this.topics.place((topic) -> {
+		this.topics.assignToSourcePartitions((topic) -> {
 			TopicState found = states.get(topic);
 			return (found != null && found.description() != null) ? found.partitions().size() : 0;
 		}, assignedByGroup);

@@ -109,7 +109,8 @@ final class TopicSurvey {
 	 * queue has no side topics, because another service may have created them.
 	 */
 	private boolean lacksOwnTopics() {
-		Destination.Kind kind = this.topics.sideTopics().exist() ? Destination.Kind.SIDE : Destination.Kind.DEAD_LETTER;
+		Destination.Kind kind = this.topics.sideTopics().areConfigured() ? Destination.Kind.SIDE
+				: Destination.Kind.DEAD_LETTER;
 		List<TargetTopic> own = this.targets.stream().filter((target) -> target.kind() == kind).toList();
 		return !own.isEmpty() && own.stream().allMatch((target) -> state(target.name()).description() == null);
 	}
@@ -200,7 +201,7 @@ final class TopicSurvey {
 		for (TopicPartition partition : partitions) {
 			Long end = ends.get(partition);
 			if (committed.contains(partition) || (end != null && end > starts.getOrDefault(partition, 0L))) {
-				this.topics.sideTopics().read(partition.topic());
+				this.topics.sideTopics().markForReading(partition.topic());
 			}
 			else if (end == null) {
 				unknown.add(partition.topic());

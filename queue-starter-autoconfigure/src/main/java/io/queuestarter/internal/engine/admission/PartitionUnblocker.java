@@ -214,7 +214,7 @@ public final class PartitionUnblocker {
 		Attempt attempt = delivery.attempt();
 		boolean isSource = !isMoved(delivery.range());
 		// Without a side topic, only a dead letter can free the partition.
-		if (!routes.sideTopics().exist()) {
+		if (!routes.sideTopics().areConfigured()) {
 			boolean mayDeadLetter = !lane.settler().listenerDecisions().decidesFailures() && attempt != null
 					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
 					&& !(delivery.hasFailed() && delivery.failedAttempts().isOnlyRefused());

@@ -72,7 +72,7 @@ final class RefetchSelector {
 		}
 		Function<Delivery, Object> laneAndTenant = (delivery) -> Map.entry(delivery.context().index(),
 				delivery.waitingTenant());
-		MemoryAllowance allowance = this.refetcher.kept()
+		MemoryAllowance allowance = this.refetcher.allowance()
 			.divide(candidates.stream().map(laneAndTenant).distinct().count());
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
@@ -82,7 +82,7 @@ final class RefetchSelector {
 			}
 			LongSummaryStatistics before = sizes.computeIfAbsent(laneAndTenant.apply(delivery),
 					(key) -> new LongSummaryStatistics());
-			boolean isSurplus = !allowance.exceeds(range, before.getSum(), before.getCount());
+			boolean isSurplus = !allowance.allowsMore(range, before.getSum(), before.getCount());
 			before.accept(delivery.size());
 			return isSurplus;
 		};
@@ -110,14 +110,14 @@ final class RefetchSelector {
 			return false;
 		}
 		if (!this.isOrdered) {
-			return this.refetcher.put(delivery, true);
+			return this.refetcher.drop(delivery, true);
 		}
 		// The key is cached while the content is still there. A side partition must not
 		// widen its window, because scheduled records of an ordered queue do not run in
 		// the order of their offsets.
 		delivery.orderKey();
-		return this.refetcher.put(delivery,
-				!PartitionUnblocker.isMoved(delivery.range()) && this.lanes.get(0).routes().sideTopics().exist());
+		return this.refetcher.drop(delivery, !PartitionUnblocker.isMoved(delivery.range())
+				&& this.lanes.get(0).routes().sideTopics().areConfigured());
 	}
 
 }

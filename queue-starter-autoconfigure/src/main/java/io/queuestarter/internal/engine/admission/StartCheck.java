@@ -72,7 +72,7 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 			return circuit;
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.OUTAGE, Delivery.NOT_KNOWN)) {
-			this.parkedRecords.hold(delivery, circuit);
+			this.parkedRecords.holdDuringOutage(delivery, circuit);
 		}
 		return null;
 	}

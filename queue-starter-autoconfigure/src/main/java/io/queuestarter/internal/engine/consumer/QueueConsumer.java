@@ -399,7 +399,7 @@ public final class QueueConsumer {
 	private void unblockPartitions(long now) {
 		this.evictor.evictIfNeeded(now);
 		this.unblocker.unblockIfDue(this.intake.ranges(), now);
-		this.unblocker.refetcher().look(this.intake.ranges(), now);
+		this.unblocker.refetcher().fetchWanted(this.intake.ranges(), now);
 	}
 
 	/**
@@ -469,7 +469,7 @@ public final class QueueConsumer {
 			waitNanos = Math.min(waitNanos, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
 		waitNanos = Math.min(waitNanos,
-				Math.min(this.unblocker.refetcher().nanosUntilLook(), this.freshFirst.nanosUntilCheck()));
+				Math.min(this.unblocker.refetcher().nanosUntilNextFetch(), this.freshFirst.nanosUntilCheck()));
 		if (this.crashSearch.needsShortPoll()) {
 			waitNanos = Math.min(waitNanos, PAUSED_POLL_NANOS);
 		}

@@ -172,8 +172,9 @@ public final class QueueTopics {
 	private Stream<String> names(Destination.Kind kind, String source) {
 		return switch (kind) {
 			case DEAD_LETTER -> this.lanes.deadLetterTopics(source);
-			case SIDE -> this.sideTopics.exist() ? Stream.of(this.sideTopics.nameFor(source)) : Stream.empty();
-			case SCHEDULED -> this.sideTopics.exist() ? Stream.of(this.sideTopics.scheduled(source)) : Stream.empty();
+			case SIDE -> this.sideTopics.areConfigured() ? Stream.of(this.sideTopics.nameFor(source)) : Stream.empty();
+			case SCHEDULED ->
+				this.sideTopics.areConfigured() ? Stream.of(this.sideTopics.scheduled(source)) : Stream.empty();
 			case FORWARD -> this.settings.lanes().writtenForwardTopics(source).stream();
 		};
 	}
@@ -276,7 +277,7 @@ public final class QueueTopics {
 					state.isDenied() || (state.exists() && !state.allows(AclOperation.READ)));
 		}
 		if (target.kind() == Destination.Kind.SIDE && state.allows(AclOperation.WRITE)) {
-			target.sources().forEach((source) -> this.sideTopics.ready(source, state.partitions().size()));
+			target.sources().forEach((source) -> this.sideTopics.markExisting(source, state.partitions().size()));
 		}
 	}
 
@@ -365,7 +366,7 @@ public final class QueueTopics {
 	 * @return for each, the source partition whose owner reads it
 	 */
 	public Map<TopicPartition, TopicPartition> sidePartitions() {
-		return this.sideTopics.places();
+		return this.sideTopics.sourcePartitions();
 	}
 
 	public TopicRole role(String topic) {

@@ -59,7 +59,7 @@ record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterve
 		// In an outage pause, an unreadable record has not tested the service, so
 		// another record does.
 		if (failure.kind() == Kind.UNREADABLE) {
-			this.parkedRecords.tryNext(attempt.circuit());
+			this.parkedRecords.dispatchNextTrial(attempt.circuit());
 		}
 	}
 
@@ -113,7 +113,7 @@ record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterve
 				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
 			this.outcomes.retried();
 			if (reason == WaitReason.OUTAGE) {
-				this.parkedRecords.hold(delivery, attempt.circuit());
+				this.parkedRecords.holdDuringOutage(delivery, attempt.circuit());
 			}
 			else {
 				this.parkedRecords.schedule(delivery, delay);

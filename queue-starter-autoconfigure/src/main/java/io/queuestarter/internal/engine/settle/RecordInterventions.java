@@ -216,7 +216,7 @@ public final class RecordInterventions {
 	 */
 	public int deadLetterPaused(boolean dryRun) {
 		int count = 0;
-		for (Delivery delivery : this.parkedRecords.paused()) {
+		for (Delivery delivery : this.parkedRecords.pausedByOutage()) {
 			Destination destination = this.routes.deadLetter(delivery);
 			if (destination != null
 					&& (dryRun || deadLetter(delivery, destination, "Dead-lettered by an operator during a pause"))) {

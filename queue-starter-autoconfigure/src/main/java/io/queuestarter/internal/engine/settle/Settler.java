@@ -144,7 +144,7 @@ public final class Settler implements AttemptResultListener {
 				this.outcomes.acknowledged(attempt, RecordEvent.Kind.FILTERED);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 				this.health.filtered(attempt);
-				this.parkedRecords.tryNext(attempt.circuit());
+				this.parkedRecords.dispatchNextTrial(attempt.circuit());
 			});
 		}
 	}
@@ -245,7 +245,7 @@ public final class Settler implements AttemptResultListener {
 			}
 		});
 		this.stuckHandlers.cancelAndRelease(nowNanos);
-		this.parkedRecords.look();
+		this.parkedRecords.dispatchReady();
 		this.refusals.update(nowNanos);
 		this.slowRecords.checkIfDue(nowNanos);
 	}

@@ -35,10 +35,10 @@ public final class CallerLimits {
 	 * After so many refusals in a row, a caller runs only one record a second, as a
 	 * trial.
 	 */
-	private static final int MOST_IN_A_ROW = 50;
+	private static final int MAX_CONSECUTIVE_REFUSALS = 50;
 
 	/** After this time without a refusal, a caller has no limit of its own any more. */
-	private static final long MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
+	private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final BriefLock lock = new BriefLock();
 
@@ -56,7 +56,7 @@ public final class CallerLimits {
 	 * Task queues, by priority, for first attempts that were parked and may now run. Each
 	 * takes turns with the task queues of the partitions.
 	 */
-	private final Map<Integer, TaskQueue<Delivery>> admitted = new ConcurrentHashMap<>();
+	private final Map<Integer, TaskQueue<Delivery>> admittedQueues = new ConcurrentHashMap<>();
 
 	CallerLimits(Dispatcher<Delivery> dispatcher, Consumer<Delivery> dispatch) {
 		this.dispatcher = dispatcher;
@@ -78,11 +78,12 @@ public final class CallerLimits {
 	 * @param otherwise decides if no limit applies here. A record waits in one group
 	 * only, or two records could each hold the slot that the other needs.
 	 */
-	boolean lets(Delivery delivery, Circuit circuit, RetrySlots otherwise) {
+	boolean tryAdmit(Delivery delivery, Circuit circuit, RetrySlots otherwise) {
 		if (this.limits.isEmpty() || circuit.isPaused() || delivery.range().suspects().exist()) {
-			return otherwise.lets(delivery, circuit);
+			return otherwise.tryAdmit(delivery, circuit);
 		}
-		return this.lock.get(() -> admitOrPark(delivery, circuit)).orElseGet(() -> otherwise.lets(delivery, circuit));
+		return this.lock.get(() -> applyGroupLimit(delivery, circuit))
+			.orElseGet(() -> otherwise.tryAdmit(delivery, circuit));
 	}
 
 	/**
@@ -90,19 +91,20 @@ public final class CallerLimits {
 	 * limit of its circuit key replaces that of its tenant, unless the tenant runs only
 	 * trials.
 	 */
-	private Optional<Boolean> admitOrPark(Delivery delivery, Circuit circuit) {
-		List<Limit> own = Caller.of(delivery, circuit)
+	private Optional<Boolean> applyGroupLimit(Delivery delivery, Circuit circuit) {
+		List<Limit> applicable = Caller.of(delivery, circuit)
 			.withWider()
 			.stream()
 			.filter((caller) -> caller.wholeTenant() == null)
 			.map(this.limits::get)
 			.filter(Objects::nonNull)
 			.toList();
-		if (own.isEmpty()) {
+		if (applicable.isEmpty()) {
 			return Optional.empty();
 		}
-		Limit chosen = own.get((own.get(0).inARow == MOST_IN_A_ROW) ? 0 : own.size() - 1);
-		own.stream().filter((limit) -> limit != chosen).forEach((limit) -> limit.group.release(delivery));
+		Limit chosen = applicable
+			.get((applicable.get(0).consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? 0 : applicable.size() - 1);
+		applicable.stream().filter((limit) -> limit != chosen).forEach((limit) -> limit.group.release(delivery));
 		return Optional.of(chosen.group.admitOrPark(delivery, chosen.slots()));
 	}
 
@@ -111,8 +113,8 @@ public final class CallerLimits {
 		return this.lock.get(() -> {
 			Limit limit = this.limits.computeIfAbsent(caller, (same) -> create(caller, nowNanos));
 			limit.lastRefusalNanos = nowNanos;
-			limit.inARow = Math.min(MOST_IN_A_ROW, limit.inARow + 1);
-			return limit.inARow == MOST_IN_A_ROW;
+			limit.consecutiveRefusals = Math.min(MAX_CONSECUTIVE_REFUSALS, limit.consecutiveRefusals + 1);
+			return limit.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS;
 		});
 	}
 
@@ -148,16 +150,16 @@ public final class CallerLimits {
 		// trials, and parks only records that get a slot.
 		boolean mayWait = !refused.circuit().isPaused();
 		change(caller, (limit) -> {
-			int used = Math.min(limit.tasks.tasks(), Math.max(RefusalLimit.MIN_ASSUMED_IN_FLIGHT, inFlight));
-			limit.tasks.refused(isByResource, used, inFlight, nowNanos);
-			limit.tasks.forgetSuccesses();
+			int used = Math.min(limit.refusalLimit.tasks(), Math.max(RefusalLimit.MIN_ASSUMED_IN_FLIGHT, inFlight));
+			limit.refusalLimit.refused(isByResource, used, inFlight, nowNanos);
+			limit.refusalLimit.forgetSuccesses();
 			// The caller must also keep a slot in a crash search, because all tenants
 			// wait until the older suspects have run.
 			if (refused.delivery().range().suspects().exist()) {
 				limit.lastSuspectNanos = nowNanos;
 			}
-			boolean isSearched = nowNanos - limit.lastSuspectNanos < Circuit.TRIAL_INTERVAL_NANOS;
-			limit.awaitsTrial = mayWait && !isSearched && limit.inARow == MOST_IN_A_ROW;
+			boolean isInCrashSearch = nowNanos - limit.lastSuspectNanos < Circuit.TRIAL_INTERVAL_NANOS;
+			limit.awaitsTrial = mayWait && !isInCrashSearch && limit.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS;
 		});
 	}
 
@@ -184,7 +186,7 @@ public final class CallerLimits {
 			change(each.caller, (limit) -> {
 				limit.group.forgetEnded();
 				limit.awaitsTrial &= nowNanos - limit.lastRefusalNanos < Circuit.TRIAL_INTERVAL_NANOS;
-				if (isPaused || nowNanos - limit.lastRefusalNanos >= MEMORY_NANOS) {
+				if (isPaused || nowNanos - limit.lastRefusalNanos >= EXPIRY_NANOS) {
 					this.limits.remove(limit.caller);
 					this.oldestFirst.remove(limit);
 					forgotten.add(limit.caller);
@@ -231,7 +233,7 @@ public final class CallerLimits {
 			this.dispatch.accept(delivery);
 		}
 		else if (delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
-			this.admitted
+			this.admittedQueues
 				.computeIfAbsent(Objects.requireNonNull(delivery.queue()).rank(), this.dispatcher::openUnbuffered)
 				.resubmit(delivery);
 		}
@@ -246,7 +248,7 @@ public final class CallerLimits {
 
 		private final Caller caller;
 
-		private final RefusalLimit tasks;
+		private final RefusalLimit refusalLimit;
 
 		private final SlotGroup group = new SlotGroup(WaitReason.TENANT);
 
@@ -255,24 +257,25 @@ public final class CallerLimits {
 		/** Time of its last refusal in a partition with a crash search. */
 		private long lastSuspectNanos;
 
-		private int inARow;
+		private int consecutiveRefusals;
 
 		private boolean awaitsTrial;
 
 		Limit(Caller caller, long nowNanos) {
 			this.caller = caller;
 			this.lastSuspectNanos = nowNanos - Circuit.TRIAL_INTERVAL_NANOS;
-			this.tasks = new RefusalLimit(Integer.MAX_VALUE, nowNanos);
+			this.refusalLimit = new RefusalLimit(Integer.MAX_VALUE, nowNanos);
 		}
 
 		void succeeded() {
-			this.inARow = 0;
+			this.consecutiveRefusals = 0;
 			this.awaitsTrial = false;
-			this.tasks.succeeded(Integer.MAX_VALUE);
+			this.refusalLimit.succeeded(Integer.MAX_VALUE);
 		}
 
 		int slots() {
-			return this.awaitsTrial ? 0 : (this.inARow == MOST_IN_A_ROW) ? 1 : this.tasks.tasks();
+			return this.awaitsTrial ? 0
+					: (this.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS) ? 1 : this.refusalLimit.tasks();
 		}
 
 	}

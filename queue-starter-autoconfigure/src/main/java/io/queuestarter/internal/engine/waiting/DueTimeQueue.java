@@ -35,7 +35,7 @@ final class DueTimeQueue {
 
 	private static final Comparator<Entry> ORDER = Comparator.comparingLong(Entry::dueMillis)
 		.thenComparingLong(Entry::sourceOffset)
-		.thenComparingLong(Entry::number);
+		.thenComparingLong(Entry::sequence);
 
 	/**
 	 * After an overdue record arrives, nothing is woken for this time, because records
@@ -44,7 +44,7 @@ final class DueTimeQueue {
 	private static final long GATHER_MILLIS = 200;
 
 	/** Further overdue records prolong that wait up to this total. */
-	private static final long MOST_GATHER_MILLIS = 1_000;
+	private static final long MAX_GATHER_MILLIS = 1_000;
 
 	private final ScheduledExecutorService timer;
 
@@ -59,7 +59,7 @@ final class DueTimeQueue {
 	private final NavigableSet<Entry> entries = new TreeSet<>(ORDER);
 
 	@GuardedBy("this")
-	private long number;
+	private long sequence;
 
 	@GuardedBy("this")
 	private int unscheduled;
@@ -91,10 +91,10 @@ final class DueTimeQueue {
 			return;
 		}
 		long offset = delivery.range().role().original(record).offset();
-		Entry entry = new Entry(dueMillis, offset, this.number++, delivery, reason == WaitReason.SCHEDULE);
+		Entry entry = new Entry(dueMillis, offset, this.sequence++, delivery, reason == WaitReason.SCHEDULE);
 		if (left <= 0) {
 			this.gatherSince = (this.gatherSince > 0) ? this.gatherSince : now;
-			this.gatherUntil = Math.min(now + GATHER_MILLIS, this.gatherSince + MOST_GATHER_MILLIS);
+			this.gatherUntil = Math.min(now + GATHER_MILLIS, this.gatherSince + MAX_GATHER_MILLIS);
 		}
 		this.entries.add(entry);
 		count(entry, 1);
@@ -121,14 +121,14 @@ final class DueTimeQueue {
 	}
 
 	synchronized void wakeDue() {
-		if (wakeAll()) {
+		if (wakeDueEntries()) {
 			setAlarm();
 		}
 	}
 
 	/** Wakes the records that are due, and returns whether there were any. */
 	@GuardedBy("this")
-	private boolean wakeAll() {
+	private boolean wakeDueEntries() {
 		int before = this.entries.size();
 		long now = this.clock.get().toEpochMilli();
 		if (isGathering(now)) {
@@ -156,8 +156,8 @@ final class DueTimeQueue {
 	 * Always sets the next alarm, because no record may be due yet if the clock was set
 	 * back.
 	 */
-	private synchronized void ring() {
-		wakeAll();
+	private synchronized void onAlarm() {
+		wakeDueEntries();
 		setAlarm();
 	}
 
@@ -169,7 +169,7 @@ final class DueTimeQueue {
 		long now = this.clock.get().toEpochMilli();
 		try {
 			this.alarm = this.entries.isEmpty() ? null
-					: this.timer.schedule(this::ring,
+					: this.timer.schedule(this::onAlarm,
 							(isGathering(now) ? this.gatherUntil : this.entries.first().dueMillis()) - now,
 							TimeUnit.MILLISECONDS);
 		}
@@ -187,7 +187,7 @@ final class DueTimeQueue {
 		return this.unscheduled;
 	}
 
-	private record Entry(long dueMillis, long sourceOffset, long number, Delivery delivery, boolean isScheduled) {
+	private record Entry(long dueMillis, long sourceOffset, long sequence, Delivery delivery, boolean isScheduled) {
 	}
 
 }

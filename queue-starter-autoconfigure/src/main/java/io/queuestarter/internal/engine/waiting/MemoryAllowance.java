@@ -22,7 +22,7 @@ public record MemoryAllowance(long bytes, int records) {
 	 * Whether a further record fits. The number of records matters only if the window
 	 * spans so many offsets that the commit metadata could run out.
 	 */
-	public boolean exceeds(PartitionRange range, long usedBytes, long usedRecords) {
+	public boolean allowsMore(PartitionRange range, long usedBytes, long usedRecords) {
 		return usedBytes < this.bytes && (usedRecords < this.records || !range.window().exceedsHalfBitmap());
 	}
 

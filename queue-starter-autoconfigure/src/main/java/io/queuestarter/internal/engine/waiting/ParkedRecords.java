@@ -42,9 +42,9 @@ public final class ParkedRecords {
 
 	private final ScheduledExecutorService timer;
 
-	private final TaskQueue<Delivery> due;
+	private final TaskQueue<Delivery> retryQueue;
 
-	private final AtomicInteger waiting = new AtomicInteger();
+	private final AtomicInteger inRetryDelay = new AtomicInteger();
 
 	private final DueTimeQueue dueTimes;
 
@@ -66,20 +66,20 @@ public final class ParkedRecords {
 	 * Records in an outage pause, by circuit: failed records first, then those not yet
 	 * attempted.
 	 */
-	private final Map<Circuit, Deque<Delivery>> paused = new ConcurrentSkipListMap<>(Circuit.OLDEST_FIRST);
+	private final Map<Circuit, Deque<Delivery>> pausedByOutage = new ConcurrentSkipListMap<>(Circuit.OLDEST_FIRST);
 
 	/** Records that were dispatched as trials, and may still wait for a slot. */
 	private final Map<Delivery, Circuit> trials = new ConcurrentHashMap<>();
 
 	/** Records that wait because an operator has paused their partition. */
-	private final Map<TopicPartition, Deque<Delivery>> stopped = new ConcurrentHashMap<>();
+	private final Map<TopicPartition, Deque<Delivery>> pausedByOperator = new ConcurrentHashMap<>();
 
 	/** Volatile; names of the partitions that operators have paused. */
 	private volatile Set<String> pausedPartitions = Set.of();
 
 	public ParkedRecords(ScheduledExecutorService timer, Dispatcher<Delivery> dispatcher, TimeSource time) {
 		this.timer = timer;
-		this.due = dispatcher.openForRetries();
+		this.retryQueue = dispatcher.openForRetries();
 		this.dueTimes = new DueTimeQueue(timer, time, time::now, this::dispatch);
 		this.retryTimes = new DueTimeQueue(timer, time, time::brokerNow, this::dispatch);
 		this.time = time;
@@ -99,7 +99,7 @@ public final class ParkedRecords {
 	 * and such retries have used up their slots.
 	 */
 	public boolean admitOrPark(Delivery delivery, Circuit circuit) {
-		return this.callerLimits.lets(delivery, circuit, this.retrySlots);
+		return this.callerLimits.tryAdmit(delivery, circuit, this.retrySlots);
 	}
 
 	/**
@@ -143,7 +143,7 @@ public final class ParkedRecords {
 	/** Parks a queued record while a partition is paused. */
 	public void parkWhilePaused(Delivery delivery, TopicPartition partition) {
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.PAUSE, Delivery.NOT_KNOWN)) {
-			this.stopped.computeIfAbsent(partition, (key) -> new ConcurrentLinkedDeque<>()).add(delivery);
+			this.pausedByOperator.computeIfAbsent(partition, (key) -> new ConcurrentLinkedDeque<>()).add(delivery);
 		}
 	}
 
@@ -171,8 +171,8 @@ public final class ParkedRecords {
 	/**
 	 * Holds a record in state {@code WAITING} until the outage pause of its circuit ends.
 	 */
-	public synchronized void hold(Delivery delivery, Circuit circuit) {
-		Deque<Delivery> others = this.paused.computeIfAbsent(circuit, (key) -> new ConcurrentLinkedDeque<>());
+	public synchronized void holdDuringOutage(Delivery delivery, Circuit circuit) {
+		Deque<Delivery> others = this.pausedByOutage.computeIfAbsent(circuit, (key) -> new ConcurrentLinkedDeque<>());
 		if (delivery.hasFailed()) {
 			others.addFirst(delivery);
 		}
@@ -185,16 +185,16 @@ public final class ParkedRecords {
 	 * Dispatches all records that are due or whose pause has ended, and one trial for
 	 * each outage pause. Must not be called concurrently.
 	 */
-	public void look() {
+	public void dispatchReady() {
 		wakeDue();
-		this.retrySlots.look();
-		this.stopped.forEach((partition, records) -> {
+		this.retrySlots.dispatchReady();
+		this.pausedByOperator.forEach((partition, records) -> {
 			records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
 			while (!isPaused(partition) && !records.isEmpty()) {
 				dispatch(records.remove());
 			}
 		});
-		this.paused.forEach((circuit, records) -> {
+		this.pausedByOutage.forEach((circuit, records) -> {
 			records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
 			boolean hasEnded = !circuit.isPaused();
 			wake(records, circuit, hasEnded);
@@ -210,7 +210,7 @@ public final class ParkedRecords {
 	 */
 	private synchronized void forgetIfEmpty(Circuit circuit, Deque<Delivery> records) {
 		if (records.isEmpty()) {
-			this.paused.remove(circuit);
+			this.pausedByOutage.remove(circuit);
 		}
 	}
 
@@ -266,8 +266,8 @@ public final class ParkedRecords {
 	 * Dispatches another trial, because the last trial did not reach the service. Does
 	 * nothing unless the circuit is paused.
 	 */
-	public void tryNext(Circuit circuit) {
-		Deque<Delivery> records = this.paused.get(circuit);
+	public void dispatchNextTrial(Circuit circuit) {
+		Deque<Delivery> records = this.pausedByOutage.get(circuit);
 		if (records != null && circuit.isPaused()) {
 			circuit.repeatTrial();
 			wake(records, circuit, false);
@@ -281,14 +281,14 @@ public final class ParkedRecords {
 	 * @return {@code false} if its partition is paused
 	 */
 	public boolean dispatch(Delivery delivery) {
-		TaskQueue<Delivery> own = delivery.queue();
+		TaskQueue<Delivery> partitionQueue = delivery.queue();
 		boolean isFirst = delivery.attempt() == null;
-		boolean isPaused = own != null && own.isPaused();
+		boolean isPaused = partitionQueue != null && partitionQueue.isPaused();
 		if (delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 			// In the task queue of its partition, a retry would join a batch. So if an
 			// operator has paused its source partition, StartCheck parks it instead.
-			boolean isOwn = isFirst || (isPaused && !isPaused(delivery.source()));
-			((own != null && isOwn) ? own : this.due).resubmit(delivery);
+			boolean usesPartitionQueue = isFirst || (isPaused && !isPaused(delivery.source()));
+			((partitionQueue != null && usesPartitionQueue) ? partitionQueue : this.retryQueue).resubmit(delivery);
 		}
 		return !isPaused && !isPaused(delivery.source());
 	}
@@ -297,8 +297,8 @@ public final class ParkedRecords {
 	 * A snapshot of the records that wait for the end of an outage pause, including the
 	 * trials.
 	 */
-	public List<Delivery> paused() {
-		Stream<Delivery> held = this.paused.entrySet()
+	public List<Delivery> pausedByOutage() {
+		Stream<Delivery> held = this.pausedByOutage.entrySet()
 			.stream()
 			.filter((pause) -> pause.getKey().isPaused())
 			.flatMap((pause) -> pause.getValue().stream());
@@ -313,9 +313,9 @@ public final class ParkedRecords {
 
 	/** Number of parked records, without those that wait for their scheduled time. */
 	public int waiting() {
-		return this.waiting.get() + this.dueTimes.unscheduled() + this.retryTimes.unscheduled()
+		return this.inRetryDelay.get() + this.dueTimes.unscheduled() + this.retryTimes.unscheduled()
 				+ this.retrySlots.waiting() + this.callerLimits.waiting()
-				+ Stream.concat(this.paused.values().stream(), this.stopped.values().stream())
+				+ Stream.concat(this.pausedByOutage.values().stream(), this.pausedByOperator.values().stream())
 					.mapToInt(Deque::size)
 					.sum();
 	}
@@ -332,12 +332,12 @@ public final class ParkedRecords {
 
 		Wait(Delivery delivery) {
 			this.delivery = delivery;
-			ParkedRecords.this.waiting.incrementAndGet();
+			ParkedRecords.this.inRetryDelay.incrementAndGet();
 		}
 
 		private void end() {
 			if (!this.over.getAndSet(true)) {
-				ParkedRecords.this.waiting.decrementAndGet();
+				ParkedRecords.this.inRetryDelay.decrementAndGet();
 			}
 		}
 

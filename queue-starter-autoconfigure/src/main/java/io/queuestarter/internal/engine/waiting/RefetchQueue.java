@@ -32,7 +32,7 @@ final class RefetchQueue {
 	 * So many records may be restored even if the commit metadata is nearly full, so that
 	 * a fetch is worth its time.
 	 */
-	private static final int FEW = 16;
+	private static final int MIN_RECORDS_PER_FETCH = 16;
 
 	private final PartitionRange range;
 
@@ -71,7 +71,7 @@ final class RefetchQueue {
 	}
 
 	/** Forgets records that were skipped or released. */
-	void tidy() {
+	void forgetEnded() {
 		this.dropped.values().stream().filter((delivery) -> !delivery.isDropped()).toList().forEach(this::remove);
 	}
 
@@ -100,20 +100,20 @@ final class RefetchQueue {
 	/**
 	 * Whether memory and commit metadata allow the first wanted record to be restored.
 	 */
-	boolean hasRoom(MemoryAllowance portion) {
+	boolean canRestoreNext(MemoryAllowance allowance) {
 		Delivery first = this.wanted.peek();
-		return this.ready.isBelow(portion) && !this.range.memory().bytes().isReserveSpent()
-				&& (first == null || this.range.window().mayFetch(first.offset(), this.ready.records.size() < FEW));
+		return this.ready.isBelow(allowance) && !this.range.memory().bytes().isReserveSpent() && (first == null
+				|| this.range.window().mayFetch(first.offset(), this.ready.records.size() < MIN_RECORDS_PER_FETCH));
 	}
 
 	/**
 	 * Restores a dropped record from a fetched record, if it is wanted or fits ahead of
 	 * its turn.
-	 * @param share applies to the wanted records, and separately to those ahead of their
-	 * turn
+	 * @param allowance applies to the wanted records, and separately to those ahead of
+	 * their turn
 	 * @return {@code false} if no further wanted record fits
 	 */
-	boolean offer(ConsumerRecord<byte[], byte[]> record, MemoryAllowance share) {
+	boolean offer(ConsumerRecord<byte[], byte[]> record, MemoryAllowance allowance) {
 		Delivery delivery = this.dropped.get(record.offset());
 		// After a truncation the offset holds another record, and the partition restarts.
 		if (delivery == null || delivery.timestamp() != record.timestamp()
@@ -121,8 +121,8 @@ final class RefetchQueue {
 			return true;
 		}
 		boolean isWanted = delivery == this.wanted.peek();
-		if (isWanted || (delivery.state() == DeliveryState.QUEUED && this.ahead.isBelow(share)
-				&& this.range.window().mayFetch(record.offset(), this.ahead.records.size() < FEW))) {
+		if (isWanted || (delivery.state() == DeliveryState.QUEUED && this.ahead.isBelow(allowance)
+				&& this.range.window().mayFetch(record.offset(), this.ahead.records.size() < MIN_RECORDS_PER_FETCH))) {
 			remove(delivery);
 			if (!isWanted) {
 				// This mark keeps the record from being dropped again to make way for
@@ -133,7 +133,7 @@ final class RefetchQueue {
 			(isWanted ? this.ready : this.ahead).add(delivery);
 			firstWanted();
 		}
-		return hasRoom(share);
+		return canRestoreNext(allowance);
 	}
 
 	/**
@@ -141,7 +141,7 @@ final class RefetchQueue {
 	 * @param to the end offset, exclusive
 	 * @return the number of lost records
 	 */
-	int lose(long from, long to) {
+	int settleLost(long from, long to) {
 		List<Delivery> gone = List.copyOf(this.dropped.subMap(from, to).values());
 		int lost = 0;
 		for (Delivery delivery : gone) {
@@ -171,11 +171,11 @@ final class RefetchQueue {
 		 * Whether a further record fits. Records start nearly in order, so only the
 		 * oldest are checked for having started.
 		 */
-		boolean isBelow(MemoryAllowance portion) {
+		boolean isBelow(MemoryAllowance allowance) {
 			while (!this.records.isEmpty() && !isQueued(this.records.element())) {
 				this.bytes -= this.records.remove().size();
 			}
-			return portion.exceeds(RefetchQueue.this.range, this.bytes, this.records.size());
+			return allowance.allowsMore(RefetchQueue.this.range, this.bytes, this.records.size());
 		}
 
 		private static boolean isQueued(Delivery delivery) {

@@ -28,7 +28,7 @@ final class RefetchReader {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Refetcher.class);
 
-	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+	private static final long BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/**
 	 * Longest time for one refetch queue, so that a partition without a leader does not
@@ -37,66 +37,68 @@ final class RefetchReader {
 	private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/** Up to this many offsets are read through instead of skipped by a seek. */
-	private static final long NEAR = 500;
+	private static final long MAX_READ_THROUGH = 500;
 
 	private final Readers readers;
 
 	private final TimeSource time;
 
-	private final LogLimit failures;
+	private final LogLimit failureLogLimit;
 
 	private @Nullable Consumer<byte[], byte[]> consumer;
 
-	private @Nullable RefetchQueue line;
+	private @Nullable RefetchQueue activeQueue;
 
 	/** The next record has at least this offset. */
 	private long position;
 
 	private long beganNanos;
 
-	private long restUntilNanos;
+	private long backOffUntilNanos;
 
 	RefetchReader(Readers readers, TimeSource time) {
 		this.readers = readers;
 		this.time = time;
-		this.failures = new LogLimit(time::nanoTime);
-		this.restUntilNanos = time.nanoTime();
+		this.failureLogLimit = new LogLimit(time::nanoTime);
+		this.backOffUntilNanos = time.nanoTime();
 	}
 
 	/**
 	 * The refetch queue that is being served, or null if the caller may choose the next.
 	 */
-	@Nullable RefetchQueue line() {
-		return this.line;
+	@Nullable RefetchQueue activeQueue() {
+		return this.activeQueue;
 	}
 
 	/** Polls once. Returns the records that the log no longer holds. */
-	Loss fetch(RefetchQueue current, MemoryAllowance share) {
-		Delivery first = current.firstWanted();
+	Loss fetch(RefetchQueue queue, MemoryAllowance allowance) {
+		Delivery first = queue.firstWanted();
 		long now = this.time.nanoTime();
-		if (first == null || now - this.restUntilNanos < 0
-				|| (this.line != null && now - this.beganNanos > TURN_NANOS)) {
-			this.line = null;
+		if (first == null || now - this.backOffUntilNanos < 0
+				|| (this.activeQueue != null && now - this.beganNanos > TURN_NANOS)) {
+			this.activeQueue = null;
 			return Loss.NONE;
 		}
-		TopicPartition partition = current.range().partition();
+		TopicPartition partition = queue.range().partition();
 		try {
 			Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer
 					: this.readers.open(Readers.Purpose.SHELF);
 			this.consumer = reader;
-			if (this.line == null || first.offset() < this.position || first.offset() > this.position + NEAR) {
-				seek(reader, current, first.offset());
+			if (this.activeQueue == null || first.offset() < this.position
+					|| first.offset() > this.position + MAX_READ_THROUGH) {
+				seek(reader, queue, first.offset());
 			}
 			long from = this.position;
 			List<ConsumerRecord<byte[], byte[]>> records = reader.poll(Duration.ZERO).records(partition);
-			int lost = take(current, records, share);
+			int lost = restore(queue, records, allowance);
 			return new Loss(lost, lost > 0 && !records.isEmpty() && isRetained(reader, partition, from));
 		}
 		catch (KafkaException ex) {
-			this.failures.warn(LOGGER, "Waiting records of '{}' could not be fetched; next attempt in a second: {}",
-					partition, ex.toString());
+			this.failureLogLimit.warn(LOGGER,
+					"Waiting records of '{}' could not be fetched; next attempt in a second: {}", partition,
+					ex.toString());
 			close();
-			rest();
+			backOff();
 			return Loss.NONE;
 		}
 	}
@@ -112,46 +114,46 @@ final class RefetchReader {
 		}
 	}
 
-	private void seek(Consumer<?, ?> reader, RefetchQueue current, long offset) {
-		Set<TopicPartition> partition = Set.of(current.range().partition());
+	private void seek(Consumer<?, ?> reader, RefetchQueue queue, long offset) {
+		Set<TopicPartition> partition = Set.of(queue.range().partition());
 		if (!reader.assignment().equals(partition)) {
 			reader.assign(partition);
 		}
-		reader.seek(current.range().partition(), offset);
-		this.beganNanos = (this.line == null) ? this.time.nanoTime() : this.beganNanos;
-		this.line = current;
+		reader.seek(queue.range().partition(), offset);
+		this.beganNanos = (this.activeQueue == null) ? this.time.nanoTime() : this.beganNanos;
+		this.activeQueue = queue;
 		this.position = offset;
 	}
 
 	/**
 	 * Offers polled records to the refetch queue, and returns the number of lost records.
 	 */
-	private int take(RefetchQueue current, List<ConsumerRecord<byte[], byte[]>> records, MemoryAllowance share) {
+	private int restore(RefetchQueue queue, List<ConsumerRecord<byte[], byte[]>> records, MemoryAllowance allowance) {
 		int lost = 0;
 		for (ConsumerRecord<byte[], byte[]> record : records) {
 			if (record.offset() < this.position) {
 				// The log was truncated, so the partition is about to restart.
-				rest();
+				backOff();
 				return lost;
 			}
-			lost += (record.offset() > this.position) ? current.lose(this.position, record.offset()) : 0;
+			lost += (record.offset() > this.position) ? queue.settleLost(this.position, record.offset()) : 0;
 			this.position = record.offset() + 1;
-			current.firstWanted();
-			if (!current.offer(record, share)) {
-				this.line = null;
+			queue.firstWanted();
+			if (!queue.offer(record, allowance)) {
+				this.activeQueue = null;
 				return lost;
 			}
 		}
-		Delivery first = current.firstWanted();
+		Delivery first = queue.firstWanted();
 		if (records.isEmpty() && first != null) {
-			lost += loseUpToPosition(current);
+			lost += settleLostUpToPosition(queue);
 		}
 		else if (first != null && first.offset() < this.position) {
-			this.failures.warn(LOGGER,
+			this.failureLogLimit.warn(LOGGER,
 					"{} has changed since it was first read, and keeps waiting. Either its log was "
 							+ "truncated, or a consumer interceptor changes records in a different way each time",
 					first);
-			rest();
+			backOff();
 		}
 		return lost;
 	}
@@ -160,8 +162,8 @@ final class RefetchReader {
 	 * After an empty poll, settles the records that the consumer's position has passed,
 	 * because retention may have deleted the whole log. Returns their number.
 	 */
-	private int loseUpToPosition(RefetchQueue current) {
-		TopicPartition partition = current.range().partition();
+	private int settleLostUpToPosition(RefetchQueue queue) {
+		TopicPartition partition = queue.range().partition();
 		Consumer<?, ?> reader = Objects.requireNonNull(this.consumer);
 		long reached;
 		try {
@@ -173,16 +175,16 @@ final class RefetchReader {
 		}
 		long from = this.position;
 		this.position = Math.max(from, reached);
-		return current.lose(from, this.position);
+		return queue.settleLost(from, this.position);
 	}
 
-	private void rest() {
-		this.line = null;
-		this.restUntilNanos = this.time.nanoTime() + PAUSE_NANOS;
+	private void backOff() {
+		this.activeQueue = null;
+		this.backOffUntilNanos = this.time.nanoTime() + BACKOFF_NANOS;
 	}
 
 	void close() {
-		this.line = null;
+		this.activeQueue = null;
 		if (this.consumer != null) {
 			Readers.close(this.consumer);
 			this.consumer = null;

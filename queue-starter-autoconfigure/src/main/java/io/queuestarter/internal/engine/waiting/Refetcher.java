@@ -34,16 +34,16 @@ public final class Refetcher {
 	 * A refetch queue takes as much heap as this many dropped records. That matters
 	 * because each record may have a tenant, and so a queue, of its own.
 	 */
-	private static final long LINE_RECORDS = 3;
+	private static final long QUEUE_COST_IN_RECORDS = 3;
 
 	/** Dropped records may take this many times the size of the buffer. */
-	private static final int BUFFERS = 4;
+	private static final int BUFFER_FACTOR = 4;
 
 	/**
 	 * Records that may keep their content. This is well below the roughly 760 unsettled
 	 * records that commit metadata can describe at any offsets.
 	 */
-	private static final int RECORDS = 256;
+	private static final int MAX_RECORDS_IN_MEMORY = 256;
 
 	private static final long TIDY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -61,14 +61,14 @@ public final class Refetcher {
 	private final long capacity;
 
 	/** Limits the restored records of all refetch queues together. */
-	private final MemoryAllowance room;
+	private final MemoryAllowance allowance;
 
-	private final LossCounter lost;
+	private final LossCounter lossCounter;
 
 	private final RefetchReader reader;
 
 	/** The refetch queue whose turn is next comes first. */
-	private final Map<Key, RefetchQueue> lines = new LinkedHashMap<>();
+	private final Map<Key, RefetchQueue> queues = new LinkedHashMap<>();
 
 	private final List<Delivery> dueRetries = new ArrayList<>();
 
@@ -84,13 +84,14 @@ public final class Refetcher {
 	 * @param partitionBytes part of the buffer that one partition may use
 	 * @param heapBytes maximum memory for the bookkeeping of dropped records
 	 */
-	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, long heapBytes, LossCounter lost,
+	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, long heapBytes, LossCounter lossCounter,
 			TimeSource time) {
 		this.reader = new RefetchReader(readers, time);
 		this.capacity = (readers != Readers.NONE)
-				? Math.min(Math.max(10_000, bufferBytes / RECORD_BYTES * BUFFERS), heapBytes / RECORD_BYTES) : 0;
-		this.room = new MemoryAllowance(Math.min(partitionBytes, Math.min(bufferBytes, heapBytes) / 2) / 4, RECORDS);
-		this.lost = lost;
+				? Math.min(Math.max(10_000, bufferBytes / RECORD_BYTES * BUFFER_FACTOR), heapBytes / RECORD_BYTES) : 0;
+		this.allowance = new MemoryAllowance(Math.min(partitionBytes, Math.min(bufferBytes, heapBytes) / 2) / 4,
+				MAX_RECORDS_IN_MEMORY);
+		this.lossCounter = lossCounter;
 		this.tidiedNanos = time.nanoTime();
 		this.retriedNanos = this.tidiedNanos;
 	}
@@ -108,11 +109,11 @@ public final class Refetcher {
 	 * commit metadata can describe.
 	 * @return {@code false} if its content is needed, or the refetcher is full
 	 */
-	public boolean put(Delivery delivery, boolean widensWindow) {
-		if (this.size + LINE_RECORDS * this.lines.size() >= this.capacity || !delivery.drop()) {
+	public boolean drop(Delivery delivery, boolean widensWindow) {
+		if (this.size + QUEUE_COST_IN_RECORDS * this.queues.size() >= this.capacity || !delivery.drop()) {
 			return false;
 		}
-		this.lines.computeIfAbsent(Key.of(delivery), (key) -> new RefetchQueue(key.range())).add(delivery);
+		this.queues.computeIfAbsent(Key.of(delivery), (key) -> new RefetchQueue(key.range())).add(delivery);
 		if (widensWindow) {
 			delivery.range().dropped().add(delivery.offset());
 		}
@@ -124,8 +125,8 @@ public final class Refetcher {
 	 * How many runnable records a partition keeps in memory while it drops others, for
 	 * all its tenants together.
 	 */
-	public MemoryAllowance kept() {
-		return this.room;
+	public MemoryAllowance allowance() {
+		return this.allowance;
 	}
 
 	/**
@@ -133,17 +134,17 @@ public final class Refetcher {
 	 * record will not run soon.
 	 */
 	public boolean isBehindDropped(Delivery delivery) {
-		RefetchQueue line = this.lines.isEmpty() ? null : this.lines.get(Key.of(delivery));
-		return line != null && line.size() > 0;
+		RefetchQueue queue = this.queues.isEmpty() ? null : this.queues.get(Key.of(delivery));
+		return queue != null && queue.size() > 0;
 	}
 
 	/** Fetches records that are wanted. Never waits for the broker. */
-	public void look(Iterable<PartitionRange> ranges, long nowNanos) {
+	public void fetchWanted(Iterable<PartitionRange> ranges, long nowNanos) {
 		boolean isTidyDue = nowNanos - this.tidiedNanos >= TIDY_NANOS;
 		this.tidiedNanos = isTidyDue ? nowNanos : this.tidiedNanos;
 		// Without dropped records a rare check is enough, because a record is then
 		// wanted only if it was restored at the same moment.
-		if (isTidyDue || !this.lines.isEmpty()) {
+		if (isTidyDue || !this.queues.isEmpty()) {
 			ranges.forEach(this::noteWanted);
 		}
 		if (nowNanos - this.retriedNanos >= RETRIES_NANOS) {
@@ -151,21 +152,21 @@ public final class Refetcher {
 			this.dueRetries.forEach(this::want);
 			this.dueRetries.clear();
 		}
-		if (this.lines.isEmpty()) {
+		if (this.queues.isEmpty()) {
 			return;
 		}
-		MemoryAllowance share = this.room
-			.divide(this.lines.values().stream().filter((line) -> line.firstWanted() != null).count());
-		RefetchQueue line = (this.reader.line() != null) ? this.reader.line() : next(share);
-		if (line != null) {
-			report(this.reader.fetch(line, share), line);
+		MemoryAllowance allowancePerQueue = this.allowance
+			.divide(this.queues.values().stream().filter((queue) -> queue.firstWanted() != null).count());
+		RefetchQueue queue = (this.reader.activeQueue() != null) ? this.reader.activeQueue() : next(allowancePerQueue);
+		if (queue != null) {
+			report(this.reader.fetch(queue, allowancePerQueue), queue);
 		}
 		if (isTidyDue) {
-			this.lines.values().forEach(RefetchQueue::tidy);
-			this.lines.values().removeIf(RefetchQueue::isEmpty);
+			this.queues.values().forEach(RefetchQueue::forgetEnded);
+			this.queues.values().removeIf(RefetchQueue::isEmpty);
 		}
-		this.size = this.lines.values().stream().mapToInt(RefetchQueue::size).sum();
-		if (this.lines.isEmpty()) {
+		this.size = this.queues.values().stream().mapToInt(RefetchQueue::size).sum();
+		if (this.queues.isEmpty()) {
 			close();
 		}
 	}
@@ -182,9 +183,9 @@ public final class Refetcher {
 	}
 
 	private void want(Delivery delivery) {
-		RefetchQueue line = delivery.isDropped() ? this.lines.get(Key.of(delivery)) : null;
-		if (line != null) {
-			line.want(delivery);
+		RefetchQueue queue = delivery.isDropped() ? this.queues.get(Key.of(delivery)) : null;
+		if (queue != null) {
+			queue.want(delivery);
 		}
 		else {
 			RefetchQueue.wake(delivery);
@@ -195,36 +196,36 @@ public final class Refetcher {
 	 * The next refetch queue that has wanted records and uses less than half of its
 	 * allowance, or null.
 	 */
-	private @Nullable RefetchQueue next(MemoryAllowance share) {
-		for (Map.Entry<Key, RefetchQueue> entry : this.lines.entrySet()) {
-			RefetchQueue line = entry.getValue();
-			if (line.firstWanted() != null && line.hasRoom(share.divide(2))) {
+	private @Nullable RefetchQueue next(MemoryAllowance allowancePerQueue) {
+		for (Map.Entry<Key, RefetchQueue> entry : this.queues.entrySet()) {
+			RefetchQueue queue = entry.getValue();
+			if (queue.firstWanted() != null && queue.canRestoreNext(allowancePerQueue.divide(2))) {
 				Key key = entry.getKey();
-				this.lines.remove(key);
-				this.lines.put(key, line);
-				return line;
+				this.queues.remove(key);
+				this.queues.put(key, queue);
+				return queue;
 			}
 		}
 		return null;
 	}
 
-	private void report(RefetchReader.Loss loss, RefetchQueue line) {
+	private void report(RefetchReader.Loss loss, RefetchQueue queue) {
 		if (loss.records() > 0) {
-			this.lost.add(loss.records(), loss.isCompacted());
+			this.lossCounter.add(loss.records(), loss.isCompacted());
 			LOGGER.warn("{} records of '{}' were lost to retention or compaction while they waited", loss.records(),
-					line.range().partition());
+					queue.range().partition());
 		}
 	}
 
 	/**
-	 * Time after which {@link #look} should be called again.
+	 * Time after which {@link #fetchWanted} should be called again.
 	 * @return the nanoseconds, or {@link Long#MAX_VALUE} if the refetcher is empty
 	 */
-	public long nanosUntilLook() {
-		if (this.lines.isEmpty()) {
+	public long nanosUntilNextFetch() {
+		if (this.queues.isEmpty()) {
 			return Long.MAX_VALUE;
 		}
-		return (this.reader.line() != null) ? BUSY_POLL_NANOS : IDLE_POLL_NANOS;
+		return (this.reader.activeQueue() != null) ? BUSY_POLL_NANOS : IDLE_POLL_NANOS;
 	}
 
 	/** Closes the consumer. The next fetch opens a new consumer. */

@@ -17,7 +17,7 @@ import io.queuestarter.internal.engine.outage.Circuit;
  */
 final class RetrySlots {
 
-	private static final int PARTS = 4;
+	private static final int ONE_IN = 4;
 
 	private final IntSupplier slots;
 
@@ -34,7 +34,7 @@ final class RetrySlots {
 	}
 
 	/** Returns whether a record that has a slot may start. Otherwise it is parked. */
-	boolean lets(Delivery delivery, Circuit circuit) {
+	boolean tryAdmit(Delivery delivery, Circuit circuit) {
 		// A copy from the side topic does not show how it has failed, so it is assumed
 		// to have timed out.
 		boolean mayHang = delivery.hasFailed() ? delivery.failedAttempts().hasTimedOut()
@@ -43,23 +43,23 @@ final class RetrySlots {
 	}
 
 	private boolean admitOrPark(Delivery delivery, Circuit circuit) {
-		boolean isAdmitted = this.group.admitOrPark(delivery, most());
+		boolean isAdmitted = this.group.admitOrPark(delivery, maxSlots());
 		this.circuits.add(circuit);
 		return isAdmitted;
 	}
 
-	private int most() {
-		return Math.max(1, this.slots.getAsInt() / PARTS);
+	private int maxSlots() {
+		return Math.max(1, this.slots.getAsInt() / ONE_IN);
 	}
 
 	/**
 	 * Dispatches the records whose turn it is. When an outage ends, all are dispatched,
 	 * and those of other outages are parked again.
 	 */
-	void look() {
+	void dispatchReady() {
 		this.group.forgetEnded();
 		boolean hasEnded = this.circuits.removeIf((circuit) -> circuit.partialOutage().since() == null);
-		(hasEnded ? this.group.removeWaiting() : this.group.admitNext(most())).forEach(this.dispatch);
+		(hasEnded ? this.group.removeWaiting() : this.group.admitNext(maxSlots())).forEach(this.dispatch);
 	}
 
 	int waiting() {

@@ -28,7 +28,7 @@ public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 	 * @param dueNanos when the record is due, in {@link TimeSource#nanoTime()}
 	 */
 	public @Nullable Destination schedule(Delivery delivery, long dueNanos) {
-		return this.sideTopics.exist() ? new Destination(Destination.Kind.SCHEDULED,
+		return this.sideTopics.areConfigured() ? new Destination(Destination.Kind.SCHEDULED,
 				this.sideTopics.scheduled(delivery.source().topic()), null, dueNanos) : null;
 	}
 

@@ -35,7 +35,7 @@ public final class SideTopics {
 
 	private static final String SOURCE = "{topic}";
 
-	private final @Nullable String name;
+	private final @Nullable String nameTemplate;
 
 	private final Predicate<String> sources;
 
@@ -43,10 +43,10 @@ public final class SideTopics {
 	 * Number of partitions of each side topic that is known to exist, by its source
 	 * topic.
 	 */
-	private final Map<String, Integer> ready = new ConcurrentHashMap<>();
+	private final Map<String, Integer> sidePartitionCounts = new ConcurrentHashMap<>();
 
 	/** Side and schedule topics that hold records. */
-	private final Set<String> read = ConcurrentHashMap.newKeySet();
+	private final Set<String> withRecords = ConcurrentHashMap.newKeySet();
 
 	/**
 	 * Topics for which the permission to read is missing. Reading any of them would fail
@@ -60,7 +60,7 @@ public final class SideTopics {
 	/**
 	 * Volatile; for each partition to read, the source partition whose owner reads it.
 	 */
-	private volatile Map<TopicPartition, TopicPartition> places = Map.of();
+	private volatile Map<TopicPartition, TopicPartition> sourcePartitions = Map.of();
 
 	/** Volatile; topics to read whose source does not exist. */
 	private volatile Set<String> orphans = Set.of();
@@ -71,12 +71,12 @@ public final class SideTopics {
 
 	/**
 	 * Creates the side topics of a queue.
-	 * @param name name template, or {@code null} for none; {@code {topic}} stands for the
-	 * source
+	 * @param nameTemplate name template, or {@code null} for none; {@code {topic}} stands
+	 * for the source
 	 * @param sources whether a topic is a source of the queue
 	 */
-	public SideTopics(@Nullable String name, Predicate<String> sources) {
-		this.name = name;
+	public SideTopics(@Nullable String nameTemplate, Predicate<String> sources) {
+		this.nameTemplate = nameTemplate;
 		this.sources = sources;
 	}
 
@@ -84,13 +84,13 @@ public final class SideTopics {
 	 * Whether side topics are configured. Without them, blocking records are
 	 * dead-lettered.
 	 */
-	public boolean exist() {
-		return this.name != null;
+	public boolean areConfigured() {
+		return this.nameTemplate != null;
 	}
 
 	/** Name of the side topic of a source. */
 	public String nameFor(String source) {
-		return Objects.requireNonNull(this.name).replace(SOURCE, source);
+		return Objects.requireNonNull(this.nameTemplate).replace(SOURCE, source);
 	}
 
 	/** Name of the schedule topic of a source. */
@@ -102,17 +102,18 @@ public final class SideTopics {
 	 * Names of the side and the schedule topic of a source; empty if the queue has none.
 	 */
 	public Stream<String> allFor(String source) {
-		return exist() ? Stream.of(nameFor(source), scheduled(source)) : Stream.empty();
+		return areConfigured() ? Stream.of(nameFor(source), scheduled(source)) : Stream.empty();
 	}
 
 	/** Marks the side topic of a source as existing. */
-	public void ready(String source, int partitions) {
-		this.ready.put(source, partitions);
+	public void markExisting(String source, int partitions) {
+		this.sidePartitionCounts.put(source, partitions);
 	}
 
 	/** Number of partitions of a source's side topic, or 0 if it cannot be used. */
 	int partitions(String source) {
-		return (exist() && !this.denied.contains(nameFor(source))) ? this.ready.getOrDefault(source, 0) : 0;
+		return (areConfigured() && !this.denied.contains(nameFor(source)))
+				? this.sidePartitionCounts.getOrDefault(source, 0) : 0;
 	}
 
 	/**
@@ -129,20 +130,20 @@ public final class SideTopics {
 	 * Notes that a side or schedule topic holds records, and must be read. A schedule
 	 * topic also marks its side topic, because its records will move there.
 	 */
-	public void read(String topic) {
-		if (this.read.add(topic)) {
+	public void markForReading(String topic) {
+		if (this.withRecords.add(topic)) {
 			readSideOf(role(topic));
 			this.listener.run();
 		}
 	}
 
 	private void readSideOf(TopicRole role) {
-		if (keepsTime(role) && exist()) {
-			this.read.add(nameFor(role.source()));
+		if (isScheduleTopic(role) && areConfigured()) {
+			this.withRecords.add(nameFor(role.source()));
 		}
 	}
 
-	private static boolean keepsTime(TopicRole role) {
+	private static boolean isScheduleTopic(TopicRole role) {
 		return role.kind() == TopicRole.Kind.SCHEDULED;
 	}
 
@@ -150,27 +151,27 @@ public final class SideTopics {
 	 * Whether a topic is a schedule topic, whose partitions hold records of any partition
 	 * of the source.
 	 */
-	public boolean keepsTime(String topic) {
-		return keepsTime(role(topic));
+	public boolean isScheduleTopic(String topic) {
+		return isScheduleTopic(role(topic));
 	}
 
 	/**
 	 * Registers a topic that the queue no longer writes to.
 	 * @param isRead whether the topic must still be read
 	 */
-	public void former(String topic, TopicRole role, boolean isRead) {
+	public void registerFormer(String topic, TopicRole role, boolean isRead) {
 		this.former.put(topic, role);
 		if (isRead) {
-			read(topic);
+			markForReading(topic);
 		}
-		else if (this.read.remove(topic)) {
+		else if (this.withRecords.remove(topic)) {
 			this.listener.run();
 		}
 	}
 
 	/** Whether a topic is known to hold records. */
 	public boolean isRead(String topic) {
-		return this.read.contains(topic);
+		return this.withRecords.contains(topic);
 	}
 
 	/** Sets whether the permission to read a topic is missing. */
@@ -187,15 +188,15 @@ public final class SideTopics {
 	}
 
 	private synchronized void withdrawDenied() {
-		Map<TopicPartition, TopicPartition> allowed = new HashMap<>(this.places);
+		Map<TopicPartition, TopicPartition> allowed = new HashMap<>(this.sourcePartitions);
 		allowed.keySet().removeIf((partition) -> this.denied.contains(partition.topic()));
-		this.places = OrderedCopy.of(allowed);
+		this.sourcePartitions = OrderedCopy.of(allowed);
 		orphans(this.orphans);
 	}
 
 	/** Topics that hold waiting records and may be read. */
 	public Set<String> toRead() {
-		return this.read.stream().filter((topic) -> !this.denied.contains(topic)).collect(Collectors.toSet());
+		return this.withRecords.stream().filter((topic) -> !this.denied.contains(topic)).collect(Collectors.toSet());
 	}
 
 	/**
@@ -207,7 +208,7 @@ public final class SideTopics {
 	 * @param taken partitions that the group has assigned to a member, such as an
 	 * instance of an earlier version
 	 */
-	public synchronized void place(ToIntFunction<String> partitionsOf, Set<TopicPartition> taken) {
+	public synchronized void assignToSourcePartitions(ToIntFunction<String> partitionsOf, Set<TopicPartition> taken) {
 		Map<TopicPartition, TopicPartition> found = new HashMap<>();
 		for (String topic : toRead()) {
 			TopicRole role = role(topic);
@@ -215,13 +216,13 @@ public final class SideTopics {
 			int sources = partitionsOf.applyAsInt(source);
 			int partitions = (sources > 0) ? partitionsOf.applyAsInt(topic) : 0;
 			for (int number = 0; number < partitions; number++) {
-				int owner = (keepsTime(role) ? number / Schedule.PARTITIONS : number) % sources;
+				int owner = (isScheduleTopic(role) ? number / Schedule.PARTITIONS : number) % sources;
 				found.put(new TopicPartition(topic, number), new TopicPartition(source, owner));
 			}
 		}
 		found.keySet().removeAll(taken);
-		if (!found.equals(this.places)) {
-			this.places = OrderedCopy.of(found);
+		if (!found.equals(this.sourcePartitions)) {
+			this.sourcePartitions = OrderedCopy.of(found);
 		}
 	}
 
@@ -229,8 +230,8 @@ public final class SideTopics {
 	 * For each partition to read, the source partition whose owner reads it. Returns the
 	 * same object until that changes.
 	 */
-	public Map<TopicPartition, TopicPartition> places() {
-		return this.places;
+	public Map<TopicPartition, TopicPartition> sourcePartitions() {
+		return this.sourcePartitions;
 	}
 
 	/** Sets the topics whose source does not exist. */
@@ -252,20 +253,21 @@ public final class SideTopics {
 		if (scheduled != null) {
 			return TopicRole.schedule(scheduled);
 		}
-		String aside = sourceOf(topic, "");
-		return (aside != null) ? TopicRole.side(aside) : this.former.getOrDefault(topic, TopicRole.source(topic));
+		String sideSource = sourceOf(topic, "");
+		return (sideSource != null) ? TopicRole.side(sideSource)
+				: this.former.getOrDefault(topic, TopicRole.source(topic));
 	}
 
 	/**
 	 * The source for which the name template, followed by a suffix, gives this topic; or
 	 * null.
 	 */
-	private @Nullable String sourceOf(String topic, String end) {
-		int start = (this.name != null) ? this.name.indexOf(SOURCE) : -1;
-		if (this.name == null || !topic.startsWith(this.name.substring(0, start))) {
+	private @Nullable String sourceOf(String topic, String suffix) {
+		int start = (this.nameTemplate != null) ? this.nameTemplate.indexOf(SOURCE) : -1;
+		if (this.nameTemplate == null || !topic.startsWith(this.nameTemplate.substring(0, start))) {
 			return null;
 		}
-		String tail = this.name.substring(start + SOURCE.length()) + end;
+		String tail = this.nameTemplate.substring(start + SOURCE.length()) + suffix;
 		int length = topic.length() - tail.length();
 		String source = (length > start && topic.endsWith(tail)) ? topic.substring(start, length) : null;
 		return (source != null && this.sources.test(source)) ? source : null;

@@ -61,13 +61,13 @@ final class SlotGroup {
 			return true;
 		}
 		if (delivery.park(DeliveryState.QUEUED, this.reason, Delivery.NOT_KNOWN)) {
-			Deque<Delivery> line = delivery.hasFailed() ? this.retries : this.firstAttempts
+			Deque<Delivery> deque = delivery.hasFailed() ? this.retries : this.firstAttempts
 				.computeIfAbsent(Objects.requireNonNull(delivery.queue()).rank(), (rank) -> new ArrayDeque<>());
 			if (goesFirst) {
-				line.addFirst(delivery);
+				deque.addFirst(delivery);
 			}
 			else {
-				line.addLast(delivery);
+				deque.addLast(delivery);
 			}
 		}
 		return false;
@@ -106,7 +106,7 @@ final class SlotGroup {
 		List<Delivery> next = new ArrayList<>();
 		int free = slots - usedSlots();
 		while (next.size() < free && waiting() > 0) {
-			Delivery delivery = nextLine().remove();
+			Delivery delivery = nextDeque().remove();
 			if (isParked(delivery)) {
 				this.admitted.put(delivery, delivery.attempt());
 				next.add(delivery);
@@ -116,14 +116,14 @@ final class SlotGroup {
 	}
 
 	@GuardedBy("this")
-	private Deque<Delivery> nextLine() {
+	private Deque<Delivery> nextDeque() {
 		this.isTurnOfRetries = !this.isTurnOfRetries && !this.retries.isEmpty();
 		return this.isTurnOfRetries ? this.retries
-				: lines().filter((line) -> !line.isEmpty()).findFirst().orElseThrow();
+				: deques().filter((deque) -> !deque.isEmpty()).findFirst().orElseThrow();
 	}
 
 	@GuardedBy("this")
-	private Stream<Deque<Delivery>> lines() {
+	private Stream<Deque<Delivery>> deques() {
 		return Stream.concat(this.firstAttempts.values().stream(), Stream.of(this.retries));
 	}
 
@@ -131,18 +131,18 @@ final class SlotGroup {
 	 * Removes all waiting records without admitting them. The caller must dispatch them.
 	 */
 	synchronized List<Delivery> removeWaiting() {
-		List<Delivery> all = lines().flatMap(Deque::stream).filter(this::isParked).toList();
-		lines().forEach(Deque::clear);
+		List<Delivery> all = deques().flatMap(Deque::stream).filter(this::isParked).toList();
+		deques().forEach(Deque::clear);
 		return all;
 	}
 
 	/** Forgets the records that were moved or released while they waited. */
 	synchronized void forgetEnded() {
-		lines().forEach((line) -> line.removeIf((delivery) -> !isParked(delivery)));
+		deques().forEach((deque) -> deque.removeIf((delivery) -> !isParked(delivery)));
 	}
 
 	synchronized int waiting() {
-		return lines().mapToInt(Deque::size).sum();
+		return deques().mapToInt(Deque::size).sum();
 	}
 
 }

@@ -168,7 +168,7 @@ final class FailingService {
 	FailingService(IntPredicate isGood, IntFunction<Outcome> outcomes) {
 		this.isGood = isGood;
 		this.outcomes = outcomes;
-		this.sideTopics.ready(TOPIC, PARTITIONS);
+		this.sideTopics.markExisting(TOPIC, PARTITIONS);
 		this.circuits.onChange(() -> this.concurrencyLimit.beginSlowStart(this.clock.nanoTime()));
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");

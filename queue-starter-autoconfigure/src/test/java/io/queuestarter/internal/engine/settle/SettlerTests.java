@@ -984,7 +984,7 @@ class SettlerTests {
 	private Settler settler(@Nullable CopyWriter deadLetters) {
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1);
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
-		sideTopics.ready("orders", 1);
+		sideTopics.markExisting("orders", 1);
 		Routes routes = new Routes(sideTopics, (deadLetters != null) ? "{topic}-dlq" : null);
 		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		this.routes = routes;

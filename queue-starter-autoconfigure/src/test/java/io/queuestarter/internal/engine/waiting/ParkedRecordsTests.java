@@ -58,7 +58,7 @@ class ParkedRecordsTests {
 
 	};
 
-	private final ParkedRecords room = new ParkedRecords(this.timer, this.dispatcher, TimeSource.SYSTEM);
+	private final ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, TimeSource.SYSTEM);
 
 	@AfterEach
 	void endTimer() {
@@ -70,7 +70,7 @@ class ParkedRecordsTests {
 		this.delivery.move(DeliveryState.QUEUED, DeliveryState.WAITING);
 		this.meanwhile = this.delivery::release;
 
-		this.room.schedule(this.delivery, Duration.ofDays(1));
+		this.parkedRecords.schedule(this.delivery, Duration.ofDays(1));
 
 		assertNothingWaits();
 	}
@@ -84,7 +84,7 @@ class ParkedRecordsTests {
 			this.delivery.runReleaseAction();
 		};
 
-		this.room.schedule(this.delivery, Duration.ofDays(1));
+		this.parkedRecords.schedule(this.delivery, Duration.ofDays(1));
 
 		assertNothingWaits();
 	}
@@ -94,7 +94,7 @@ class ParkedRecordsTests {
 		this.delivery.move(DeliveryState.QUEUED, DeliveryState.COPYING);
 		this.delivery.runReleaseAction();
 
-		this.room.schedule(this.delivery, Duration.ofDays(1));
+		this.parkedRecords.schedule(this.delivery, Duration.ofDays(1));
 
 		assertNothingWaits();
 	}
@@ -111,15 +111,15 @@ class ParkedRecordsTests {
 			};
 			this.tasks.get(0).run();
 			this.delivery.move(DeliveryState.QUEUED, DeliveryState.WAITING);
-			this.room.schedule(this.delivery, Duration.ofDays(1));
+			this.parkedRecords.schedule(this.delivery, Duration.ofDays(1));
 		};
-		this.room.schedule(this.delivery, Duration.ofDays(1));
+		this.parkedRecords.schedule(this.delivery, Duration.ofDays(1));
 
 		this.delivery.release();
 
 		assertThat(this.scheduled).hasSize(2);
 		assertThat(this.scheduled.get(1).isCancelled()).isTrue();
-		assertThat(this.room.waiting()).isZero();
+		assertThat(this.parkedRecords.waiting()).isZero();
 	}
 
 	@Test
@@ -134,10 +134,10 @@ class ParkedRecordsTests {
 			hold(paused.admit(Records.record(Records.partition(1), offset, 10), RecordContext.DEFAULT, 0), circuit);
 		}
 
-		this.room.look();
+		this.parkedRecords.dispatchReady();
 
 		assertThat(this.delivery.state()).isEqualTo(DeliveryState.QUEUED);
-		assertThat(this.room.paused()).as("what give-up takes").containsExactly(this.delivery);
+		assertThat(this.parkedRecords.pausedByOutage()).as("what give-up takes").containsExactly(this.delivery);
 	}
 
 	@Test
@@ -146,19 +146,19 @@ class ParkedRecordsTests {
 				new ManualClock())
 			.of(null));
 
-		this.room.look();
+		this.parkedRecords.dispatchReady();
 
-		assertThat(this.room).extracting("paused").isEqualTo(Map.of());
+		assertThat(this.parkedRecords).extracting("paused").isEqualTo(Map.of());
 	}
 
 	private void hold(Delivery held, Circuit circuit) {
 		held.move(DeliveryState.QUEUED, DeliveryState.WAITING);
-		this.room.hold(held, circuit);
+		this.parkedRecords.holdDuringOutage(held, circuit);
 	}
 
 	private void assertNothingWaits() {
 		assertThat(this.scheduled).hasSize(1).allMatch(ScheduledFuture::isCancelled);
-		assertThat(this.room.waiting()).isZero();
+		assertThat(this.parkedRecords.waiting()).isZero();
 	}
 
 }

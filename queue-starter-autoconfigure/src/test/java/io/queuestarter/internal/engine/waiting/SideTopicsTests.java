@@ -34,13 +34,13 @@ class SideTopicsTests {
 
 		this.topics.deny("trips-retry-scheduled", true);
 
-		assertThat(this.topics.places()).hasSize(2);
+		assertThat(this.topics.sourcePartitions()).hasSize(2);
 	}
 
 	private Map<String, String> place(Set<TopicPartition> taken) {
-		this.topics.read("trips-retry-scheduled");
-		this.topics.place(this.partitions::get, taken);
-		return this.topics.places()
+		this.topics.markForReading("trips-retry-scheduled");
+		this.topics.assignToSourcePartitions(this.partitions::get, taken);
+		return this.topics.sourcePartitions()
 			.entrySet()
 			.stream()
 			.collect(Collectors.toMap((place) -> place.getKey().toString(), (place) -> place.getValue().toString()));

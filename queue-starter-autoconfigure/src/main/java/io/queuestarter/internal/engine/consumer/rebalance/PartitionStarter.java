@@ -163,7 +163,7 @@ public final class PartitionStarter {
 		}
 		LOGGER.info("Queue '{}' was assigned {}; {} records above the watermark are already settled", this.queue.id(),
 				partitions, restored);
-		if (this.reset == OffsetReset.EXPLICIT_LATEST && this.queue.sideTopics().exist()) {
+		if (this.reset == OffsetReset.EXPLICIT_LATEST && this.queue.sideTopics().areConfigured()) {
 			this.sideReset.started(partitions.stream()
 				.filter((partition) -> committed.get(partition) == null
 						&& this.intake.requirePartition(partition).role().allowsSkipping())

@@ -85,7 +85,7 @@ public final class SidePartitions {
 		}
 		List<TopicPartition> all = withSidePartitions(paused);
 		if (!paused.containsAll(this.sources)) {
-			all.removeIf((partition) -> this.queue.sideTopics().keepsTime(partition.topic()));
+			all.removeIf((partition) -> this.queue.sideTopics().isScheduleTopic(partition.topic()));
 		}
 		return all;
 	}
@@ -111,7 +111,7 @@ public final class SidePartitions {
 	 * @param start starts partitions from their commits
 	 */
 	void applyPlacement(Consumer<List<TopicPartition>> stop, Consumer<List<TopicPartition>> start, long nowNanos) {
-		Map<TopicPartition, TopicPartition> placement = this.queue.sideTopics().places();
+		Map<TopicPartition, TopicPartition> placement = this.queue.sideTopics().sourcePartitions();
 		if (placement.equals(this.appliedPlacement)) {
 			return;
 		}

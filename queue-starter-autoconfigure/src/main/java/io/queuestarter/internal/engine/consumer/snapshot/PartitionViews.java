@@ -136,7 +136,7 @@ public final class PartitionViews {
 		}
 		Instant waitsSince = (isHeld || !reader.usesQueueBuffer()) ? null
 				: waitsSince(partition, isBehind && delay == 0);
-		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
+		return new PartitionView(partition.id(), this.queue.sideTopics().isScheduleTopic(partition.id().topic()),
 				(int) ranges.sum((range) -> range.scheduled().get()), isPaused, commit, ranges.watermark(),
 				partition.unmovedSince(isBehind, this.time.now()), reader.ledger().next(), log,
 				(int) Math.min(ranges.sum((range) -> range.window().size()), Integer.MAX_VALUE), tracked,
