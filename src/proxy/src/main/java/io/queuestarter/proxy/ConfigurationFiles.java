@@ -32,21 +32,21 @@ import io.queuestarter.autoconfigure.KeyOrigins;
 record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<String, String>> values) {
 
 	/** The property sources that are not files. A new snapshot reuses them. */
-	private static final Set<String> NO_FILES = Set.of("commandLineArgs", "spring.application.json", "systemProperties",
-			"systemEnvironment", "random", "defaultProperties");
+	private static final Set<String> NON_FILE_SOURCES = Set.of("commandLineArgs", "spring.application.json",
+			"systemProperties", "systemEnvironment", "random", "defaultProperties");
 
-	private static final Pattern QUEUES = Pattern.compile("(?i)kafka-?queue\\.listeners\\b.*");
+	private static final Pattern QUEUE_KEYS = Pattern.compile("(?i)kafka-?queue\\.listeners\\b.*");
 
-	private static final Pattern OURS = Pattern.compile("(?i)kafka-?queue\\..*");
+	private static final Pattern STARTER_KEYS = Pattern.compile("(?i)kafka-?queue\\..*");
 
 	/**
 	 * Matches a {@code push.url} that is neither below {@code kafka-queue} nor in an
 	 * {@code x-} template for YAML anchors.
 	 */
-	private static final Pattern STRAY = Pattern.compile("(?i)(?!kafka-?queue\\.|x-).*\\bpush\\.url");
+	private static final Pattern MISPLACED_PUSH_URL = Pattern.compile("(?i)(?!kafka-?queue\\.|x-).*\\bpush\\.url");
 
 	/** Matches the keys whose changes apply without a restart. */
-	private static final Pattern FOLLOWED = Pattern.compile(
+	private static final Pattern RELOADABLE_KEYS = Pattern.compile(
 			"(?i)(kafka-?queue\\.(listeners|defaults)|spring\\.(config|ssl\\.bundle|security\\.oauth2\\.client))\\b.*");
 
 	/**
@@ -73,7 +73,7 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 		ConfigurableEnvironment next = new StandardEnvironment();
 		this.environment.getPropertySources()
 			.stream()
-			.filter((source) -> NO_FILES.contains(source.getName()))
+			.filter((source) -> NON_FILE_SOURCES.contains(source.getName()))
 			.forEach(next.getPropertySources()::addLast);
 		ConfigurationPropertySources.attach(next);
 		ConfigDataEnvironmentPostProcessor.applyTo(next);
@@ -85,14 +85,14 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 	 * be being replaced, and its queues must not stop for that. A file counts as removed
 	 * on purpose if the imports have changed, or if a wildcard had found it.
 	 */
-	void refuseLoss(ConfigurationFiles before) {
+	void refuseMissingFiles(ConfigurationFiles before) {
 		List<String> present = this.values.keySet().stream().map(ConfigurationFiles::nameOf).toList();
 		boolean hasOtherImports = !present.isEmpty() && Stream.concat(keys(), before.keys())
 			.anyMatch((key) -> key.startsWith("spring.config.") && !valuesOf(key).equals(before.valuesOf(key)));
 		before.values.forEach((file, keys) -> {
-			boolean isMeant = hasOtherImports || file.contains("*/");
-			if (!present.contains(nameOf(file)) && !isMeant
-					&& keys.keySet().stream().anyMatch(QUEUES.asMatchPredicate())) {
+			boolean isRemovedOnPurpose = hasOtherImports || file.contains("*/");
+			if (!present.contains(nameOf(file)) && !isRemovedOnPurpose
+					&& keys.keySet().stream().anyMatch(QUEUE_KEYS.asMatchPredicate())) {
 				throw new QueueConfigurationException(nameOf(file) + " is missing or empty.",
 						"Restore it. To remove all its queues, keep any other key in the file.");
 			}
@@ -104,17 +104,17 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 	 * indented queue, and unresolved placeholders. They would remove queues, or read a
 	 * topic again under another group.
 	 */
-	void refuseSlips() {
+	void refuseMistakes() {
 		InvisibleCharacters.inKeys(this.environment).ifPresent((problem) -> {
 			throw new QueueConfigurationException(problem, InvisibleCharacters.FIX);
 		});
 		keys().sorted().forEach((key) -> {
-			if (STRAY.matcher(key).matches()) {
+			if (MISPLACED_PUSH_URL.matcher(key).matches()) {
 				throw new QueueConfigurationException(
 						KeyOrigins.of(key, this.environment) + " is not below kafka-queue.listeners.",
 						"Correct the indentation or the spelling. A template for YAML anchors must start with 'x-'.");
 			}
-			if (OURS.matcher(key).matches() && valuesOf(key).get(0).contains("${")) {
+			if (STARTER_KEYS.matcher(key).matches() && valuesOf(key).get(0).contains("${")) {
 				requireResolved(key);
 			}
 		});
@@ -132,11 +132,11 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 	}
 
 	/** Changed keys that apply only after a restart. */
-	List<String> needingRestart(ConfigurationFiles started) {
-		return Stream.concat(keys(), started.keys())
+	List<String> needingRestart(ConfigurationFiles atStartup) {
+		return Stream.concat(keys(), atStartup.keys())
 			.distinct()
-			.filter(SETTINGS.asMatchPredicate().and(FOLLOWED.asMatchPredicate().negate()))
-			.filter((key) -> !valuesOf(key).equals(started.valuesOf(key)))
+			.filter(SETTINGS.asMatchPredicate().and(RELOADABLE_KEYS.asMatchPredicate().negate()))
+			.filter((key) -> !valuesOf(key).equals(atStartup.valuesOf(key)))
 			.sorted()
 			.toList();
 	}

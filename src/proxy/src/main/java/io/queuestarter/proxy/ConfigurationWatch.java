@@ -39,28 +39,28 @@ class ConfigurationWatch implements SmartLifecycle {
 	 * A refused version is tried again after this many reads, because the cause may lie
 	 * outside the files, such as a missing certificate.
 	 */
-	private static final int LOOKS_UNTIL_RETRY = 30;
+	private static final int READS_UNTIL_RETRY = 30;
 
 	private final ScheduledExecutorService thread = Executors
 		.newSingleThreadScheduledExecutor(new CustomizableThreadFactory("proxy-configuration-"));
 
-	private final ConfigurationFiles started;
+	private final ConfigurationFiles atStartup;
 
 	private final PushQueues queues;
 
 	private final Credentials credentials;
 
 	/** The version in force. Used by the watch's thread only. */
-	private ConfigurationFiles good;
+	private ConfigurationFiles lastGood;
 
 	/** The values or the error of the last read. Used by the watch's thread only. */
-	private Object seen;
+	private Object lastRead;
 
 	/**
 	 * How many reads in a row have repeated that result. It starts at 1, because the
 	 * first version is already applied. Used by the watch's thread only.
 	 */
-	private long sameLooks = 1;
+	private long unchangedReads = 1;
 
 	/** Volatile; written by the watch's thread. */
 	private volatile State state = new State(null, List.of());
@@ -68,9 +68,9 @@ class ConfigurationWatch implements SmartLifecycle {
 	private volatile boolean isRunning;
 
 	ConfigurationWatch(ConfigurableEnvironment environment, PushQueues queues, Credentials credentials) {
-		this.started = ConfigurationFiles.of(environment);
-		this.good = this.started;
-		this.seen = this.started.values();
+		this.atStartup = ConfigurationFiles.of(environment);
+		this.lastGood = this.atStartup;
+		this.lastRead = this.atStartup.values();
 		this.queues = queues;
 		this.credentials = credentials;
 	}
@@ -82,14 +82,14 @@ class ConfigurationWatch implements SmartLifecycle {
 	@Override
 	public void start() {
 		this.isRunning = true;
-		if (this.started.values().isEmpty()) {
+		if (this.atStartup.values().isEmpty()) {
 			LOGGER.warn(
 					"There is no configuration file. Name it after the jar: java -jar queue-starter-proxy.jar proxy.yml");
 		}
 		else {
-			LOGGER.info("Following the queues in {}", this.started.names());
+			LOGGER.info("Following the queues in {}", this.atStartup.names());
 		}
-		Future<?> unused = this.thread.scheduleWithFixedDelay(this::look, INTERVAL_SECONDS, INTERVAL_SECONDS,
+		Future<?> unused = this.thread.scheduleWithFixedDelay(this::checkFiles, INTERVAL_SECONDS, INTERVAL_SECONDS,
 				TimeUnit.SECONDS);
 	}
 
@@ -98,10 +98,10 @@ class ConfigurationWatch implements SmartLifecycle {
 	 * as that of a YAML anchor within itself, because the executor would not run this
 	 * method again.
 	 */
-	private void look() {
+	private void checkFiles() {
 		ConfigurationFiles next;
 		try {
-			next = this.started.readAgain();
+			next = this.atStartup.readAgain();
 		}
 		catch (Throwable ex) {
 			if (isDue(describe(ex))) {
@@ -124,25 +124,26 @@ class ConfigurationWatch implements SmartLifecycle {
 	 * twice in a row, because the first read may find a half-written file.
 	 */
 	private boolean isDue(Object version) {
-		this.sameLooks = version.equals(this.seen) ? this.sameLooks + 1 : 0;
-		this.seen = version;
-		return this.sameLooks == 1 || (this.state.problem() != null && this.sameLooks % LOOKS_UNTIL_RETRY == 1);
+		this.unchangedReads = version.equals(this.lastRead) ? this.unchangedReads + 1 : 0;
+		this.lastRead = version;
+		return this.unchangedReads == 1
+				|| (this.state.problem() != null && this.unchangedReads % READS_UNTIL_RETRY == 1);
 	}
 
 	private void apply(ConfigurationFiles next) {
-		next.refuseLoss(this.good);
-		next.refuseSlips();
+		next.refuseMissingFiles(this.lastGood);
+		next.refuseMistakes();
 		PushQueues.Changes changes;
 		try (Credentials.Version version = this.credentials.read(next.environment())) {
 			changes = this.queues.replace(next.environment(), version::apply);
 		}
-		List<String> restart = next.needingRestart(this.started);
+		List<String> restart = next.needingRestart(this.atStartup);
 		LOGGER.info("The configuration is in force; queues added: {}, changed: {}, removed: {}", changes.added(),
 				changes.changed(), changes.removed());
 		if (!restart.isEmpty() && !restart.equals(this.state.needsRestart())) {
 			LOGGER.warn("Changes of {} apply only after a restart", restart);
 		}
-		this.good = next;
+		this.lastGood = next;
 		this.state = new State(null, restart);
 	}
 
@@ -162,17 +163,17 @@ class ConfigurationWatch implements SmartLifecycle {
 			return wrong.getDescription() + " " + wrong.getAction();
 		}
 		if (error instanceof Error) {
-			return this.good.names() + ": " + error;
+			return this.lastGood.names() + ": " + error;
 		}
 		if (error instanceof QueueException) {
 			return String.valueOf(error.getMessage());
 		}
 		FailureAnalysis syntax = new SyntaxFailureAnalyzer().analyze(error);
 		if (syntax != null) {
-			return this.good.names() + ": " + syntax.getDescription();
+			return this.lastGood.names() + ": " + syntax.getDescription();
 		}
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
-		return this.good.names() + ": " + ((cause instanceof CharacterCodingException)
+		return this.lastGood.names() + ": " + ((cause instanceof CharacterCodingException)
 				? "The text is not valid UTF-8. Save it in that encoding." : cause.getMessage());
 	}
 

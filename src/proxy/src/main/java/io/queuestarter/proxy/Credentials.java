@@ -53,7 +53,7 @@ class Credentials implements DisposableBean {
 	 * A small application context in which Spring Boot loads the SSL bundles and watches
 	 * their files. Confined to the thread that applies a version.
 	 */
-	private @Nullable ConfigurableApplicationContext certificates;
+	private @Nullable ConfigurableApplicationContext bundleContext;
 
 	Credentials(ConfigurableEnvironment environment) {
 		try (Version first = read(environment)) {
@@ -86,8 +86,8 @@ class Credentials implements DisposableBean {
 
 	@Override
 	public void destroy() {
-		if (this.certificates != null) {
-			this.certificates.close();
+		if (this.bundleContext != null) {
+			this.bundleContext.close();
 		}
 	}
 
@@ -107,7 +107,7 @@ class Credentials implements DisposableBean {
 		 * The context with the new SSL bundles; null if no bundle has changed, or once
 		 * this version is applied.
 		 */
-		private @Nullable ConfigurableApplicationContext certificates;
+		private @Nullable ConfigurableApplicationContext bundleContext;
 
 		private Version(ConfigurableEnvironment environment) {
 			this.environment = environment;
@@ -130,16 +130,16 @@ class Credentials implements DisposableBean {
 			if (differs(SSL)) {
 				checked(SSL, this::loadBundles);
 			}
-			ConfigurableApplicationContext current = (this.certificates != null) ? this.certificates
-					: Credentials.this.certificates;
-			new CredentialUse(this.environment).check(
+			ConfigurableApplicationContext current = (this.bundleContext != null) ? this.bundleContext
+					: Credentials.this.bundleContext;
+			new CredentialCheck(this.environment).check(
 					(current != null) ? current.getBean(SslBundles.class) : new DefaultSslBundleRegistry(),
 					this.clients);
 		}
 
 		private void loadBundles() {
 			AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
-			this.certificates = context;
+			this.bundleContext = context;
 			context.setEnvironment(this.environment);
 			context.register(SslAutoConfiguration.class);
 			context.refresh();
@@ -150,7 +150,7 @@ class Credentials implements DisposableBean {
 				load.run();
 			}
 			catch (RuntimeException ex) {
-				throw CredentialUse.unusable(prefix, this.environment, ex);
+				throw CredentialCheck.unusable(prefix, this.environment, ex);
 			}
 		}
 
@@ -161,12 +161,12 @@ class Credentials implements DisposableBean {
 		}
 
 		void apply() {
-			if (this.certificates != null) {
+			if (this.bundleContext != null) {
 				destroy();
-				SslBundles next = this.certificates.getBean(SslBundles.class);
-				next.getBundleNames().forEach((name) -> follow(name, next));
-				Credentials.this.certificates = this.certificates;
-				this.certificates = null;
+				SslBundles next = this.bundleContext.getBean(SslBundles.class);
+				next.getBundleNames().forEach((name) -> publishBundle(name, next));
+				Credentials.this.bundleContext = this.bundleContext;
+				this.bundleContext = null;
 			}
 			Credentials.this.clients = this.clients;
 			Credentials.this.keys = this.keys;
@@ -176,21 +176,21 @@ class Credentials implements DisposableBean {
 		 * Copies a new or changed bundle into the registry that the queues use, and
 		 * forwards its later reloads there.
 		 */
-		private void follow(String name, SslBundles next) {
-			DefaultSslBundleRegistry used = Credentials.this.bundles;
-			if (!used.getBundleNames().contains(name)) {
-				used.registerBundle(name, next.getBundle(name));
+		private void publishBundle(String name, SslBundles next) {
+			DefaultSslBundleRegistry registry = Credentials.this.bundles;
+			if (!registry.getBundleNames().contains(name)) {
+				registry.registerBundle(name, next.getBundle(name));
 			}
 			else if (differs(SSL + ".pem." + name + ".") || differs(SSL + ".jks." + name + ".")) {
-				used.updateBundle(name, next.getBundle(name));
+				registry.updateBundle(name, next.getBundle(name));
 			}
-			next.addBundleUpdateHandler(name, (reloaded) -> used.updateBundle(name, reloaded));
+			next.addBundleUpdateHandler(name, (reloaded) -> registry.updateBundle(name, reloaded));
 		}
 
 		@Override
 		public void close() {
-			if (this.certificates != null) {
-				this.certificates.close();
+			if (this.bundleContext != null) {
+				this.bundleContext.close();
 			}
 		}
 

@@ -41,7 +41,7 @@ public class QueueProxy {
 		SpringApplication application = new SpringApplication(QueueProxy.class);
 		application.setDefaultProperties(defaults);
 		application.addInitializers((context) -> Access.addDefaults(context.getEnvironment()));
-		application.addInitializers((context) -> ConfigurationFiles.of(context.getEnvironment()).refuseSlips());
+		application.addInitializers((context) -> ConfigurationFiles.of(context.getEnvironment()).refuseMistakes());
 		FileArguments files = new FileArguments(List.of(args));
 		application.addListeners(files);
 		application.run(files.asOptions());

@@ -33,9 +33,9 @@ class ScrapePriority implements Filter {
 	@Override
 	public void doFilter(ServletRequest request, ServletResponse response, FilterChain rest)
 			throws IOException, ServletException {
-		QueueRuntime queues = ((HttpServletRequest) request).getRequestURI().endsWith("/prometheus")
+		QueueRuntime queueRuntime = ((HttpServletRequest) request).getRequestURI().endsWith("/prometheus")
 				? this.runtime.getIfAvailable() : null;
-		Runnable release = (queues != null) ? queues.reserveProcessors() : () -> {
+		Runnable release = (queueRuntime != null) ? queueRuntime.reserveProcessors() : () -> {
 		};
 		try {
 			rest.doFilter(request, response);

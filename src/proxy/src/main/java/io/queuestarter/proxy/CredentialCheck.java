@@ -23,7 +23,7 @@ import io.queuestarter.autoconfigure.KeyOrigins;
  *
  * @param environment the configuration
  */
-record CredentialUse(Environment environment) {
+record CredentialCheck(Environment environment) {
 
 	private static final String QUEUES = "kafka-queue.listeners";
 
