@@ -39,7 +39,7 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 
 	private final PlainListener plain;
 
-	private final ConcurrentMessageListenerContainer<byte[], byte[]> shown;
+	private final ConcurrentMessageListenerContainer<byte[], byte[]> plainContainer;
 
 	private final Queue queue;
 
@@ -53,29 +53,30 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 	 * Volatile; the thread that is building or starting this container. For that thread,
 	 * the getters return the settings for polling, because the superclass reads them.
 	 */
-	private volatile @Nullable Thread builder = Thread.currentThread();
+	private volatile @Nullable Thread configuringThread = Thread.currentThread();
 
 	/** Volatile; replaces the queue's handler. Set once before the first start. */
 	private volatile @Nullable Consumer<Handler> binder;
 
-	AdoptedContainer(Parts parts, AdoptedHandler handler, List<String> withoutRecoverer, ApplicationContext context) {
+	AdoptedContainer(Parts parts, AdoptedHandler handler, List<String> obstaclesWithoutRecoverer,
+			ApplicationContext context) {
 		super(parts);
 		this.plain = handler.plain();
-		this.shown = (ConcurrentMessageListenerContainer<byte[], byte[]>) this.plain.container();
+		this.plainContainer = (ConcurrentMessageListenerContainer<byte[], byte[]>) this.plain.container();
 		this.queue = parts.queue();
 		this.threads = parts.threads();
-		this.changes = new SettingChanges(handler, this.queue, withoutRecoverer, context);
+		this.changes = new SettingChanges(handler, this.queue, obstaclesWithoutRecoverer, context);
 		setApplicationContext(context);
-		setBeanName(this.shown.getListenerId());
-		setPhase(this.shown.getPhase());
-		setAutoStartup(this.shown.isAutoStartup());
-		setChangeConsumerThreadName(this.shown.isChangeConsumerThreadName());
-		setThreadNameSupplier(this.shown.getThreadNameSupplier());
-		setAlwaysClientIdSuffix((Boolean) PrivateField.CLIENT_ID_SUFFIX.required(this.shown));
-		setTopicCheckTimeout((Integer) PrivateField.TOPIC_CHECK_TIMEOUT.required(this.shown));
-		Optional.ofNullable(this.shown.getMainListenerId()).ifPresent(this::setMainListenerId);
+		setBeanName(this.plainContainer.getListenerId());
+		setPhase(this.plainContainer.getPhase());
+		setAutoStartup(this.plainContainer.isAutoStartup());
+		setChangeConsumerThreadName(this.plainContainer.isChangeConsumerThreadName());
+		setThreadNameSupplier(this.plainContainer.getThreadNameSupplier());
+		setAlwaysClientIdSuffix((Boolean) PrivateField.CLIENT_ID_SUFFIX.required(this.plainContainer));
+		setTopicCheckTimeout((Integer) PrivateField.TOPIC_CHECK_TIMEOUT.required(this.plainContainer));
+		Optional.ofNullable(this.plainContainer.getMainListenerId()).ifPresent(this::setMainListenerId);
 		super.setApplicationEventPublisher(
-				Objects.requireNonNullElse(this.shown.getApplicationEventPublisher(), context));
+				Objects.requireNonNullElse(this.plainContainer.getApplicationEventPublisher(), context));
 		ContainerSettings.copy(this.plain.properties(), super.getContainerProperties());
 		super.getContainerProperties().setGroupId(this.queue.group());
 	}
@@ -87,10 +88,10 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 	 */
 	void complete(Consumer<Handler> handlers) {
 		this.binder = handlers;
-		this.builder = null;
+		this.configuringThread = null;
 		this.plain.properties().setGroupId(this.queue.group());
 		this.plain.properties().setKafkaConsumerProperties(this.plain.overrides());
-		this.shown.setApplicationEventPublisher(Objects.requireNonNull(super.getApplicationEventPublisher()));
+		this.plainContainer.setApplicationEventPublisher(Objects.requireNonNull(super.getApplicationEventPublisher()));
 		this.changes.log();
 	}
 
@@ -98,17 +99,17 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 	protected void doStart() {
 		AdoptedHandler handler = this.changes.read(this);
 		Objects.requireNonNull(this.binder).accept(handler);
-		follow(handler);
-		this.builder = Thread.currentThread();
+		applyPlainSettings(handler);
+		this.configuringThread = Thread.currentThread();
 		try {
 			super.doStart();
 		}
 		finally {
-			this.builder = null;
+			this.configuringThread = null;
 		}
 	}
 
-	private void follow(AdoptedHandler handler) {
+	private void applyPlainSettings(AdoptedHandler handler) {
 		ContainerProperties from = this.plain.properties();
 		ContainerProperties to = super.getContainerProperties();
 		ContainerSettings.copy(from, to);
@@ -123,9 +124,9 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 		to.setListenerTaskExecutor(new SimpleAsyncTaskExecutor(
 				(ThreadFactory) (consumer) -> newConsumerThread(decorators.decorate(consumer))));
 		to.setNoPollThreshold(ContainerEvents.EACH_CHECK);
-		super.setApplicationEventPublisher(
-				new ContainerEvents(Objects.requireNonNull(this.shown.getApplicationEventPublisher()), this.queue,
-						handler.calls(), (long) (from.getPollTimeout() * (double) from.getNoPollThreshold())));
+		super.setApplicationEventPublisher(new ContainerEvents(
+				Objects.requireNonNull(this.plainContainer.getApplicationEventPublisher()), this.queue, handler.calls(),
+				(long) (from.getPollTimeout() * (double) from.getNoPollThreshold())));
 		super.setConcurrency(getConcurrency());
 		WorkerContext context = new WorkerContext(decorators,
 				this.threads.named("queue-" + this.queue.id() + "-context"), this.queue::fail);
@@ -156,75 +157,75 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 		super.doStop(callback, normal);
 	}
 
-	private boolean isBuilder() {
-		return Thread.currentThread().equals(this.builder);
+	private boolean isConfiguringThread() {
+		return Thread.currentThread().equals(this.configuringThread);
 	}
 
 	@Override
 	public ContainerProperties getContainerProperties() {
-		return isBuilder() ? super.getContainerProperties() : this.plain.properties();
+		return isConfiguringThread() ? super.getContainerProperties() : this.plain.properties();
 	}
 
 	@Override
 	public void setupMessageListener(Object listener) {
-		this.shown.setupMessageListener(listener);
+		this.plainContainer.setupMessageListener(listener);
 	}
 
 	@Override
 	public @Nullable CommonErrorHandler getCommonErrorHandler() {
-		return isBuilder() ? super.getCommonErrorHandler() : this.shown.getCommonErrorHandler();
+		return isConfiguringThread() ? super.getCommonErrorHandler() : this.plainContainer.getCommonErrorHandler();
 	}
 
 	@Override
 	public void setCommonErrorHandler(@Nullable CommonErrorHandler handler) {
-		this.shown.setCommonErrorHandler(handler);
+		this.plainContainer.setCommonErrorHandler(handler);
 	}
 
 	@Override
 	public @Nullable RecordInterceptor<byte[], byte[]> getRecordInterceptor() {
-		return isBuilder() ? null
-				: (RecordInterceptor<byte[], byte[]>) PrivateField.CONTAINER_INTERCEPTOR.of(this.shown);
+		return isConfiguringThread() ? null
+				: (RecordInterceptor<byte[], byte[]>) PrivateField.CONTAINER_INTERCEPTOR.of(this.plainContainer);
 	}
 
 	@Override
 	public void setRecordInterceptor(@Nullable RecordInterceptor<byte[], byte[]> interceptor) {
-		this.shown.setRecordInterceptor(interceptor);
+		this.plainContainer.setRecordInterceptor(interceptor);
 	}
 
 	@Override
 	public @Nullable BatchInterceptor<byte[], byte[]> getBatchInterceptor() {
-		return isBuilder() ? null
-				: (BatchInterceptor<byte[], byte[]>) PrivateField.CONTAINER_BATCH_INTERCEPTOR.of(this.shown);
+		return isConfiguringThread() ? null
+				: (BatchInterceptor<byte[], byte[]>) PrivateField.CONTAINER_BATCH_INTERCEPTOR.of(this.plainContainer);
 	}
 
 	@Override
 	public void setBatchInterceptor(@Nullable BatchInterceptor<byte[], byte[]> interceptor) {
-		this.shown.setBatchInterceptor(interceptor);
+		this.plainContainer.setBatchInterceptor(interceptor);
 	}
 
 	@Override
 	public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
-		this.shown.setApplicationEventPublisher(publisher);
+		this.plainContainer.setApplicationEventPublisher(publisher);
 	}
 
 	@Override
 	public int getConcurrency() {
-		return this.shown.getConcurrency();
+		return this.plainContainer.getConcurrency();
 	}
 
 	@Override
 	public void setConcurrency(int concurrency) {
-		this.shown.setConcurrency(concurrency);
+		this.plainContainer.setConcurrency(concurrency);
 	}
 
 	@Override
 	public byte @Nullable [] getListenerInfo() {
-		return this.shown.getListenerInfo();
+		return this.plainContainer.getListenerInfo();
 	}
 
 	@Override
 	public void setListenerInfo(byte @Nullable [] info) {
-		this.shown.setListenerInfo(info);
+		this.plainContainer.setListenerInfo(info);
 	}
 
 }

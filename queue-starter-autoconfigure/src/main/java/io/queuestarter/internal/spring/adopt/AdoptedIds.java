@@ -16,10 +16,10 @@ import io.queuestarter.internal.base.names.Spelling;
  * run as queues.
  *
  * @param ids the ids of listeners, or {@code *} for all
- * @param place where the property is set, for messages
+ * @param origin where the property is set, for messages
  * @param configured the ids that have settings under {@code kafka-queue.listeners}
  */
-public record AdoptedIds(List<String> ids, String place, Set<String> configured) {
+public record AdoptedIds(List<String> ids, String origin, Set<String> configured) {
 
 	private static final String ALL = "*";
 
@@ -62,7 +62,7 @@ public record AdoptedIds(List<String> ids, String place, Set<String> configured)
 		for (String id : this.ids) {
 			if (!id.equals(ALL) && all.stream().noneMatch((known) -> Names.fold(known).equals(Names.fold(id)))) {
 				throw new QueueConfigurationException(
-						this.place + " names '" + Text.printable(id) + "', but no @KafkaListener has that id.",
+						this.origin + " names '" + Text.printable(id) + "', but no @KafkaListener has that id.",
 						"Use \"*\", or some of " + new TreeSet<>(all) + " with commas between them."
 								+ Spelling.suggestion(id, all)
 								+ " A bean that is lazy or has @RefreshScope is created too late for adoption.");

@@ -56,11 +56,11 @@ final class AdoptionObstacles {
 					"Its factory is no ConcurrentKafkaListenerContainerFactory.")
 			.add(listener.takes(Consumer.class),
 					"It has a Consumer parameter, which only works on the consumer's thread.")
-			.add(listener.ofMethod().getBean() instanceof ConsumerSeekAware,
+			.add(listener.methodEndpoint().getBean() instanceof ConsumerSeekAware,
 					"Its class is a ConsumerSeekAware, and queues do not seek.")
 			.add(!ObjectUtils.isEmpty(listener.endpoint().getTopicPartitionsToAssign()),
 					"It has 'topicPartitions', and queues get their partitions from the group.")
-			.add(listener.ofMethod()
+			.add(listener.methodEndpoint()
 				.getTopics()
 				.stream()
 				.anyMatch((topic) -> !TopicState.toLegalName(topic).equals(topic)),
@@ -121,7 +121,7 @@ final class AdoptionObstacles {
 	static List<String> ofContainer(PlainListener plain, boolean followsErrorHandler, List<PlainListener> all) {
 
 		String errorHandler = followsErrorHandler ? ErrorHandlerSettings.obstacleOf(plain.errorHandler()) : null;
-		List<String> twins = all.stream()
+		List<String> competitors = all.stream()
 			.filter((other) -> !other.equals(plain) && compete(plain, other))
 			.map(PlainListener::id)
 			.toList();
@@ -134,7 +134,7 @@ final class AdoptionObstacles {
 			.add(plain.container().getClass() != ConcurrentMessageListenerContainer.class,
 					"Its factory builds a container of another class.")
 			.add(!plain.hasUsableAdapter(), "Its container calls another kind of listener.")
-			.add(!twins.isEmpty(), "It shares its group and a topic with " + twins
+			.add(!competitors.isEmpty(), "It shares its group and a topic with " + competitors
 					+ ", so their dead letters and pauses would mix.").found;
 	}
 

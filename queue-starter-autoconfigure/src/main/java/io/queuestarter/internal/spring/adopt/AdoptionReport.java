@@ -37,7 +37,7 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		return "kafka-queue.listeners" + (id.matches("[a-zA-Z0-9-]+") ? "." + id : "[" + id + "]");
 	}
 
-	static String otherGroup(String actual, String known) {
+	static String groupMismatch(String actual, String known) {
 		return String.format(Locale.ROOT,
 				"Its consumers join the group '%s', but its commands, reports and dead letters use '%s'. Set the group in the annotation or a ContainerCustomizer.",
 				actual, known);

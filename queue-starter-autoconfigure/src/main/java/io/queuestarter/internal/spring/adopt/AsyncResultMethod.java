@@ -33,7 +33,7 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 				CompletableFuture<?> outcome = (result instanceof CompletableFuture<?> future)
 						? future.toCompletableFuture() : ((Mono<?>) result).toFuture();
 				CompletableFuture<Object> success = new CompletableFuture<>();
-				call.follow(outcome.thenAccept(success::complete));
+				call.settleWith(outcome.thenAccept(success::complete));
 				return success;
 			}
 		}

@@ -34,7 +34,7 @@ final class Batch {
 	 * Volatile; the attempts by topic, partition and offset, created on first use. There
 	 * can be several, because a merged dead letter has the position of its original.
 	 */
-	private volatile @Nullable Map<List<Object>, List<Attempt>> byPlace;
+	private volatile @Nullable Map<List<Object>, List<Attempt>> byPosition;
 
 	Batch(List<ConsumerRecord<Object, Object>> all, @Nullable Acknowledgment acknowledgment) {
 		this.call = (HandlerCall) Objects.requireNonNull(acknowledgment);
@@ -83,20 +83,21 @@ final class Batch {
 	 * Marks all records as filtered that an interceptor or filter has not kept. They are
 	 * compared by position, because it may have replaced the record objects.
 	 */
-	void kept(List<ConsumerRecord<Object, Object>> kept) {
+	void markKept(List<ConsumerRecord<Object, Object>> kept) {
 		List<Attempt> attempts = this.call.attempts();
 		boolean areAll = kept.size() >= attempts.size();
-		Set<List<Object>> places = areAll ? Set.of() : kept.stream().map(Batch::placeOf).collect(Collectors.toSet());
+		Set<List<Object>> positions = areAll ? Set.of()
+				: kept.stream().map(Batch::positionOf).collect(Collectors.toSet());
 		attempts.forEach((attempt) -> attempt.notes()
-			.filtered(!areAll && !places.contains(placeOf(Objects.requireNonNull(this.records.get(attempt))))));
+			.filtered(!areAll && !positions.contains(positionOf(Objects.requireNonNull(this.records.get(attempt))))));
 	}
 
 	/**
-	 * Like {@link #kept}, and also notes that the given records have reached the
+	 * Like {@link #markKept}, and also notes that the given records have reached the
 	 * listener.
 	 */
-	void passed(List<ConsumerRecord<Object, Object>> passed) {
-		kept(passed);
+	void markPassed(List<ConsumerRecord<Object, Object>> passed) {
+		markKept(passed);
 		for (Attempt attempt : this.call.attempts()) {
 			if (!attempt.notes().isFiltered()) {
 				attempt.delivery().markReachedListener();
@@ -140,18 +141,18 @@ final class Batch {
 	 * it.
 	 */
 	List<Attempt> attemptsOf(ConsumerRecord<?, ?> record) {
-		Map<List<Object>, List<Attempt>> known = this.byPlace;
+		Map<List<Object>, List<Attempt>> known = this.byPosition;
 		if (known == null) {
 			known = this.records.keySet()
 				.stream()
-				.collect(
-						Collectors.groupingBy((attempt) -> placeOf(Objects.requireNonNull(this.records.get(attempt)))));
-			this.byPlace = known;
+				.collect(Collectors
+					.groupingBy((attempt) -> positionOf(Objects.requireNonNull(this.records.get(attempt)))));
+			this.byPosition = known;
 		}
-		return known.getOrDefault(placeOf(record), List.of());
+		return known.getOrDefault(positionOf(record), List.of());
 	}
 
-	private static List<Object> placeOf(ConsumerRecord<?, ?> record) {
+	private static List<Object> positionOf(ConsumerRecord<?, ?> record) {
 		return List.of(record.topic(), record.partition(), record.offset());
 	}
 

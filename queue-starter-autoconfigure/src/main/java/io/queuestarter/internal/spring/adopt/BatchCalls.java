@@ -111,7 +111,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		batch.forgetLastCall();
 		ConsumerRecords<Object, Object> kept = this.interceptor.intercept(batch.polled(), consumer);
 		if (kept == null) {
-			batch.passed(List.of());
+			batch.markPassed(List.of());
 			return null;
 		}
 		ManualAcknowledgment manual = this.isManual
@@ -119,12 +119,13 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		List<ConsumerRecord<Object, Object>> seen = new ArrayList<>();
 		kept.forEach(seen::add);
 		if (this.hasFilter) {
-			batch.kept(seen);
+			batch.markKept(seen);
 		}
 		else {
-			batch.passed(seen);
+			batch.markPassed(seen);
 		}
-		Throwable swallowed = new WatchedCall(batch::passed, batch::attemptsOf).run(() -> this.running.run(batch.call(),
+		Throwable swallowed = new WatchedCall(batch::markPassed, batch::attemptsOf).run(() -> this.running.run(
+				batch.call(),
 				() -> observe(batch.call().attempts(), () -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
 		if (swallowed != null) {
 			batch.call().attempts().forEach((attempt) -> attempt.notes().swallowed(swallowed));

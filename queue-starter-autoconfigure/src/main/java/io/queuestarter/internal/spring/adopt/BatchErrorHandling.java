@@ -64,7 +64,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 			}
 			catch (RuntimeException ex) {
 				if (isCutOff(batch)) {
-					wait.giveBack();
+					wait.postponeRecords();
 					return;
 				}
 				int index = indexOf(ex, batch);
@@ -153,7 +153,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		catch (KafkaException ex) {
 			LOGGER.debug("The error handler was stopped, or has logged that its recoverer failed; the batch runs again",
 					ex);
-			return ErrorHandlerRule.LEAST_DELAY;
+			return ErrorHandlerRule.MIN_DELAY;
 		}
 		RuntimeException error = last.get();
 		if (error != null && isCutOff(batch)) {

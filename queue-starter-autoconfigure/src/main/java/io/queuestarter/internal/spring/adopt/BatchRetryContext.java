@@ -26,7 +26,7 @@ record BatchRetryContext(WorkerWait waiting, Consumer<?, ?> consumer) implements
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, Object[] args) {
 		return switch (method.getName()) {
-			case "isRunning" -> this.waiting.renew();
+			case "isRunning" -> this.waiting.tryExtendTimeout();
 			case "isPauseRequested", "isPartitionPauseRequested" -> false;
 			case "getContainerFor" -> proxy;
 			case "poll" -> ConsumerRecords.empty();

@@ -25,7 +25,7 @@ import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
  */
 final class CollectingRegistry extends KafkaListenerEndpointRegistry {
 
-	private static final String LAST_ID = "kafka-queue.adopt";
+	private static final String END_MARKER_ID = "kafka-queue.adopt";
 
 	private final List<Registration> registrations = new ArrayList<>();
 
@@ -33,7 +33,7 @@ final class CollectingRegistry extends KafkaListenerEndpointRegistry {
 	 * A dummy that is registered after all annotated endpoints, and so signals that the
 	 * list is complete.
 	 */
-	private final MethodKafkaListenerEndpoint<?, ?> last = new MethodKafkaListenerEndpoint<>();
+	private final MethodKafkaListenerEndpoint<?, ?> endMarker = new MethodKafkaListenerEndpoint<>();
 
 	private final KafkaListenerEndpointRegistrar registrar;
 
@@ -49,11 +49,11 @@ final class CollectingRegistry extends KafkaListenerEndpointRegistry {
 	}
 
 	void install() {
-		this.last.setId(LAST_ID);
+		this.endMarker.setId(END_MARKER_ID);
 		this.registrar.setEndpointRegistry(this);
-		this.registrar.registerEndpoint(this.last, new SuppliedContainerFactory(
+		this.registrar.registerEndpoint(this.endMarker, new SuppliedContainerFactory(
 				() -> new ConcurrentMessageListenerContainer<>(new DefaultKafkaConsumerFactory<>(Map.of()),
-						new ContainerProperties(LAST_ID))));
+						new ContainerProperties(END_MARKER_ID))));
 	}
 
 	/**
@@ -64,13 +64,13 @@ final class CollectingRegistry extends KafkaListenerEndpointRegistry {
 	 */
 	boolean cleanUpIfReplaced() {
 		return Objects.requireNonNull(this.registrar.getEndpointRegistry())
-			.unregisterListenerContainer(LAST_ID) != null;
+			.unregisterListenerContainer(END_MARKER_ID) != null;
 	}
 
 	@Override
 	public void registerListenerContainer(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactory<?> factory,
 			boolean startImmediately) {
-		if (!endpoint.equals(this.last)) {
+		if (!endpoint.equals(this.endMarker)) {
 			this.registrations.add(new Registration(endpoint, factory));
 			return;
 		}

@@ -21,11 +21,11 @@ import io.queuestarter.internal.engine.queue.QueueState;
  * @param application gets the events
  * @param queue the queue
  * @param calls its running calls
- * @param silenceMillis the time without a poll after which a plain listener counts as not
- * responsive
+ * @param nonResponsiveMillis the time without a poll after which a plain listener counts
+ * as not responsive
  */
 record ContainerEvents(ApplicationEventPublisher application, Queue queue, RunningCalls calls,
-		long silenceMillis) implements ApplicationEventPublisher {
+		long nonResponsiveMillis) implements ApplicationEventPublisher {
 
 	/**
 	 * A {@code noPollThreshold} with which Spring Kafka's monitor publishes an event at
@@ -38,7 +38,7 @@ record ContainerEvents(ApplicationEventPublisher application, Queue queue, Runni
 		boolean claimsIdle = event instanceof ListenerContainerIdleEvent
 				|| event instanceof ListenerContainerPartitionIdleEvent;
 		if (event instanceof NonResponsiveConsumerEvent check) {
-			publishIfSilent(check);
+			publishIfNonResponsive(check);
 		}
 		else if (!claimsIdle || isIdle()) {
 			this.application.publishEvent(event);
@@ -54,10 +54,10 @@ record ContainerEvents(ApplicationEventPublisher application, Queue queue, Runni
 				|| this.queue.partitions().stream().allMatch((view) -> view.outstanding() == 0 || view.held());
 	}
 
-	private void publishIfSilent(NonResponsiveConsumerEvent check) {
+	private void publishIfNonResponsive(NonResponsiveConsumerEvent check) {
 		Collection<TopicPartition> partitions = Objects.requireNonNullElse(check.getTopicPartitions(), List.of());
 		long millis = Math.max(check.getTimeSinceLastPoll(), this.calls.longestMillis(partitions));
-		if (millis > this.silenceMillis) {
+		if (millis > this.nonResponsiveMillis) {
 			this.application.publishEvent(new NonResponsiveConsumerEvent(check.getSource(),
 					check.getContainer(Object.class), millis, check.getListenerId(), partitions, check.getConsumer()));
 		}

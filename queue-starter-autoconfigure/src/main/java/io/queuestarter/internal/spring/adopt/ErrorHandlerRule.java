@@ -52,7 +52,7 @@ final class ErrorHandlerRule {
 	 * The shortest delay after a failed recoverer or a nack, which would otherwise keep a
 	 * processor busy.
 	 */
-	static final Duration LEAST_DELAY = Duration.ofMillis(100);
+	static final Duration MIN_DELAY = Duration.ofMillis(100);
 
 	private final String id;
 
@@ -60,7 +60,7 @@ final class ErrorHandlerRule {
 	 * The container's error handler. It may be a {@code @RefreshScope} proxy, whose
 	 * target changes.
 	 */
-	private final CommonErrorHandler given;
+	private final CommonErrorHandler configuredHandler;
 
 	@GuardedBy("this")
 	private CommonErrorHandler lastSeen;
@@ -68,9 +68,9 @@ final class ErrorHandlerRule {
 	@GuardedBy("this")
 	private ErrorHandlerSettings settings;
 
-	private final long fetchMillis;
+	private final long fetchMaxWaitMillis;
 
-	private final int pollRecords;
+	private final int maxPollRecords;
 
 	/**
 	 * Whether Spring Kafka would leave a record uncommitted after its last failure, until
@@ -84,12 +84,13 @@ final class ErrorHandlerRule {
 
 	ErrorHandlerRule(PlainListener plain) {
 		this.id = plain.id();
-		this.given = plain.errorHandler();
-		CommonErrorHandler handler = ErrorHandlerSettings.current(this.given);
+		this.configuredHandler = plain.errorHandler();
+		CommonErrorHandler handler = ErrorHandlerSettings.current(this.configuredHandler);
 		this.lastSeen = handler;
 		this.settings = new ErrorHandlerSettings(handler);
-		this.fetchMillis = handler.seeksAfterHandling() ? plain.number(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG) : 0;
-		this.pollRecords = plain.number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
+		this.fetchMaxWaitMillis = handler.seeksAfterHandling()
+				? plain.intProperty(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG) : 0;
+		this.maxPollRecords = plain.intProperty(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
 		boolean isImmediate = plain.properties().getAckMode() == AckMode.MANUAL_IMMEDIATE && !plain.takesBatch();
 		this.leavesUnacknowledged = plain.hasManualMode() && !plain.acknowledgesEach()
 				&& !(isImmediate
@@ -103,7 +104,7 @@ final class ErrorHandlerRule {
 	 * result both to recover a record and to ask whether there is a recoverer.
 	 */
 	ErrorHandlerSettings settings() {
-		return settingsOf(ErrorHandlerSettings.current(this.given));
+		return settingsOf(ErrorHandlerSettings.current(this.configuredHandler));
 	}
 
 	private synchronized ErrorHandlerSettings settingsOf(CommonErrorHandler current) {
@@ -148,7 +149,7 @@ final class ErrorHandlerRule {
 			ListenerDecisions decisions) {
 		FailedRecord failed = this.records.computeIfAbsent(attempt.delivery(),
 				(delivery) -> new FailedRecord(delivery.history().attempts(),
-						new RefetchDelay(this.fetchMillis, this.pollRecords)));
+						new RefetchDelay(this.fetchMaxWaitMillis, this.maxPollRecords)));
 		try {
 			long delay = nextDelay(failed, record, error);
 			if (delay != BackOffExecution.STOP) {
@@ -158,7 +159,7 @@ final class ErrorHandlerRule {
 			}
 			boolean isRecovered = recover(failed, record, error, consumer);
 			if (!isRecovered) {
-				logGivenUp(attempt, error);
+				logFinalFailure(attempt, error);
 			}
 			end(attempt, error, isRecovered, failed.attempts, decisions);
 			return null;
@@ -166,7 +167,7 @@ final class ErrorHandlerRule {
 		catch (RuntimeException ex) {
 			this.failedRecoveries.warn(LOGGER, "The error handler failed for {} with {}; the record runs again",
 					attempt.toString(), Errors.describe(ex));
-			return LEAST_DELAY;
+			return MIN_DELAY;
 		}
 	}
 
@@ -201,7 +202,7 @@ final class ErrorHandlerRule {
 	 * Logs an error in the case in which Spring Kafka does, because applications alert on
 	 * it.
 	 */
-	static void logGivenUp(Attempt attempt, Exception error) {
+	static void logFinalFailure(Attempt attempt, Exception error) {
 		LOGGER.error("The listener has failed for {}, and its error handler has given up",
 				attempt.delivery().toString(), error);
 	}
@@ -214,7 +215,7 @@ final class ErrorHandlerRule {
 		Exception cause = Objects.requireNonNull(ErrorHandlingUtils.findRootCause(error));
 		BackOffExecution execution = failed.execution;
 		if (execution == null || (settings().isSet(PrivateField.RESETS_ON_OTHER_EXCEPTION)
-				&& !cause.getClass().isAssignableFrom(failed.last))) {
+				&& !cause.getClass().isAssignableFrom(failed.lastException))) {
 			BackOff backOff = settings().backOffOf(record, cause);
 			if (execution == null && settings().isSet(PrivateField.NO_RETRIES)
 					&& (settings().ignoresFunctionWithoutRetries()
@@ -230,7 +231,7 @@ final class ErrorHandlerRule {
 			}
 		}
 		failed.execution = execution;
-		failed.last = cause.getClass();
+		failed.lastException = cause.getClass();
 		failed.attempts++;
 		listeners().forEach((listener) -> listener.failedDelivery(record, error, failed.attempts));
 		return execution.nextBackOff();
@@ -250,7 +251,7 @@ final class ErrorHandlerRule {
 		}
 		catch (RuntimeException ex) {
 			listeners().forEach((listener) -> listener.recoveryFailed(record, error, ex));
-			if (++failed.recoveries >= settings().maxRecoveryFailures()) {
+			if (++failed.recoveryFailures >= settings().maxRecoveryFailures()) {
 				return false;
 			}
 			if (settings().isSet(PrivateField.RESETS_ON_FAILED_RECOVERY)) {
@@ -271,11 +272,11 @@ final class ErrorHandlerRule {
 
 		private @Nullable BackOffExecution execution;
 
-		private Class<?> last = Exception.class;
+		private Class<?> lastException = Exception.class;
 
 		private int attempts;
 
-		private int recoveries;
+		private int recoveryFailures;
 
 		FailedRecord(int attempts, RefetchDelay refetch) {
 			this.refetch = refetch;

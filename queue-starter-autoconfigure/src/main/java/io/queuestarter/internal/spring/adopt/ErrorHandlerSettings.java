@@ -107,8 +107,9 @@ final class ErrorHandlerSettings {
 			}
 		}
 		ErrorHandlerSettings settings = new ErrorHandlerSettings(handler);
-		Class<?> waiting = PrivateField.BACK_OFF_HANDLER.required(settings.tracker).getClass();
-		if (waiting != DefaultBackOffHandler.class && waiting != ContainerPausingBackOffHandler.class) {
+		Class<?> backOffHandlerType = PrivateField.BACK_OFF_HANDLER.required(settings.tracker).getClass();
+		if (backOffHandlerType != DefaultBackOffHandler.class
+				&& backOffHandlerType != ContainerPausingBackOffHandler.class) {
 			return "it has a BackOffHandler of its own";
 		}
 		return (settings.recoverer instanceof ConsumerAwareRecordRecoverer
@@ -128,8 +129,8 @@ final class ErrorHandlerSettings {
 	}
 
 	int maxRecoveryFailures() {
-		PrivateField most = PrivateField.MAX_RECOVERY_FAILURES;
-		return most.find().isPresent() ? (Integer) most.required(this.tracker) : Integer.MAX_VALUE;
+		PrivateField field = PrivateField.MAX_RECOVERY_FAILURES;
+		return field.find().isPresent() ? (Integer) field.required(this.tracker) : Integer.MAX_VALUE;
 	}
 
 	@SuppressWarnings("unchecked")

@@ -23,12 +23,12 @@ import io.queuestarter.internal.base.reflect.PrivateField;
  * sized for one thread per consumer.
  *
  * @param decorators the innermost comes first
- * @param areAll {@code false} if the executor may also set up threads in a way that
+ * @param isComplete {@code false} if the executor may also set up threads in a way that
  * cannot be copied, such as with a thread factory
  */
-record ExecutorDecorators(List<TaskDecorator> decorators, boolean areAll) {
+record ExecutorDecorators(List<TaskDecorator> decorators, boolean isComplete) {
 
-	private static final String OF_SECURITY = "org.springframework.security.task.DelegatingSecurityContextAsyncTaskExecutor";
+	private static final String SECURITY_EXECUTOR = "org.springframework.security.task.DelegatingSecurityContextAsyncTaskExecutor";
 
 	static ExecutorDecorators of(@Nullable Object given) {
 		Object executor = (given != null) ? PrivateField.targetOf(given) : null;
@@ -49,13 +49,13 @@ record ExecutorDecorators(List<TaskDecorator> decorators, boolean areAll) {
 		if (executor instanceof TaskExecutorAdapter) {
 			return of(PrivateField.ADAPTER_DECORATOR, executor, false);
 		}
-		return executor.getClass().getName().equals(OF_SECURITY) ? ofSecurity(executor)
+		return executor.getClass().getName().equals(SECURITY_EXECUTOR) ? ofSecurity(executor)
 				: new ExecutorDecorators(List.of(), false);
 	}
 
-	private static ExecutorDecorators of(PrivateField field, Object executor, boolean areAll) {
+	private static ExecutorDecorators of(PrivateField field, Object executor, boolean isComplete) {
 		TaskDecorator decorator = (TaskDecorator) field.of(executor);
-		return new ExecutorDecorators((decorator != null) ? List.of(decorator) : List.of(), areAll);
+		return new ExecutorDecorators((decorator != null) ? List.of(decorator) : List.of(), isComplete);
 	}
 
 	private static ExecutorDecorators ofSecurity(Object executor) {
@@ -69,7 +69,8 @@ record ExecutorDecorators(List<TaskDecorator> decorators, boolean areAll) {
 		TaskDecorator own = (
 				task) -> (Runnable) Objects.requireNonNull(ReflectionUtils.invokeMethod(wrap, executor, task));
 		ExecutorDecorators outer = of(ReflectionUtils.invokeMethod(delegate, executor));
-		return new ExecutorDecorators(Stream.concat(Stream.of(own), outer.decorators.stream()).toList(), outer.areAll);
+		return new ExecutorDecorators(Stream.concat(Stream.of(own), outer.decorators.stream()).toList(),
+				outer.isComplete);
 	}
 
 	Runnable decorate(Runnable task) {

@@ -29,7 +29,7 @@ record FactoryProperties(Map<String, String> added, List<String> warnings, List<
 
 	static final FactoryProperties NONE = new FactoryProperties(Map.of(), List.of(), List.of());
 
-	private static final Set<String> OF_ONE_CONSUMER = Set.of(ConsumerConfig.CLIENT_ID_CONFIG,
+	private static final Set<String> PER_CONSUMER_PROPERTIES = Set.of(ConsumerConfig.CLIENT_ID_CONFIG,
 			ConsumerConfig.GROUP_ID_CONFIG, ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
 			ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG);
 
@@ -72,7 +72,7 @@ record FactoryProperties(Map<String, String> added, List<String> warnings, List<
 		actual.forEach((name, value) -> {
 			boolean hasText = value instanceof Collection
 					|| (value != null && BeanUtils.isSimpleValueType(value.getClass()));
-			if (hasText && !OF_ONE_CONSUMER.contains(name)
+			if (hasText && !PER_CONSUMER_PROPERTIES.contains(name)
 					&& !PlainListener.text(value).strip().equals(plain.property(name))) {
 				added.put(name, PlainListener.text(value));
 			}
@@ -84,7 +84,7 @@ record FactoryProperties(Map<String, String> added, List<String> warnings, List<
 		}
 		Object group = actual.get(ConsumerConfig.GROUP_ID_CONFIG);
 		if (!plain.group().equals(group)) {
-			warnings.add(AdoptionReport.otherGroup(String.valueOf(group), plain.group()));
+			warnings.add(AdoptionReport.groupMismatch(String.valueOf(group), plain.group()));
 		}
 		return new FactoryProperties(added, warnings, List.of());
 	}

@@ -84,13 +84,13 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 	 */
 	public void refuseUnknownIds() {
 		if (this.collector != null && this.collector.cleanUpIfReplaced()) {
-			this.notAdopted.all(
+			this.notAdopted.reportAll(
 					"A KafkaListenerConfigurer has replaced the endpoint registry. Define that configurer in the application instead of an auto-configuration.");
 			return;
 		}
 		this.wanted.refuseUnknown(this.ids);
 		if (!this.wanted.ids().isEmpty() && this.ids.isEmpty()) {
-			LOGGER.warn("{} has no effect, because no @KafkaListener exists at start-up", this.wanted.place());
+			LOGGER.warn("{} has no effect, because no @KafkaListener exists at start-up", this.wanted.origin());
 		}
 	}
 
@@ -101,7 +101,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 	 */
 	private List<Registration> adoptAmong(List<Registration> all) {
 		if (this.wanted.includesAll()) {
-			this.notAdopted.watchLateOnes(this.definitions);
+			this.notAdopted.warnOfLateListeners(this.definitions);
 		}
 		Map<Registration, String> named = new LinkedHashMap<>();
 		try {
@@ -109,7 +109,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			listeners.forEach((listener) -> named.put(listener, listener.idAmong(listeners, this.definitions.ids())));
 		}
 		catch (RuntimeException | LinkageError ex) {
-			this.notAdopted.all("One of them could not be read: " + ex + ".");
+			this.notAdopted.reportAll("One of them could not be read: " + ex + ".");
 			return all;
 		}
 		this.ids.addAll(this.definitions.ids());
@@ -129,10 +129,10 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			if (!this.wanted.names(id, this.ids)) {
 				AdoptionObstacles.refuse(AdoptionObstacles.unlessNamed(id, listener));
 			}
-			watch(listener);
+			installWrappers(listener);
 		}
 		catch (RuntimeException | LinkageError ex) {
-			this.notAdopted.one(id, listener, ex);
+			this.notAdopted.reportOne(id, listener, ex);
 			return listener;
 		}
 		PlainListener plain = new PlainListener(id, listener,
@@ -148,15 +148,15 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 	 * asynchronous results and swallowed failures. The wrappers change nothing for a
 	 * listener that stays plain.
 	 */
-	private void watch(Registration listener) {
+	private void installWrappers(Registration listener) {
 		if (listener.isAsync()) {
 			MessageHandlerMethodFactory methods = this.context.getBean(KafkaListenerAnnotationBeanPostProcessor.class)
 				.getMessageHandlerMethodFactory();
-			listener.ofMethod()
+			listener.methodEndpoint()
 				.setMessageHandlerMethodFactory(
 						(bean, method) -> new AsyncResultMethod(methods.createInvocableHandlerMethod(bean, method)));
 		}
-		WatchedAdapter.watchErrorHandler(listener.ofMethod());
+		WatchedAdapter.watchErrorHandler(listener.methodEndpoint());
 	}
 
 	private ConcurrentMessageListenerContainer<?, ?> adoptOrLeave(PlainListener plain, List<Registration> all) {
@@ -167,34 +167,34 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			throw ex.mistake;
 		}
 		catch (RuntimeException | LinkageError ex) {
-			this.notAdopted.one(plain.id(), plain.registration(), ex);
+			this.notAdopted.reportOne(plain.id(), plain.registration(), ex);
 			return plain.container();
 		}
 	}
 
 	private AdoptedContainer adopt(PlainListener candidate, List<Registration> all) {
-		QueueListenerContainerFactory queues = this.context.getBean(QueueListener.CONTAINER_FACTORY,
+		QueueListenerContainerFactory containerFactory = this.context.getBean(QueueListener.CONTAINER_FACTORY,
 				QueueListenerContainerFactory.class);
-		QueueSettings settings = settingsOf(candidate.definition(), queues.builder());
+		QueueSettings settings = settingsOf(candidate.definition(), containerFactory.builder());
 		boolean followsErrorHandler = settings.properties().retry().rule() == QueueProperties.RetryRule.ERROR_HANDLER;
 		AdoptionObstacles.refuse(AdoptionObstacles.ofContainer(candidate, followsErrorHandler, this.candidates));
 		PlainListener plain = candidate.withFactoryProperties();
-		AdoptionObstacles.refuse(plain.ofFactory().obstacles());
-		if (!plain.ofFactory().added().isEmpty()) {
-			settings = settingsOf(plain.definition(), queues.builder());
+		AdoptionObstacles.refuse(plain.factoryProperties().obstacles());
+		if (!plain.factoryProperties().added().isEmpty()) {
+			settings = settingsOf(plain.definition(), containerFactory.builder());
 		}
-		List<String> withoutRecoverer = AdoptionObstacles.ofDeadLetters(plain, settings, all);
+		List<String> obstaclesWithoutRecoverer = AdoptionObstacles.ofDeadLetters(plain, settings, all);
 		AdoptedHandler handler = AdoptedHandler.of(plain, followsErrorHandler, this.context);
 		if (followsErrorHandler && !handler.hasRecoverer()) {
-			AdoptionObstacles.refuse(withoutRecoverer);
+			AdoptionObstacles.refuse(obstaclesWithoutRecoverer);
 		}
 		// The test kit keeps all queues stopped.
-		boolean mayStart = new ApplicationFactory(QueueListener.CONTAINER_FACTORY, queues).startsByItself();
-		AdoptedContainer container = queues.builder()
+		boolean mayStart = new ApplicationFactory(QueueListener.CONTAINER_FACTORY, containerFactory).startsByItself();
+		AdoptedContainer container = containerFactory.builder()
 			.adopt(plain.definition(), settings, plain.subscription(), plain.consumers(), handler,
-					(parts) -> new AdoptedContainer(parts, handler, withoutRecoverer, this.context));
+					(parts) -> new AdoptedContainer(parts, handler, obstaclesWithoutRecoverer, this.context));
 		container.setAutoStartup(container.isAutoStartup() && mayStart);
-		container.complete(queues.builder().binderOf(plain.id()));
+		container.complete(containerFactory.builder().binderOf(plain.id()));
 		return container;
 	}
 
@@ -208,9 +208,9 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			return builder.settingsOf(definition);
 		}
 		catch (QueueConfigurationException ex) {
-			boolean isTyped = this.wanted.requires(definition.id(), this.ids)
+			boolean isConfigured = this.wanted.requires(definition.id(), this.ids)
 					|| ex.getDescription().contains("kafka-queue.defaults");
-			throw isTyped ? new MistakeInSettings(ex) : ex;
+			throw isConfigured ? new MistakeInSettings(ex) : ex;
 		}
 	}
 

@@ -36,10 +36,10 @@ final class ManualAcknowledgment implements Acknowledgment {
 	/** Whether an acknowledgement covers only its own record, and no earlier calls. */
 	private final boolean isIndividual;
 
-	private final CompletableFuture<Boolean> complete = new CompletableFuture<>();
+	private final CompletableFuture<Boolean> allAcknowledged = new CompletableFuture<>();
 
 	/** Calling thread only; what a waiting record waits for. */
-	private CompletableFuture<?> result = this.complete;
+	private CompletableFuture<?> result = this.allAcknowledged;
 
 	/** How many records are acknowledged, from the first on. */
 	@GuardedBy("this")
@@ -75,7 +75,7 @@ final class ManualAcknowledgment implements Acknowledgment {
 		}
 		covering.forEach(this.results::coverEarlier);
 		if (index == this.attempts.size() - 1) {
-			this.complete.complete(true);
+			this.allAcknowledged.complete(true);
 		}
 	}
 
@@ -91,7 +91,7 @@ final class ManualAcknowledgment implements Acknowledgment {
 		Assert.state(!this.isIndividual, "nack() does not work with asyncAcks or an asynchronous result");
 		Assert.isTrue(!sleep.isNegative(), "'sleep' must not be negative");
 		this.nack = new Nack(Objects.checkIndex(index, this.attempts.size()),
-				Collections.max(List.of(sleep, ErrorHandlerRule.LEAST_DELAY)));
+				Collections.max(List.of(sleep, ErrorHandlerRule.MIN_DELAY)));
 	}
 
 	@Override
@@ -103,7 +103,7 @@ final class ManualAcknowledgment implements Acknowledgment {
 	 * Lets the method's asynchronous result settle the record, instead of an
 	 * acknowledgement.
 	 */
-	void follow(CompletableFuture<?> future) {
+	void settleWith(CompletableFuture<?> future) {
 		this.result = future;
 	}
 

@@ -27,32 +27,32 @@ record NotAdopted(AdoptedIds wanted, Collection<String> ids) {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ListenerAdoption.class);
 
-	void one(String id, Registration listener, Throwable cause) {
+	void reportOne(String id, Registration listener, Throwable cause) {
 		LOGGER.debug("Listener '{}' is not adopted", id, cause);
 		String why = AdoptionObstacles.ofFailure(cause);
 		if (this.wanted.requires(id, this.ids)) {
 			throw new QueueConfigurationException(
 					"Listener '" + id + "' (" + listener.methodName() + ") cannot be adopted. " + why,
-					"Change that, or leave '" + id + "' out of " + this.wanted.place()
+					"Change that, or leave '" + id + "' out of " + this.wanted.origin()
 							+ " and kafka-queue.listeners. If only \"*\" selects it, it stays a plain listener.");
 		}
 		warnPlain(id, listener.methodName(), why);
 	}
 
-	void all(String why) {
+	void reportAll(String why) {
 		if (!this.wanted.includesAll() || this.wanted.ids().size() > 1) {
 			throw new QueueConfigurationException(
-					this.wanted.place() + " is set, but no listener can be adopted. " + why,
+					this.wanted.origin() + " is set, but no listener can be adopted. " + why,
 					"Change that, or remove the key.");
 		}
-		LOGGER.warn("All listeners stay plain, although {} is set. {}", this.wanted.place(), why);
+		LOGGER.warn("All listeners stay plain, although {} is set. {}", this.wanted.origin(), why);
 	}
 
 	/**
 	 * Warns of each listener that Spring Kafka finds from now on, which is too late to
 	 * adopt it.
 	 */
-	void watchLateOnes(QueueDefinitions definitions) {
+	void warnOfLateListeners(QueueDefinitions definitions) {
 		Set<AnnotatedElement> warned = ConcurrentHashMap.newKeySet();
 		definitions.onPlainListener((element) -> {
 			if (warned.add(element)) {

@@ -41,7 +41,8 @@ final class PendingResults {
 
 	PendingResults(PlainListener plain, ListenerDecisions decisions) {
 		this.decisions = decisions;
-		this.limit = (long) plain.container().getConcurrency() * plain.number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
+		this.limit = (long) plain.container().getConcurrency()
+				* plain.intProperty(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
 	}
 
 	synchronized boolean isFull() {

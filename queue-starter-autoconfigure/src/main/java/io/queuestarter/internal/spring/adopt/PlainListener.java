@@ -44,10 +44,10 @@ import io.queuestarter.internal.spring.listener.QueueDefinition;
  * @param id id of its queue
  * @param registration its endpoint
  * @param container its container
- * @param ofFactory the properties that the code of its consumer factory adds
+ * @param factoryProperties the properties that the code of its consumer factory adds
  */
 record PlainListener(String id, Registration registration, ConcurrentMessageListenerContainer<?, ?> container,
-		FactoryProperties ofFactory) {
+		FactoryProperties factoryProperties) {
 
 	PlainListener withFactoryProperties() {
 		return new PlainListener(this.id, this.registration, this.container, FactoryProperties.of(this));
@@ -151,7 +151,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 	/** The overrides, and what the code of its consumer factory adds. */
 	private Properties allOverrides() {
 		Properties all = overrides();
-		all.putAll(this.ofFactory.added());
+		all.putAll(this.factoryProperties.added());
 		return all;
 	}
 
@@ -171,7 +171,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		return (value instanceof Class<?> type) ? type.getName() : String.valueOf(value);
 	}
 
-	int number(String name) {
+	int intProperty(String name) {
 		return (Integer) ConfigDef.parseType(name, property(name), ConfigDef.Type.INT);
 	}
 
@@ -179,8 +179,8 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		return new QueueDefinition(this.id, AnnotationUtils.synthesizeAnnotation(QueueListener.class),
 				this.registration.methods(), this.registration.isClass() ? this.registration.type() : null, null,
 				new AdoptedListener(group(), properties().getTopicPattern() != null, this.container.getConcurrency(),
-						takesBatch(), number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG),
-						Duration.ofMillis(number(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG))),
+						takesBatch(), intProperty(ConsumerConfig.MAX_POLL_RECORDS_CONFIG),
+						Duration.ofMillis(intProperty(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG))),
 				null);
 	}
 

@@ -50,7 +50,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 
 	private final AcknowledgingConsumerAwareMessageListener<Object, Object> adapter;
 
-	private final AcknowledgingConsumerAwareMessageListener<Object, Object> guarded;
+	private final AcknowledgingConsumerAwareMessageListener<Object, Object> callInInbox;
 
 	private final RecordInterception interception;
 
@@ -97,7 +97,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		this.acknowledgesEach = plain.acknowledgesEach();
 		this.needsNoAcknowledgment = (plain.registration().isAsync() || !plain.hasManualMode())
 				&& !plain.registration().takes(Acknowledgment.class);
-		this.guarded = inbox
+		this.callInInbox = inbox
 			.apply((record, attempt, consumer) -> call(record, (Attempt) Objects.requireNonNull(attempt),
 					(Consumer<Object, Object>) Objects.requireNonNull(consumer)));
 	}
@@ -114,13 +114,13 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		// handler.
 		if (failure != null && this.rule != null && !ErrorHandlerSettings.seesFailedResults()
 				&& !this.plain.registration().hasRetryTopics()) {
-			ErrorHandlerRule.logGivenUp(attempt, failure);
+			ErrorHandlerRule.logFinalFailure(attempt, failure);
 			this.rule.end(attempt, failure, false, 1, this.lane.decisions());
 			return;
 		}
 		if (failure != null) {
 			attempt.called();
-			failed(attempt, record, this.plain.decorate(failure), consumer);
+			handleFailure(attempt, record, this.plain.decorate(failure), consumer);
 			return;
 		}
 		if (!this.guard.mayStart(attempt)) {
@@ -141,10 +141,10 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 			Consumer<Object, Object> consumer) {
 		try {
 			this.guard.run(attempt, () -> this.interception.callAndReport(record, consumer,
-					() -> this.guarded.onMessage(record, attempt, consumer)));
+					() -> this.callInInbox.onMessage(record, attempt, consumer)));
 		}
 		catch (RuntimeException ex) {
-			failed(attempt, record, ex, consumer);
+			handleFailure(attempt, record, ex, consumer);
 		}
 	}
 
@@ -162,16 +162,16 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		requireDecoded(record, record.key(), KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER);
 		ConsumerRecord<Object, Object> kept = this.interception.intercept(record, consumer);
 		if (kept == null) {
-			passed(attempt, false);
+			noteFilterResult(attempt, false);
 			return;
 		}
 		if (!this.hasFilter) {
-			passed(attempt, true);
+			noteFilterResult(attempt, true);
 		}
 		ManualAcknowledgment manual = this.isManual
 				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
 		try {
-			WatchedCall call = new WatchedCall((records) -> passed(attempt, !records.isEmpty()),
+			WatchedCall call = new WatchedCall((records) -> noteFilterResult(attempt, !records.isEmpty()),
 					(same) -> attempt.attempts());
 			attempt.notes().swallowed(call.run(() -> this.adapter.onMessage(kept, manual, consumer)));
 		}
@@ -183,7 +183,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		}
 	}
 
-	private static void passed(Attempt attempt, boolean hasPassed) {
+	private static void noteFilterResult(Attempt attempt, boolean hasPassed) {
 		attempt.notes().filtered(!hasPassed);
 		if (hasPassed) {
 			attempt.delivery().markReachedListener();
@@ -222,7 +222,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	 * Applies the error handler, or rethrows the failure for the queue to handle. A call
 	 * that the queue has interrupted has not failed, so no recoverer gets its record.
 	 */
-	private void failed(Attempt attempt, ConsumerRecord<?, ?> record, RuntimeException error, Consumer<?, ?> consumer) {
+	private void handleFailure(Attempt attempt, ConsumerRecord<?, ?> record, RuntimeException error,
+			Consumer<?, ?> consumer) {
 		if (Failures.unwrap(error) instanceof KafkaBackoffException early) {
 			// Spring Kafka's adapter for retry topics has found that the record is not
 			// due yet.

@@ -13,18 +13,18 @@ package io.queuestarter.internal.spring.adopt;
  */
 final class RefetchDelay {
 
-	private final long longestMillis;
+	private final long fetchMaxWaitMillis;
 
-	private final int pollRecords;
+	private final int maxPollRecords;
 
 	/** The partition's lag at the first failure; 0 until it is known. */
 	private long firstLag;
 
 	private long firstMillis;
 
-	RefetchDelay(long longestMillis, int pollRecords) {
-		this.longestMillis = longestMillis;
-		this.pollRecords = pollRecords;
+	RefetchDelay(long fetchMaxWaitMillis, int maxPollRecords) {
+		this.fetchMaxWaitMillis = fetchMaxWaitMillis;
+		this.maxPollRecords = maxPollRecords;
 	}
 
 	long nextMillis(long lag, long nowMillis) {
@@ -33,12 +33,12 @@ final class RefetchDelay {
 			this.firstMillis = nowMillis;
 		}
 		// With a backlog, a fetch returns at once.
-		if (lag > this.pollRecords) {
+		if (lag > this.maxPollRecords) {
 			return 0;
 		}
 		long arrived = lag - this.firstLag;
-		return (arrived > 0) ? Math.min(this.longestMillis, (nowMillis - this.firstMillis) / arrived)
-				: this.longestMillis;
+		return (arrived > 0) ? Math.min(this.fetchMaxWaitMillis, (nowMillis - this.firstMillis) / arrived)
+				: this.fetchMaxWaitMillis;
 	}
 
 }

@@ -52,7 +52,7 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 					.isPresent(KafkaListener.class);
 	}
 
-	MethodKafkaListenerEndpoint<?, ?> ofMethod() {
+	MethodKafkaListenerEndpoint<?, ?> methodEndpoint() {
 		return (MethodKafkaListenerEndpoint<?, ?>) this.endpoint;
 	}
 
@@ -75,12 +75,12 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 	}
 
 	Class<?> type() {
-		return ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(ofMethod().getBean()));
+		return ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(methodEndpoint().getBean()));
 	}
 
 	List<Method> methods() {
 		return ((this.endpoint instanceof MultiMethodKafkaListenerEndpoint<?, ?> several)
-				? several.getMethods().stream() : Stream.of(ofMethod().getMethod()))
+				? several.getMethods().stream() : Stream.of(methodEndpoint().getMethod()))
 			.map((method) -> AopUtils.getMostSpecificMethod(method, type()))
 			.toList();
 	}
@@ -142,7 +142,8 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 		return Stream
 			.concat(Stream.of(id),
 					Stream
-						.concat(ofMethod().getTopics().stream().limit(1), Stream.ofNullable(this.endpoint.getGroupId()))
+						.concat(methodEndpoint().getTopics().stream().limit(1),
+								Stream.ofNullable(this.endpoint.getGroupId()))
 						.map((part) -> id + "-" + part.replaceAll("[^a-zA-Z0-9]+", "-")))
 			.toList();
 	}

@@ -36,7 +36,7 @@ final class SettingChanges {
 	private final List<Object> firstDeserializers;
 
 	/** The obstacles that apply only if the error handler has no recoverer. */
-	private final List<String> withoutRecoverer;
+	private final List<String> obstaclesWithoutRecoverer;
 
 	private final Set<String> logged = new HashSet<>();
 
@@ -46,8 +46,8 @@ final class SettingChanges {
 
 	private String report;
 
-	SettingChanges(AdoptedHandler first, Queue queue, List<String> withoutRecoverer, BeanFactory beans) {
-		this.withoutRecoverer = withoutRecoverer;
+	SettingChanges(AdoptedHandler first, Queue queue, List<String> obstaclesWithoutRecoverer, BeanFactory beans) {
+		this.obstaclesWithoutRecoverer = obstaclesWithoutRecoverer;
 		this.plain = first.plain();
 		this.queue = queue;
 		this.beans = beans;
@@ -106,16 +106,16 @@ final class SettingChanges {
 			LOGGER.info("{}", this.report);
 		}
 		ContainerSettings.texts(ContainerSettings.Treatment.WARNING, this.plain).forEach(this::warn);
-		this.plain.ofFactory().warnings().forEach(this::warn);
+		this.plain.factoryProperties().warnings().forEach(this::warn);
 		UnknownSettings.OF_TABLE.warnings().forEach(this::warn);
 		if (this.handler.decidesFailures() && !this.handler.hasRecoverer()) {
-			this.withoutRecoverer.forEach(this::warn);
+			this.obstaclesWithoutRecoverer.forEach(this::warn);
 		}
-		if (!this.handler.decorators().areAll()) {
+		if (!this.handler.decorators().isComplete()) {
 			warn("Its calls do not run on its listenerTaskExecutor. If that executor sets a user or another context, do so in the TaskDecorator of a SimpleAsyncTaskExecutor, which the queue applies.");
 		}
 		if (!this.plain.group().equals(this.queue.group())) {
-			warn(AdoptionReport.otherGroup(this.plain.group(), this.queue.group()));
+			warn(AdoptionReport.groupMismatch(this.plain.group(), this.queue.group()));
 		}
 		if (!this.plain.overrides().equals(this.firstProperties)) {
 			warn("Its kafkaConsumerProperties were changed after the adoption. The consumers get them, but deserializers, interceptors, batch size, timeout and dead letters keep the former ones. Set them in a ContainerCustomizer.");

@@ -68,7 +68,8 @@ record WatchedAdapter(Object listener, boolean hasFilter) {
 			return ofRetryTopics((KafkaBackoffAwareMessageListenerAdapter<?, ?>) adapter);
 		}
 		watchBatchToRecord(adapter);
-		return new WatchedAdapter(WatchedFilter.in(adapter), adapter instanceof AbstractFilteringMessageListener);
+		return new WatchedAdapter(WatchedFilter.wrapFilterOf(adapter),
+				adapter instanceof AbstractFilteringMessageListener);
 	}
 
 	private static WatchedAdapter ofRetryTopics(KafkaBackoffAwareMessageListenerAdapter<?, ?> adapter) {

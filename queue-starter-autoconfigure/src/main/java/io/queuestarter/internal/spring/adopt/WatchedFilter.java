@@ -26,7 +26,7 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 	 * has no filter.
 	 */
 	@SuppressWarnings("unchecked")
-	static Object in(Object adapter) {
+	static Object wrapFilterOf(Object adapter) {
 		if (!(adapter instanceof AbstractFilteringMessageListener<?, ?, ?> filtering)) {
 			return adapter;
 		}
@@ -43,14 +43,14 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 	@Override
 	public boolean filter(ConsumerRecord<Object, Object> record) {
 		boolean drops = this.delegate.filter(record);
-		tell(drops ? List.of() : List.of(record));
+		reportPassed(drops ? List.of() : List.of(record));
 		return drops;
 	}
 
 	@Override
 	public List<ConsumerRecord<Object, Object>> filterBatch(List<ConsumerRecord<Object, Object>> records) {
 		List<ConsumerRecord<Object, Object>> passed = this.delegate.filterBatch(records);
-		tell(passed);
+		reportPassed(passed);
 		return passed;
 	}
 
@@ -59,7 +59,7 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 		return this.delegate.ignoreEmptyBatch();
 	}
 
-	private static void tell(List<ConsumerRecord<Object, Object>> passed) {
+	private static void reportPassed(List<ConsumerRecord<Object, Object>> passed) {
 		WatchedCall.current().ifPresent((call) -> call.passed(passed));
 	}
 

@@ -30,18 +30,18 @@ final class WorkerContext implements Executor, AutoCloseable {
 
 	private final ExecutorDecorators decorators;
 
-	private final Consumer<Throwable> fatal;
+	private final Consumer<Throwable> stopQueue;
 
 	/** Has the helper thread, unless there are no decorators. */
 	private final ThreadPoolExecutor decorating;
 
 	/**
 	 * Call it on the thread that starts the container.
-	 * @param fatal stops the queue
+	 * @param stopQueue stops the queue
 	 */
-	WorkerContext(ExecutorDecorators decorators, ThreadFactory threads, Consumer<Throwable> fatal) {
+	WorkerContext(ExecutorDecorators decorators, ThreadFactory threads, Consumer<Throwable> stopQueue) {
 		this.decorators = decorators;
-		this.fatal = fatal;
+		this.stopQueue = stopQueue;
 		this.decorating = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
 				(task) -> threads.newThread(decorators.decorate(task)));
 		if (!decorators.decorators().isEmpty()) {
@@ -68,7 +68,7 @@ final class WorkerContext implements Executor, AutoCloseable {
 			if (hasRun.getAndSet(true)) {
 				throw ex;
 			}
-			this.fatal.accept(new QueueException(
+			this.stopQueue.accept(new QueueException(
 					"The decorator of the listenerTaskExecutor failed. Correct it, and restart the listener.", ex));
 			// Run the worker anyway, because the dispatcher waits for it. It takes no
 			// record of a stopped queue.

@@ -25,7 +25,7 @@ record WorkerWait(HandlerCall call, LaneEngine lane) {
 	private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
 	/** Returns whether the call may continue, and if so restarts its timeout. */
-	boolean renew() {
+	boolean tryExtendTimeout() {
 		return !Thread.currentThread().isInterrupted() && !this.lane.dispatcher().isPaused()
 				&& this.call.attempts()
 					.stream()
@@ -42,18 +42,18 @@ record WorkerWait(HandlerCall call, LaneEngine lane) {
 
 	/** Waits for a condition. Returns false if the records were postponed instead. */
 	boolean until(BooleanSupplier isOver) {
-		while (renew()) {
+		while (tryExtendTimeout()) {
 			if (isOver.getAsBoolean()) {
 				return true;
 			}
 			LockSupport.parkNanos(STEP_NANOS);
 		}
-		giveBack();
+		postponeRecords();
 		return false;
 	}
 
 	/** Takes all records out of this call, so that they run in a later call. */
-	void giveBack() {
+	void postponeRecords() {
 		for (Attempt attempt : this.call.attempts()) {
 			this.call.omit(attempt);
 			attempt.postpone();
