@@ -26,9 +26,10 @@ public record DeprecatedAttributes(Deprecations deprecations) {
 	 */
 	public Optional<QueueLaneListener> laneOf(Method method) {
 		QueueListener annotation = AnnotatedElementUtils.findMergedAnnotation(method, QueueListener.class);
-		String place = " of @QueueListener on " + method.getDeclaringClass().getSimpleName() + "." + method.getName();
+		String location = " of @QueueListener on " + method.getDeclaringClass().getSimpleName() + "."
+				+ method.getName();
 		if (annotation != null && annotation.retryFor().length > 0) {
-			this.deprecations.add("'retryFor'" + place,
+			this.deprecations.add("'retryFor'" + location,
 					"Still applies; list the other exceptions in 'dlqFor' instead.");
 		}
 		if (annotation == null || (annotation.queue().isEmpty() && annotation.lane().isEmpty())) {
@@ -37,10 +38,10 @@ public record DeprecatedAttributes(Deprecations deprecations) {
 		Map<String, Object> lane = Map.of("queue", annotation.queue(), "lane", annotation.lane());
 		if (lane.containsValue("") || !annotation.equals(MergedAnnotation.of(QueueListener.class, lane).synthesize())) {
 			throw new QueueConfigurationException(
-					"'queue' and 'lane'" + place + " must both be set, and no other attribute.",
+					"'queue' and 'lane'" + location + " must both be set, and no other attribute.",
 					"Use @QueueLaneListener, and put the lane's settings under kafka-queue.listeners.<id>.lanes.named.");
 		}
-		this.deprecations.add("'queue' and 'lane'" + place, "Still apply; use @QueueLaneListener.");
+		this.deprecations.add("'queue' and 'lane'" + location, "Still apply; use @QueueLaneListener.");
 		return Optional.of(MergedAnnotation.of(QueueLaneListener.class, lane).synthesize());
 	}
 

@@ -75,10 +75,10 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 	}
 
 	private void bind(Queue queue, Tags tags, MeterRegistry registry) {
-		gauge("circuits.open", "circuits", tags, registry, () -> open(queue.circuitStates()));
+		gauge("circuits.open", "circuits", tags, registry, () -> countOpen(queue.circuitStates()));
 		queue.servedLanes()
 			.forEach((lane) -> gauge("lane.circuits.open", "circuits", tags.and("lane", lane.name()), registry,
-					() -> open(lane.circuitStates())));
+					() -> countOpen(lane.circuitStates())));
 		gauge("dlq.budget", "records", tags, registry,
 				() -> queue.circuitStates().stream().mapToLong(CircuitState::budget).min().orElse(0));
 		gauge("ledger.metadata.bytes", "bytes", tags, registry,
@@ -92,7 +92,7 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 			.baseUnit("records")
 			.tags(tags)
 			.register(registry);
-		never(queue, tags.and("outcome", "retry_topic", "reason", "none"), registry);
+		registerZeroCounter(queue, tags.and("outcome", "retry_topic", "reason", "none"), registry);
 		if (this.legacyNames) {
 			registry.getMeters()
 				.stream()
@@ -100,12 +100,12 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 				.forEach((meter) -> addWithUnit(meter, registry));
 		}
 		else {
-			never(queue, tags.and("outcome", "parked", "reason", "none"), registry);
-			never(queue, tags.and("outcome", "dlq", "reason", "hol_cancel"), registry);
+			registerZeroCounter(queue, tags.and("outcome", "parked", "reason", "none"), registry);
+			registerZeroCounter(queue, tags.and("outcome", "dlq", "reason", "hol_cancel"), registry);
 		}
 	}
 
-	private static long open(List<CircuitState> circuits) {
+	private static long countOpen(List<CircuitState> circuits) {
 		return circuits.stream().filter(CircuitState::paused).count();
 	}
 
@@ -117,7 +117,7 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 	 * Registers a counter that stays 0, for an outcome that no longer occurs. Queries
 	 * that add it to other outcomes need the series.
 	 */
-	private static void never(Queue queue, Tags tags, MeterRegistry registry) {
+	private static void registerZeroCounter(Queue queue, Tags tags, MeterRegistry registry) {
 		FunctionCounter.builder(RECORDS, queue, (same) -> 0).tags(tags).register(registry);
 	}
 

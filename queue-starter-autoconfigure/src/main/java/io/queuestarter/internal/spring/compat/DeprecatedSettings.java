@@ -43,7 +43,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 
 	private static final Bindable<String> TEXT = Bindable.of(String.class);
 
-	private static final int MOST_ATTEMPTS = 1000;
+	private static final int MAX_ATTEMPTS = 1000;
 
 	private final QueueSettingsSource current;
 
@@ -70,7 +70,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		}
 		// Skip this without deprecated keys, because it reads the keys of all queues.
 		Map<String, String> queues = this.keys.areUsed() ? this.keys.queues() : Map.of();
-		List<String> scopes = before(
+		List<String> scopes = prepend(
 				Names.keyOf(queue.id(), queues.keySet(), this.ids.get()).map(queues::get).orElse(null),
 				List.of(DeprecatedKeys.DEFAULTS));
 		Map<String, String> named = scopes.stream()
@@ -79,13 +79,13 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 			.filter((own) -> !own.isEmpty())
 			.findFirst()
 			.orElse(Map.of());
-		String breaker = breaker(scopes, queue).orElse(queue.id());
+		String breaker = breakerName(scopes, queue).orElse(queue.id());
 		LaneSettings lanes = queue.lanes();
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.served()
 			.forEach((name, lane) -> served.put(name,
-					apply(lane, definition, before(named.get(name), scopes),
-							breaker(before(named.get(name), List.of()), queue)
+					apply(lane, definition, prepend(named.get(name), scopes),
+							breakerName(prepend(named.get(name), List.of()), queue)
 								.orElse(breaker + lane.outage().name().substring(queue.id().length())))));
 		QueueSettings changed = apply(queue, definition, scopes, breaker);
 		addOrigins(changed, scopes);
@@ -93,11 +93,11 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 			.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, lanes.foreign(), lanes.forwardTopic()));
 	}
 
-	private static List<String> before(@Nullable String scope, List<String> others) {
+	private static List<String> prepend(@Nullable String scope, List<String> others) {
 		return Stream.concat(Stream.ofNullable(scope), others.stream()).toList();
 	}
 
-	private Optional<String> breaker(List<String> scopes, QueueSettings queue) {
+	private Optional<String> breakerName(List<String> scopes, QueueSettings queue) {
 		return this.keys.value(scopes, INSTANCE, TEXT).map((name) -> name.replace("{id}", queue.id()));
 	}
 
@@ -109,7 +109,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 			String breaker) {
 		List<Tier> tiers = this.keys.value(scopes, TIERS, Bindable.listOf(Tier.class)).orElse(List.of());
 		List<Duration> delays = tiers.stream().flatMap((tier) -> delays(tier, scopes)).toList();
-		List<String> former = Stream
+		List<String> formerTopics = Stream
 			.concat(tiers.stream().flatMap((tier) -> Stream.ofNullable(tier.topic())),
 					this.keys.value(scopes, "blocking.park-topic", TEXT).stream())
 			.map((name) -> QueueSettings.topicName(name, settings.id()))
@@ -123,15 +123,15 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		return settings.with(
 				settings.outage().with(breaker, settings.outage().pauses() && isOn(scopes, "circuit-breaker.enabled")),
 				new QueueSettings.Retry(longer, backoff,
-						deadLettersBlocking(settings, scopes) ? null : settings.retry().sideTopic(), former));
+						deadLettersBlocking(settings, scopes) ? null : settings.retry().sideTopic(), formerTopics));
 	}
 
 	private Stream<Duration> delays(Tier tier, List<String> scopes) {
 		int attempts = Objects.requireNonNullElse(tier.attempts(), 1);
 		Duration delay = tier.delay();
-		if (delay == null || delay.isNegative() || attempts < 1 || attempts > MOST_ATTEMPTS) {
+		if (delay == null || delay.isNegative() || attempts < 1 || attempts > MAX_ATTEMPTS) {
 			throw refusal(scopes, TIERS, "the delay " + delay + " with " + attempts + " attempts",
-					"Set a delay of 0 or more, and 1 to " + MOST_ATTEMPTS + " attempts.");
+					"Set a delay of 0 or more, and 1 to " + MAX_ATTEMPTS + " attempts.");
 		}
 		return Collections.nCopies(attempts, delay).stream();
 	}

@@ -60,17 +60,17 @@ public final class HealthDetails implements OperationInvokerAdvisor {
 			Object answer = invoker.invoke(context);
 			boolean isOfQueues = context.getArguments().get("path") instanceof String[] path && path.length > 0
 					&& path[path.length - 1].equals(QUEUES);
-			return (answer != null) ? complete(answer, isOfQueues) : null;
+			return (answer != null) ? addDetails(answer, isOfQueues) : null;
 		};
 	}
 
-	private Object complete(Object answer, boolean isOfQueues) {
+	private Object addDetails(Object answer, boolean isOfQueues) {
 		if (HAS_REACTOR && answer instanceof Mono<?> later) {
-			return later.map((done) -> complete(done, isOfQueues));
+			return later.map((done) -> addDetails(done, isOfQueues));
 		}
 		if (answer instanceof WebEndpointResponse<?> response) {
 			Object body = response.getBody();
-			return (body != null) ? new WebEndpointResponse<>(complete(body, isOfQueues), response.getStatus(),
+			return (body != null) ? new WebEndpointResponse<>(addDetails(body, isOfQueues), response.getStatus(),
 					response.getContentType()) : response;
 		}
 		BeanWrapper health = new BeanWrapperImpl(answer);
@@ -86,7 +86,7 @@ public final class HealthDetails implements OperationInvokerAdvisor {
 			return with(health, "details", entries);
 		}
 		components.forEach((name, component) -> entries.put(name.toString(),
-				name.equals(QUEUES) ? complete(component, true) : component));
+				name.equals(QUEUES) ? addDetails(component, true) : component));
 		return entries.containsKey(QUEUES) ? with(health, COMPONENTS, entries) : answer;
 	}
 
