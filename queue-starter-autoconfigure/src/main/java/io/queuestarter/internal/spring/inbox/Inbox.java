@@ -43,7 +43,7 @@ public final class Inbox implements AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Inbox.class);
 
-	private final LogLimit unnamed;
+	private final LogLimit missingIdWarnings;
 
 	private final QueueInbox store;
 
@@ -59,7 +59,7 @@ public final class Inbox implements AutoCloseable {
 		this.store = store;
 		this.manager = manager;
 		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention, time);
-		this.unnamed = new LogLimit(time::nanoTime);
+		this.missingIdWarnings = new LogLimit(time::nanoTime);
 	}
 
 	public RecurringTask removeOldIds() {
@@ -110,10 +110,10 @@ public final class Inbox implements AutoCloseable {
 		Set<String> ownIds = new HashSet<>();
 		List<Attempt> repeated = new ArrayList<>();
 		for (Attempt attempt : call.attempts()) {
-			if (identities.records().isMissingIn(attempt)) {
-				this.unnamed.warn(LOGGER,
+			if (identities.identityRule().isMissingIn(attempt)) {
+				this.missingIdWarnings.warn(LOGGER,
 						"{} has no '{}' for the inbox of group '{}'; it runs again if it is sent again", attempt,
-						identities.records().part(), identities.records().group());
+						identities.identityRule().part(), identities.identityRule().group());
 			}
 			List<String> ids = identities.of(attempt);
 			if (ownIds.add(ids.get(0))) {
@@ -130,7 +130,8 @@ public final class Inbox implements AutoCloseable {
 			}
 			InboxTransaction.End end;
 			do {
-				end = new InboxTransaction(this.manager, this.store, isolation).run(() -> run(call, attempts, handler));
+				end = new InboxTransaction(this.manager, this.store, isolation)
+					.run(() -> runInTransaction(call, attempts, handler));
 			}
 			while (end == InboxTransaction.End.BEGIN_AGAIN);
 		}
@@ -149,7 +150,8 @@ public final class Inbox implements AutoCloseable {
 	 * Adds the ids, skips the duplicates, and calls the handler with the remaining
 	 * records.
 	 */
-	private InboxTransaction.End run(HandlerCall call, Map<Attempt, List<String>> attempts, Runnable handler) {
+	private InboxTransaction.End runInTransaction(HandlerCall call, Map<Attempt, List<String>> attempts,
+			Runnable handler) {
 		Optional<Set<String>> stored = add(attempts);
 		if (stored.isEmpty()) {
 			return InboxTransaction.End.BEGIN_AGAIN;

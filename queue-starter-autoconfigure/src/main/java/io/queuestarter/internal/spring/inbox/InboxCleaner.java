@@ -28,7 +28,7 @@ final class InboxCleaner {
 	 * The pause after a run is this many times as long as its last search, because
 	 * without an index a search that finds nothing reads the whole table.
 	 */
-	private static final int REST = 100;
+	private static final int PAUSE_FACTOR = 100;
 
 	private final QueueInbox store;
 
@@ -64,8 +64,8 @@ final class InboxCleaner {
 		while (!this.isClosed && removeBatch(limit)) {
 			start = this.time.nanoTime();
 		}
-		long rest = this.failing ? 0 : REST * (this.time.nanoTime() - start);
-		return Duration.ofNanos(Math.min(Math.max(rest, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos()));
+		long pauseNanos = this.failing ? 0 : PAUSE_FACTOR * (this.time.nanoTime() - start);
+		return Duration.ofNanos(Math.min(Math.max(pauseNanos, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos()));
 	}
 
 	/** Returns whether more old ids may be left. */

@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
  * Derives the ids that a record adds to the inbox. The record runs only if all of them
  * are new. Usually there is one id; a record from an outbox may have a second.
  *
- * @param records derives the own id of each record of a lane
+ * @param identityRule derives the own id of each record of a lane
  * @param hasListener whether the queue has a dead-letter listener
  */
 /*
@@ -29,11 +29,11 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
  * groups may have configured the same group for their listeners. A listener with a
  * configured group adds the shared id beside its own.
  */
-public record InboxIds(IdentityRule records, BooleanSupplier hasListener) {
+public record InboxIds(IdentityRule identityRule, BooleanSupplier hasListener) {
 
 	/** Returns the record's own id, followed by the shared id if it has one. */
 	List<String> of(Attempt attempt) {
-		String own = this.records.of(attempt);
+		String own = this.identityRule.of(attempt);
 		String shared = IdentityRule.isFromOutbox(attempt.record()) ? sharedId(attempt) : null;
 		return (shared != null && !shared.equals(own)) ? List.of(own, shared) : List.of(own);
 	}
@@ -45,14 +45,14 @@ public record InboxIds(IdentityRule records, BooleanSupplier hasListener) {
 	private @Nullable String sharedId(Attempt attempt) {
 		// The attempt belongs to the dead-letter listener, so its record is a dead
 		// letter.
-		if (this.records.part().equals(IdentityRule.LETTER)) {
+		if (this.identityRule.part().equals(IdentityRule.LETTER)) {
 			DeadLetter letter = DeadLetter.of(attempt.record());
 			String group = letter.group();
 			return (group != null && letter.merges() == 0)
 					? IdentityRule.ofFirstLetter(group, attempt.record(), Origin.of(attempt.record(), true)) : null;
 		}
 		return (this.hasListener.getAsBoolean() && attempt.mergeCount() == 0)
-				? IdentityRule.ofFirstLetter(this.records.group(), attempt.record(),
+				? IdentityRule.ofFirstLetter(this.identityRule.group(), attempt.record(),
 						attempt.delivery().range().role().origin(attempt.record()))
 				: null;
 	}

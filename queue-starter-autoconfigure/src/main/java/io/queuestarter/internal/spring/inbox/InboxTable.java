@@ -36,7 +36,7 @@ public final class InboxTable {
 
 	static final String NAME = "kafka_queue_inbox";
 
-	private static final Set<String> TESTED = Set.of("postgresql", "mariadb", "mysql", "h2");
+	private static final Set<String> TESTED_DATABASES = Set.of("postgresql", "mariadb", "mysql", "h2");
 
 	private static final String SCRIPTS = "io/queuestarter/inbox/schema";
 
@@ -61,7 +61,8 @@ public final class InboxTable {
 	public boolean prepare(Consumer<String> initializer) {
 		String product;
 		try {
-			product = ask((connection) -> connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT));
+			product = withConnection(
+					(connection) -> connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT));
 		}
 		catch (DataAccessException ex) {
 			// If the settings ask for the table to be created, this fails startup,
@@ -73,7 +74,7 @@ public final class InboxTable {
 		}
 		// Even with IF NOT EXISTS, a script would wait for the handlers of other
 		// instances.
-		if (!exists() || !ask(InboxTable::hasIndex)) {
+		if (!exists() || !withConnection(InboxTable::hasIndex)) {
 			create(product, initializer);
 		}
 		return true;
@@ -113,7 +114,7 @@ public final class InboxTable {
 	}
 
 	private void create(String product, Consumer<String> initializer) {
-		String script = SCRIPTS + (TESTED.contains(product) ? "-" + product : "") + ".sql";
+		String script = SCRIPTS + (TESTED_DATABASES.contains(product) ? "-" + product : "") + ".sql";
 		try {
 			initializer.accept(script);
 		}
@@ -127,13 +128,13 @@ public final class InboxTable {
 		if (!exists()) {
 			throw new QueueConfigurationException(
 					"An inbox needs the table '" + NAME + "', which does not exist or may not be read.",
-					TESTED.contains(product) ? "Create it with a migration that contains " + script
+					TESTED_DATABASES.contains(product) ? "Create it with a migration that contains " + script
 							+ " of queue-starter-autoconfigure, or set kafka-queue.inbox.initialize-schema to always. Grant SELECT, INSERT and DELETE on it."
 							: "There is no tested script for " + product
 									+ ". Create the table with the primary key 'id' of type CHAR(36), "
 									+ "and an indexed column 'processed_at' whose default is the current date and time.");
 		}
-		if (!ask(InboxTable::hasIndex)) {
+		if (!withConnection(InboxTable::hasIndex)) {
 			LOGGER.warn(
 					"Removing old ids reads the whole table '{}', because an index is missing. Add it: "
 							+ "CREATE INDEX {}kafka_queue_inbox_processed_at ON kafka_queue_inbox (processed_at)",
@@ -165,8 +166,8 @@ public final class InboxTable {
 		}
 	}
 
-	private <T> T ask(ConnectionCallback<T> question) {
-		return Objects.requireNonNull(this.jdbc.execute(question));
+	private <T> T withConnection(ConnectionCallback<T> callback) {
+		return Objects.requireNonNull(this.jdbc.execute(callback));
 	}
 
 }

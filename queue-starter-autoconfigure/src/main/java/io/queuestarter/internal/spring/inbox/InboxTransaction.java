@@ -34,7 +34,7 @@ final class InboxTransaction {
 
 	private final int isolation;
 
-	private @Nullable RuntimeException refusal;
+	private @Nullable RuntimeException isolationFailure;
 
 	InboxTransaction(PlatformTransactionManager manager, QueueInbox store, int isolation) {
 		this.manager = manager;
@@ -53,10 +53,10 @@ final class InboxTransaction {
 				if (end != End.COMMIT) {
 					transaction.setRollbackOnly();
 				}
-				else if (this.refusal != null) {
+				else if (this.isolationFailure != null) {
 					// The handler has caught the exception, but its work must not
 					// commit.
-					throw this.refusal;
+					throw this.isolationFailure;
 				}
 				return end;
 			}));
@@ -77,7 +77,7 @@ final class InboxTransaction {
 	/**
 	 * Whether a definition names an isolation, but would join an open transaction.
 	 */
-	static boolean isDemanding(TransactionDefinition wanted) {
+	static boolean joinsWithIsolation(TransactionDefinition wanted) {
 		return wanted.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT
 				&& wanted.getPropagationBehavior() != TransactionDefinition.PROPAGATION_REQUIRES_NEW
 				&& wanted.getPropagationBehavior() != TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
@@ -88,16 +88,16 @@ final class InboxTransaction {
 	 * @param used transaction manager of the work; {@code null} if unknown
 	 * @param who names the work in the error message
 	 */
-	void admit(@Nullable TransactionManager used, TransactionDefinition wanted, String who) {
+	void requireIsolation(@Nullable TransactionManager used, TransactionDefinition wanted, String who) {
 		if ((used == null || used.equals(this.manager)) && wanted.getIsolationLevel() > actualIsolation()) {
 			Isolation level = Arrays.stream(Isolation.values())
 				.filter((known) -> known.value() == wanted.getIsolationLevel())
 				.findAny()
 				.orElseThrow();
-			this.refusal = new IllegalTransactionStateException(who + " needs isolation " + level
+			this.isolationFailure = new IllegalTransactionStateException(who + " needs isolation " + level
 					+ ", but joins the weaker transaction of the inbox. Annotate the queue's method with "
 					+ "@Transactional(isolation = Isolation." + level + ")");
-			throw this.refusal;
+			throw this.isolationFailure;
 		}
 	}
 

@@ -120,7 +120,7 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 				interceptor.setTransactionAttributeSource(new WatchedMethods(source, this.beans));
 			}
 		}
-		if (candidate instanceof TransactionTemplate template && InboxTransaction.isDemanding(template)
+		if (candidate instanceof TransactionTemplate template && InboxTransaction.joinsWithIsolation(template)
 				&& template.getTransactionManager() instanceof AbstractPlatformTransactionManager manager) {
 			template.setTransactionManager(new WatchedManager(manager, bean));
 		}
@@ -141,9 +141,9 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 		@Override
 		public @Nullable TransactionAttribute getTransactionAttribute(Method method, @Nullable Class<?> type) {
 			TransactionAttribute wanted = this.source.getTransactionAttribute(method, type);
-			if (wanted != null && InboxTransaction.isDemanding(wanted)) {
+			if (wanted != null && InboxTransaction.joinsWithIsolation(wanted)) {
 				InboxTransaction.current()
-					.ifPresent((open) -> open.admit(managerOf(wanted), wanted,
+					.ifPresent((open) -> open.requireIsolation(managerOf(wanted), wanted,
 							ClassUtils.getQualifiedMethodName(method, type)));
 			}
 			return wanted;
@@ -164,9 +164,9 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 
 		@Override
 		public TransactionStatus getTransaction(@Nullable TransactionDefinition wanted) {
-			if (wanted != null && InboxTransaction.isDemanding(wanted)) {
+			if (wanted != null && InboxTransaction.joinsWithIsolation(wanted)) {
 				InboxTransaction.current()
-					.ifPresent((open) -> open.admit(this.manager, wanted,
+					.ifPresent((open) -> open.requireIsolation(this.manager, wanted,
 							"A TransactionTemplate of bean '" + this.bean + "'"));
 			}
 			return this.manager.getTransaction(wanted);

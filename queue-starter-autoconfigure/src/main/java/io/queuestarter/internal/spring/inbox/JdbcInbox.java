@@ -51,13 +51,13 @@ public final class JdbcInbox implements QueueInbox {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(JdbcInbox.class);
 
-	private static final int MOST_REMOVED = 1_000;
+	private static final int REMOVAL_BATCH_SIZE = 1_000;
 
-	private static final int MOST_SECONDS = 5;
+	private static final int INSERT_TIMEOUT_SECONDS = 5;
 
 	private final JdbcTemplate jdbc;
 
-	private final JdbcTemplate old;
+	private final JdbcTemplate removalJdbc;
 
 	private final SharedConnection connection;
 
@@ -67,13 +67,13 @@ public final class JdbcInbox implements QueueInbox {
 	 * Volatile; whether each transaction must first look up the table's schema. Set once
 	 * a statement with the plain table name has failed.
 	 */
-	private volatile boolean looksForTable;
+	private volatile boolean resolvesTableName;
 
 	public JdbcInbox(DataSource dataSource) {
 		this.jdbc = new JdbcTemplate(dataSource);
 		this.table = new InboxTable(dataSource);
-		this.old = new JdbcTemplate(dataSource);
-		this.old.setMaxRows(MOST_REMOVED);
+		this.removalJdbc = new JdbcTemplate(dataSource);
+		this.removalJdbc.setMaxRows(REMOVAL_BATCH_SIZE);
 		this.connection = new SharedConnection(dataSource, this.table::check);
 	}
 
@@ -132,24 +132,24 @@ public final class JdbcInbox implements QueueInbox {
 	 * @return the new ids, or nothing if the caller must try again in a new transaction
 	 */
 	Optional<Set<String>> tryAdd(Set<String> ids, boolean areOfOneRecord) {
-		boolean hasLooked = this.looksForTable;
+		boolean wasResolving = this.resolvesTableName;
 		try {
 			return Optional.of(areOfOneRecord ? addAllOrNone(ids) : addUnknown(ids));
 		}
 		catch (BadSqlGrammarException ex) {
-			if (hasLooked) {
+			if (wasResolving) {
 				// A missing table or grant is no fault of the record.
 				throw new CannotCreateTransactionException(
 						"The handler has not run, because the inbox cannot use its table", ex);
 			}
 			LOGGER.debug("From now on, each transaction of the inbox looks for its table", ex);
-			this.looksForTable = true;
+			this.resolvesTableName = true;
 			return Optional.empty();
 		}
 	}
 
 	private String tableName() {
-		return this.looksForTable ? findTable() : InboxTable.NAME;
+		return this.resolvesTableName ? findTable() : InboxTable.NAME;
 	}
 
 	private String findTable() {
@@ -197,16 +197,16 @@ public final class JdbcInbox implements QueueInbox {
 	private Set<String> insert(String name, PreparedStatementCallback<Set<String>> inserts) {
 		return Objects.requireNonNull(
 				this.jdbc.execute("INSERT INTO " + name + " (id) VALUES (?)", (PreparedStatement statement) -> {
-					int usual = statement.getQueryTimeout();
+					int previousTimeout = statement.getQueryTimeout();
 					// An earlier attempt that is stuck may hold the row.
-					statement.setQueryTimeout(MOST_SECONDS);
+					statement.setQueryTimeout(INSERT_TIMEOUT_SECONDS);
 					try {
 						return inserts.doInPreparedStatement(statement);
 					}
 					finally {
 						// H2 would keep the timeout for the application's statements.
 						if (!statement.isClosed()) {
-							statement.setQueryTimeout(usual);
+							statement.setQueryTimeout(previousTimeout);
 						}
 					}
 				}));
@@ -237,7 +237,7 @@ public final class JdbcInbox implements QueueInbox {
 			return isIn.test(tableName()) || isIn.test(this.table.qualifiedName());
 		}
 		catch (BadSqlGrammarException ex) {
-			this.looksForTable = true;
+			this.resolvesTableName = true;
 			return isIn.test(this.table.qualifiedName());
 		}
 	}
@@ -266,7 +266,7 @@ public final class JdbcInbox implements QueueInbox {
 			.from(Objects.requireNonNull(now).toInstant().minus(Duration.between(time, TimeSource.SYSTEM.now())));
 		// Select first and delete by id, because MySQL would lock all rows that a DELETE
 		// reads, and so block handlers.
-		List<Object[]> rows = this.old
+		List<Object[]> rows = this.removalJdbc
 			.queryForList("SELECT id FROM " + name + " WHERE processed_at < ?", String.class, limit)
 			.stream()
 			.map(Objects::requireNonNull)
