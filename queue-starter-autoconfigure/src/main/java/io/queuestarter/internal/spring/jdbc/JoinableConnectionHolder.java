@@ -23,7 +23,7 @@ import io.queuestarter.delivery.RolledBackException;
  */
 final class JoinableConnectionHolder extends ConnectionHolder implements TransactionSynchronization {
 
-	private boolean isOver;
+	private boolean hasEnded;
 
 	private JoinableConnectionHolder(ConnectionHolder original) {
 		super(Objects.requireNonNull(original.getConnectionHandle()));
@@ -45,13 +45,13 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 			TransactionSynchronizationManager.unbindResource(key);
 			TransactionSynchronizationManager.bindResource(key, joinable);
 			TransactionSynchronizationManager.registerSynchronization(joinable);
-			TransactionSynchronizationManager.registerSynchronization(joinable.new End());
+			TransactionSynchronizationManager.registerSynchronization(joinable.new EndMarker());
 		}
 	}
 
 	@Override
 	protected boolean isTransactionActive() {
-		return !this.isOver || super.isTransactionActive();
+		return !this.hasEnded || super.isTransactionActive();
 	}
 
 	/**
@@ -72,7 +72,7 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 	 * {@code afterCompletion} callbacks run, so that they can begin their own
 	 * transactions.
 	 */
-	private final class End implements TransactionSynchronization {
+	private final class EndMarker implements TransactionSynchronization {
 
 		@Override
 		public int getOrder() {
@@ -81,12 +81,12 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 
 		@Override
 		public void afterCommit() {
-			JoinableConnectionHolder.this.isOver = true;
+			JoinableConnectionHolder.this.hasEnded = true;
 		}
 
 		@Override
 		public void afterCompletion(int status) {
-			JoinableConnectionHolder.this.isOver = true;
+			JoinableConnectionHolder.this.hasEnded = true;
 			resetRollbackOnly();
 		}
 

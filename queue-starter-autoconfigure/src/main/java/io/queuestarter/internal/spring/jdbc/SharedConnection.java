@@ -57,7 +57,7 @@ public final class SharedConnection {
 
 	private final DataSource database;
 
-	private final Supplier<TableCheck> table;
+	private final Supplier<TableCheck> tableCheck;
 
 	/**
 	 * For each JTA manager, whether the test row committed and rolled back with its
@@ -65,8 +65,8 @@ public final class SharedConnection {
 	 */
 	private final Map<PlatformTransactionManager, Boolean> enlisting = new ConcurrentHashMap<>();
 
-	public SharedConnection(DataSource database, Supplier<TableCheck> table) {
-		this.table = table;
+	public SharedConnection(DataSource database, Supplier<TableCheck> tableCheck) {
+		this.tableCheck = tableCheck;
 		this.database = database;
 	}
 
@@ -131,7 +131,7 @@ public final class SharedConnection {
 	}
 
 	private boolean enlists(PlatformTransactionManager manager) {
-		return this.enlisting.computeIfAbsent(manager, (first) -> this.table.get().followsTransactionsOf(manager));
+		return this.enlisting.computeIfAbsent(manager, (first) -> this.tableCheck.get().followsTransactionsOf(manager));
 	}
 
 	/** The key under which a manager has bound the connection to this thread. */
