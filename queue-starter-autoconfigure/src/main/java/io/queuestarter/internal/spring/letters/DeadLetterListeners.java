@@ -53,8 +53,8 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 	 * The letters are fetched as bytes and without interceptors. The source queue's
 	 * deserializers and interceptors are applied later, to the restored record.
 	 */
-	private static final Map<String, String> CONSUMER = Map.of(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, BYTES,
-			ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, BYTES, ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, "",
+	private static final Map<String, String> CONSUMER_OVERRIDES = Map.of(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG,
+			BYTES, ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, BYTES, ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, "",
 			ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest", ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG,
 			"false");
 
@@ -82,41 +82,41 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 	}
 
 	private void add(List<LetterMethod> methods) {
-		LetterMethod any = methods.get(0);
-		QueueListenerContainerFactory queues = this.context.getBean(QueueListener.CONTAINER_FACTORY,
+		LetterMethod firstMethod = methods.get(0);
+		QueueListenerContainerFactory containerFactory = this.context.getBean(QueueListener.CONTAINER_FACTORY,
 				QueueListenerContainerFactory.class);
 		Collection<String> ids = this.definitions.ids();
-		BoundQueue first = queues.find(any.queue())
-			.orElseThrow(() -> any.refusal("names queue '" + any.queue() + "', which does not exist.",
+		BoundQueue sourceQueue = containerFactory.find(firstMethod.queue())
+			.orElseThrow(() -> firstMethod.refusal("names queue '" + firstMethod.queue() + "', which does not exist.",
 					"Use the id of a @QueueListener, or of a @KafkaListener in kafka-queue.adopt: " + ids + "."
-							+ Spelling.suggestion(any.queue(), ids)));
-		String id = any.queue() + "-letters";
+							+ Spelling.suggestion(firstMethod.queue(), ids)));
+		String id = firstMethod.queue() + "-letters";
 		if (ids.contains(id)) {
-			throw any.refusal("runs in a queue with the id '" + id + "', which another queue has.",
+			throw firstMethod.refusal("runs in a queue with the id '" + id + "', which another queue has.",
 					"Give that one another id.");
 		}
 		MethodKafkaListenerEndpoint<?, ?> subscription = new MethodKafkaListenerEndpoint<>();
 		subscription.setId(id);
-		subscription.setTopics(topicsOf(first.queue(), any).toArray(String[]::new));
-		subscription.setConsumerProperties(consumerProperties(first));
-		LetterHandler handler = new LetterHandler(first, methods);
+		subscription.setTopics(topicsOf(sourceQueue.queue(), firstMethod).toArray(String[]::new));
+		subscription.setConsumerProperties(consumerProperties(sourceQueue));
+		LetterHandler handler = new LetterHandler(sourceQueue, methods);
 		QueueDefinition definition = new QueueDefinition(id, AnnotationUtils.synthesizeAnnotation(QueueListener.class),
-				handler.methods(), null, null, null, first.queue());
-		QueueSettings settings = queues.builder().settingsOf(definition);
-		refuseSharedGroup(first.queue(), settings, any);
-		ConcurrentMessageListenerContainer<?, ?> container = queues.builder()
-			.adopt(definition, settings, subscription, first.beans().consumers(), handler, (parts) -> {
+				handler.methods(), null, null, null, sourceQueue.queue());
+		QueueSettings settings = containerFactory.builder().settingsOf(definition);
+		refuseSharedGroup(sourceQueue.queue(), settings, firstMethod);
+		ConcurrentMessageListenerContainer<?, ?> container = containerFactory.builder()
+			.adopt(definition, settings, subscription, sourceQueue.beans().consumers(), handler, (parts) -> {
 				Queue queue = parts.queue();
 				queue.topics().keepOnly(handler::wants);
-				first.queue().deadLetters().setListenerGroup(queue.group());
+				sourceQueue.queue().deadLetters().setListenerGroup(queue.group());
 				QueueMessageListenerContainer created = new QueueMessageListenerContainer(parts);
-				configure(created, queue, first);
+				configure(created, queue, sourceQueue);
 				return created;
 			});
-		if (first.hasRecoverer()) {
+		if (sourceQueue.hasRecoverer()) {
 			LOGGER.warn(
 					"{} does not get the records that the recoverer of listener '{}' takes. To dead-letter them instead, set kafka-queue.listeners.{}.retry.rule to queue",
-					any.name(), any.queue(), any.queue());
+					firstMethod.name(), firstMethod.queue(), firstMethod.queue());
 		}
 		this.context
 			.getBean(KafkaListenerConfigUtils.KAFKA_LISTENER_ENDPOINT_REGISTRY_BEAN_NAME,
@@ -124,19 +124,19 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 			.registerListenerContainer(subscription, new SuppliedContainerFactory(() -> container));
 	}
 
-	private void refuseSharedGroup(Queue first, QueueSettings settings, LetterMethod method) {
+	private void refuseSharedGroup(Queue sourceQueue, QueueSettings settings, LetterMethod method) {
 		for (Queue other : this.context.getBean(Queues.class).all()) {
 			if (other.group().equals(settings.properties().group())
-					&& !Collections.disjoint(other.topics().subscription(), topicsOf(first, method))) {
+					&& !Collections.disjoint(other.topics().subscription(), topicsOf(sourceQueue, method))) {
 				throw method.sharesGroupWith(other.id());
 			}
 		}
 	}
 
-	private static Set<String> topicsOf(Queue first, LetterMethod method) {
-		QueueTopics topics = first.topics();
+	private static Set<String> topicsOf(Queue sourceQueue, LetterMethod method) {
+		QueueTopics topics = sourceQueue.topics();
 		if (!topics.writesDeadLetters()) {
-			throw method.refusal("names queue '" + first.id() + "', which has no dead-letter topic.",
+			throw method.refusal("names queue '" + sourceQueue.id() + "', which has no dead-letter topic.",
 					"Give the queue one with 'dlq', or remove the method.");
 		}
 		if (!topics.hasPattern()) {
@@ -146,35 +146,38 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		// source.
 		if (!topics.deadLettersOf("one").equals(topics.deadLettersOf("other"))) {
 			throw method.refusal(
-					"names queue '" + first.id()
+					"names queue '" + sourceQueue.id()
 							+ "', which has a topic pattern and a dead-letter topic for each source.",
-					"Set kafka-queue.listeners." + first.id() + ".dlq.topic to a name without {topic}.");
+					"Set kafka-queue.listeners." + sourceQueue.id() + ".dlq.topic to a name without {topic}.");
 		}
 		return new TreeSet<>(topics.deadLettersOf(""));
 	}
 
-	private static Properties consumerProperties(BoundQueue first) {
-		Properties given = first.container().getContainerProperties().getKafkaConsumerProperties();
+	private static Properties consumerProperties(BoundQueue sourceQueue) {
+		Properties given = sourceQueue.container().getContainerProperties().getKafkaConsumerProperties();
 		Properties properties = new Properties();
 		given.stringPropertyNames().forEach((name) -> properties.put(name, given.getProperty(name)));
 		properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
-		properties.putAll(CONSUMER);
+		properties.putAll(CONSUMER_OVERRIDES);
 		return properties;
 	}
 
-	private void configure(ConcurrentMessageListenerContainer<?, ?> container, Queue queue, BoundQueue first) {
+	private void configure(ConcurrentMessageListenerContainer<?, ?> container, Queue queue, BoundQueue sourceQueue) {
 		container.setBeanName(queue.id());
 		container.setApplicationContext(this.context);
 		container.setApplicationEventPublisher(this.context);
 		container.getContainerProperties().setGroupId(queue.group());
-		container.getContainerProperties().setKafkaConsumerProperties(consumerProperties(first));
-		Object clientId = first.beans().consumers().getConfigurationProperties().get(ConsumerConfig.CLIENT_ID_CONFIG);
+		container.getContainerProperties().setKafkaConsumerProperties(consumerProperties(sourceQueue));
+		Object clientId = sourceQueue.beans()
+			.consumers()
+			.getConfigurationProperties()
+			.get(ConsumerConfig.CLIENT_ID_CONFIG);
 		if (clientId != null) {
 			container.getContainerProperties().setClientId(clientId + "-" + queue.id());
 		}
-		container.setAutoStartup(first.container().isAutoStartup());
+		container.setAutoStartup(sourceQueue.container().isAutoStartup());
 		if (!container.isAutoStartup()) {
-			this.context.addApplicationListener(new LateStart(first.container(), container));
+			this.context.addApplicationListener(new LateStart(sourceQueue.container(), container));
 		}
 	}
 
@@ -182,12 +185,12 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 	 * Starts the dead-letter listener when the application starts a source queue that has
 	 * no auto-startup.
 	 */
-	private record LateStart(MessageListenerContainer first,
+	private record LateStart(MessageListenerContainer sourceQueue,
 			MessageListenerContainer letters) implements ApplicationListener<ConsumerStartedEvent> {
 
 		@Override
 		public void onApplicationEvent(ConsumerStartedEvent event) {
-			if (this.first.equals(event.getContainer(Object.class)) && this.first.isRunning()) {
+			if (this.sourceQueue.equals(event.getContainer(Object.class)) && this.sourceQueue.isRunning()) {
 				this.letters.start();
 			}
 		}

@@ -42,11 +42,11 @@ final class FirstOffsets {
 	 * Longest scan in one call. A longer search throws a timeout, and the next call
 	 * continues it.
 	 */
-	private static final Duration STEP = Duration.ofSeconds(3);
+	private static final Duration MAX_SCAN_TIME = Duration.ofSeconds(3);
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-	private final Queue first;
+	private final Queue sourceQueue;
 
 	private final Instant started;
 
@@ -54,10 +54,10 @@ final class FirstOffsets {
 	 * For each partition of an unfinished search, the offset below which all letters are
 	 * old.
 	 */
-	private final Map<TopicPartition, Long> passed = new HashMap<>();
+	private final Map<TopicPartition, Long> skippedUpTo = new HashMap<>();
 
-	FirstOffsets(Queue first, Instant started) {
-		this.first = first;
+	FirstOffsets(Queue sourceQueue, Instant started) {
+		this.sourceQueue = sourceQueue;
 		this.started = started;
 	}
 
@@ -74,7 +74,7 @@ final class FirstOffsets {
 			Map<TopicPartition, OffsetAndMetadata> starts = find(missing);
 			// Do this before the commit, because a commit may succeed although it
 			// throws.
-			missing.forEach(this.passed::remove);
+			missing.forEach(this.skippedUpTo::remove);
 			starts.forEach(consumer::seek);
 			consumer.commitSync(starts, TIMEOUT);
 			commits.putAll(starts);
@@ -84,39 +84,40 @@ final class FirstOffsets {
 
 	private Map<TopicPartition, OffsetAndMetadata> find(List<TopicPartition> partitions) {
 		Map<TopicPartition, OffsetAndMetadata> starts = new HashMap<>();
-		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.first), this.first.time()::nanoTime)) {
+		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.sourceQueue),
+				this.sourceQueue.time()::nanoTime)) {
 			Map<TopicPartition, Long> ends = new HashMap<>();
 			scanner.spans(partitions, TIMEOUT).forEach((partition, span) -> {
-				this.passed.merge(partition, span.start(), Math::max);
+				this.skippedUpTo.merge(partition, span.start(), Math::max);
 				ends.put(partition, span.end());
 			});
-			passOld(scanner, ends);
+			skipOldLetters(scanner, ends);
 		}
 		catch (QueueException ex) {
 			throw new TimeoutException("The old dead letters could not be read: " + ex.getMessage(), ex);
 		}
-		partitions.forEach(
-				(partition) -> starts.put(partition, new OffsetAndMetadata(this.passed.getOrDefault(partition, 0L))));
+		partitions.forEach((partition) -> starts.put(partition,
+				new OffsetAndMetadata(this.skippedUpTo.getOrDefault(partition, 0L))));
 		return starts;
 	}
 
-	private void passOld(LetterScanner scanner, Map<TopicPartition, Long> ends) {
-		LetterSource source = LetterSource.of(this.first);
-		Map<TopicPartition, Long> positions = new HashMap<>(this.passed);
+	private void skipOldLetters(LetterScanner scanner, Map<TopicPartition, Long> ends) {
+		LetterSource source = LetterSource.of(this.sourceQueue);
+		Map<TopicPartition, Long> positions = new HashMap<>(this.skippedUpTo);
 		positions.keySet().retainAll(ends.keySet());
 		Map<TopicPartition, Long> firstNew = new HashMap<>();
-		Scan scan = scanner.scan(positions, ends, Long.MAX_VALUE, STEP, (letter) -> {
-			if ((isNew(letter) && source.owns(letter)) || isMarkedFor(this.first, letter)) {
+		Scan scan = scanner.scan(positions, ends, Long.MAX_VALUE, MAX_SCAN_TIME, (letter) -> {
+			if ((isNew(letter) && source.owns(letter)) || isMarkedFor(this.sourceQueue, letter)) {
 				firstNew.putIfAbsent(letter.partition(), letter.offset());
 			}
 			return (firstNew.size() < ends.size()) ? ScanDecision.NEXT : ScanDecision.STOP;
 		});
-		this.passed.putAll(scan.next());
-		this.passed.putAll(firstNew);
+		this.skippedUpTo.putAll(scan.next());
+		this.skippedUpTo.putAll(firstNew);
 		if (ends.entrySet()
 			.stream()
 			.anyMatch((end) -> !firstNew.containsKey(end.getKey())
-					&& this.passed.getOrDefault(end.getKey(), 0L) < end.getValue())) {
+					&& this.skippedUpTo.getOrDefault(end.getKey(), 0L) < end.getValue())) {
 			throw new TimeoutException(
 					"The dead-letter listener is still passing over the letters from before its first deployment");
 		}

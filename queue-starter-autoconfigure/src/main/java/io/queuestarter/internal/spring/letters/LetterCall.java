@@ -47,7 +47,7 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LetterCall.class);
 
-	private final BoundQueue first;
+	private final BoundQueue sourceQueue;
 
 	private final InvocableHandlerMethod method;
 
@@ -55,7 +55,7 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 
 	private final RecordDecoder decoder;
 
-	private final LogLimit unreadable;
+	private final LogLimit unreadableWarnings;
 
 	/** Letters that are being decoded, or whose attempt was cut off while decoding. */
 	private final Set<Delivery> hanging = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -64,18 +64,18 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	 * Builds the message of a call without payload, because the application's converter
 	 * may refuse a record without a value.
 	 */
-	private final RecordMessageConverter headers = new OnDemandMessageConverter(null);
+	private final RecordMessageConverter headersConverter = new OnDemandMessageConverter(null);
 
-	LetterCall(LetterMethod listener, BoundQueue first, String lane) {
-		this.first = first;
+	LetterCall(LetterMethod listener, BoundQueue sourceQueue, String lane) {
+		this.sourceQueue = sourceQueue;
 		this.payload = listener.signature().payload();
-		this.decoder = first.decoders()
+		this.decoder = sourceQueue.decoders()
 			.apply("letters of " + lane,
-					listener.signature().isBinary() && first.converter() instanceof OnDemandMessageConverter);
-		this.method = new AnsweringHandlerMethodFactory(first.beans().handlerMethods(), first.beans().transactions(),
-				(any) -> null)
+					listener.signature().isBinary() && sourceQueue.converter() instanceof OnDemandMessageConverter);
+		this.method = new AnsweringHandlerMethodFactory(sourceQueue.beans().handlerMethods(),
+				sourceQueue.beans().transactions(), (any) -> null)
 			.createInvocableHandlerMethod(listener.bean(), listener.invocable());
-		this.unreadable = new LogLimit(first.queue().time()::nanoTime);
+		this.unreadableWarnings = new LogLimit(sourceQueue.queue().time()::nanoTime);
 	}
 
 	@Override
@@ -93,15 +93,15 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	private void call(Attempt attempt, DeadLetter letter) throws Exception {
 		// Do not decode a record whose decoding may have killed the process, or may hang
 		// again.
-		boolean isSafe = !DeadLetterReason.CRASH.tag().equals(letter.reason())
+		boolean mayDecode = !DeadLetterReason.CRASH.tag().equals(letter.reason())
 				&& !(DeadLetterReason.TIMEOUT.tag().equals(letter.reason())
 						&& this.hanging.contains(attempt.delivery()));
-		ConsumerRecord<byte[], byte[]> bare = original(letter, null);
-		QueueDeadLetter facts = StoredLetter.of(letter, isSafe ? keyOf(bare, attempt, letter) : null, attempt.lane(),
-				this.first.queue());
-		if (isSafe && this.payload != null && letter.record().value() != null) {
+		ConsumerRecord<byte[], byte[]> withoutValue = original(letter, null);
+		QueueDeadLetter facts = StoredLetter.of(letter, mayDecode ? keyOf(withoutValue, attempt, letter) : null,
+				attempt.lane(), this.sourceQueue.queue());
+		if (mayDecode && this.payload != null && letter.record().value() != null) {
 			try {
-				this.method.invoke(watched(attempt, () -> withPayload(letter)), facts, attempt);
+				this.method.invoke(decodeTrackingHangs(attempt, () -> withPayload(letter)), facts, attempt);
 				return;
 			}
 			catch (Exception ex) {
@@ -110,12 +110,13 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 				}
 			}
 		}
-		this.method.invoke(PortableConverter.call(this.headers, bare, null, null, null), facts, attempt);
+		this.method.invoke(PortableConverter.call(this.headersConverter, withoutValue, null, null, null), facts,
+				attempt);
 	}
 
-	private @Nullable Object keyOf(ConsumerRecord<byte[], byte[]> bare, Attempt attempt, DeadLetter letter) {
+	private @Nullable Object keyOf(ConsumerRecord<byte[], byte[]> withoutValue, Attempt attempt, DeadLetter letter) {
 		try {
-			return watched(attempt, () -> this.decoder.decode(bare, null)).key();
+			return decodeTrackingHangs(attempt, () -> this.decoder.decode(withoutValue, null)).key();
 		}
 		catch (RuntimeException ex) {
 			if (!isUnreadable(ex, attempt, letter)) {
@@ -125,7 +126,7 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 		}
 	}
 
-	private <T> T watched(Attempt attempt, Supplier<T> decoding) {
+	private <T> T decodeTrackingHangs(Attempt attempt, Supplier<T> decoding) {
 		this.hanging.add(attempt.delivery());
 		try {
 			return decoding.get();
@@ -142,11 +143,11 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 
 	private Message<?> withPayload(DeadLetter letter) {
 		ConsumerRecord<Object, Object> decoded = this.decoder.decode(original(letter, letter.record().value()), null);
-		Iterator<ConsumerRecord<Object, Object>> changed = this.first.interceptors()
+		Iterator<ConsumerRecord<Object, Object>> changed = this.sourceQueue.interceptors()
 			.apply(RecordFiltering.asPollResult(decoded), false)
 			.iterator();
-		return PortableConverter.call(this.first.converter(), changed.hasNext() ? changed.next() : decoded, null, null,
-				this.payload);
+		return PortableConverter.call(this.sourceQueue.converter(), changed.hasNext() ? changed.next() : decoded, null,
+				null, this.payload);
 	}
 
 	/**
@@ -156,12 +157,12 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	 */
 	private boolean isUnreadable(Throwable error, Attempt attempt, DeadLetter letter) {
 		if (attempt.isCalled() || attempt.isDecided()
-				|| !this.first.queue().settings().retry().rule().classifier().isCausedByRecord(error)) {
+				|| !this.sourceQueue.queue().settings().retry().rule().classifier().isCausedByRecord(error)) {
 			return false;
 		}
 		if (Stream.of(DeadLetterReason.UNDECODABLE, DeadLetterReason.UNPROCESSABLE)
 			.noneMatch((reason) -> reason.tag().equals(letter.reason()))) {
-			this.unreadable.warn(LOGGER, "{} gets no payload for {}: {}",
+			this.unreadableWarnings.warn(LOGGER, "{} gets no payload for {}: {}",
 					QueueDefinition.nameOf(this.method.getMethod()), attempt.delivery(), Errors.describe(error));
 		}
 		return true;

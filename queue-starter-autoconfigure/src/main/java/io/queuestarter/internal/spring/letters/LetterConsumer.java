@@ -34,9 +34,9 @@ final class LetterConsumer implements InvocationHandler {
 
 	private final Consumer<byte[], byte[]> kafka;
 
-	private final Queue first;
+	private final Queue sourceQueue;
 
-	private final @Nullable FirstOffsets start;
+	private final @Nullable FirstOffsets firstOffsets;
 
 	private long pauseNanos;
 
@@ -44,33 +44,34 @@ final class LetterConsumer implements InvocationHandler {
 
 	private boolean hasTopic;
 
-	private LetterConsumer(Consumer<byte[], byte[]> kafka, Queue first, @Nullable FirstOffsets start) {
+	private LetterConsumer(Consumer<byte[], byte[]> kafka, Queue sourceQueue, @Nullable FirstOffsets firstOffsets) {
 		this.kafka = kafka;
-		this.first = first;
-		this.start = start;
-		this.askedNanos = first.time().nanoTime();
+		this.sourceQueue = sourceQueue;
+		this.firstOffsets = firstOffsets;
+		this.askedNanos = sourceQueue.time().nanoTime();
 	}
 
 	/**
 	 * Wraps a consumer.
-	 * @param first the queue that writes the dead letters
-	 * @param start {@code null} to read the old letters too
+	 * @param sourceQueue the queue that writes the dead letters
+	 * @param firstOffsets {@code null} to read the old letters too
 	 */
 	@SuppressWarnings("unchecked")
-	static Consumer<byte[], byte[]> of(Consumer<byte[], byte[]> kafka, Queue first, @Nullable FirstOffsets start) {
+	static Consumer<byte[], byte[]> of(Consumer<byte[], byte[]> kafka, Queue sourceQueue,
+			@Nullable FirstOffsets firstOffsets) {
 		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
-				new Class<?>[] { Consumer.class }, new LetterConsumer(kafka, first, start));
+				new Class<?>[] { Consumer.class }, new LetterConsumer(kafka, sourceQueue, firstOffsets));
 	}
 
 	@Override
 	@SuppressWarnings("unchecked")
 	public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) {
 		if (method.getName().equals("poll") && !hasTopic()) {
-			this.first.time().sleep(PAUSE);
+			this.sourceQueue.time().sleep(PAUSE);
 			return ConsumerRecords.empty();
 		}
-		if (method.getName().equals("committed") && this.start != null) {
-			return this.start.committed(this.kafka, (Set<TopicPartition>) arguments[0]);
+		if (method.getName().equals("committed") && this.firstOffsets != null) {
+			return this.firstOffsets.committed(this.kafka, (Set<TopicPartition>) arguments[0]);
 		}
 		return ReflectionUtils.invokeMethod(method, this.kafka, arguments);
 	}
@@ -81,9 +82,9 @@ final class LetterConsumer implements InvocationHandler {
 	 * log a warning.
 	 */
 	private boolean hasTopic() {
-		if (!this.hasTopic && this.first.time().nanoTime() - this.askedNanos >= this.pauseNanos) {
+		if (!this.hasTopic && this.sourceQueue.time().nanoTime() - this.askedNanos >= this.pauseNanos) {
 			try {
-				this.hasTopic = !this.first.cluster()
+				this.hasTopic = !this.sourceQueue.cluster()
 					.topics()
 					.withDenialBackoff()
 					.partitions(this.kafka.subscription())
@@ -93,7 +94,7 @@ final class LetterConsumer implements InvocationHandler {
 				LOGGER.debug("The consumer polls anyway, and reports a missing broker or permission itself", ex);
 				this.hasTopic = true;
 			}
-			this.askedNanos = this.first.time().nanoTime();
+			this.askedNanos = this.sourceQueue.time().nanoTime();
 			this.pauseNanos = Math.min(this.pauseNanos + PAUSE.toNanos(), LONGEST_PAUSE_NANOS);
 		}
 		return this.hasTopic;

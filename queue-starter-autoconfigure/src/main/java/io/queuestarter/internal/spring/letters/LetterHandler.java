@@ -40,7 +40,7 @@ final class LetterHandler implements Handler {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LetterHandler.class);
 
-	private final Queue first;
+	private final Queue sourceQueue;
 
 	private final List<LetterMethod> methods;
 
@@ -51,16 +51,16 @@ final class LetterHandler implements Handler {
 
 	private final Instant created;
 
-	private final AtomicBoolean hasNamedRival = new AtomicBoolean();
+	private final AtomicBoolean hasLoggedSharedGroup = new AtomicBoolean();
 
 	LetterHandler(BoundQueue bound, List<LetterMethod> methods) {
 		this.created = bound.queue().time().now();
-		this.first = bound.queue();
+		this.sourceQueue = bound.queue();
 		this.methods = methods;
-		this.source = SingletonSupplier.of(() -> LetterSource.of(this.first));
+		this.source = SingletonSupplier.of(() -> LetterSource.of(this.sourceQueue));
 		Map<String, LetterMethod> byLane = new HashMap<>();
 		methods.forEach((method) -> check(method, byLane.put(method.lane(), method)));
-		for (LaneEngine engine : this.first.engines()) {
+		for (LaneEngine engine : this.sourceQueue.engines()) {
 			String lane = engine.lane();
 			LetterMethod method = byLane.get((byLane.containsKey(lane) || bound.ownLanes().contains(lane)) ? lane : "");
 			if (method != null) {
@@ -69,15 +69,16 @@ final class LetterHandler implements Handler {
 			else {
 				LOGGER.warn(
 						"No method gets the dead letters of lane '{}' of queue '{}'. To get them, add a @QueueDeadLetterListener with lane = \"{}\"",
-						lane, this.first.id(), lane);
+						lane, this.sourceQueue.id(), lane);
 			}
 		}
 	}
 
-	private void check(LetterMethod method, @Nullable LetterMethod rival) {
-		ContextRules rules = this.first.settings().lanes().rules();
-		if (rival != null) {
-			throw method.refusal("gets the same letters of queue '" + method.queue() + "' as " + rival.name() + ".",
+	private void check(LetterMethod method, @Nullable LetterMethod otherOfLane) {
+		ContextRules rules = this.sourceQueue.settings().lanes().rules();
+		if (otherOfLane != null) {
+			throw method.refusal(
+					"gets the same letters of queue '" + method.queue() + "' as " + otherOfLane.name() + ".",
 					"Remove one, or give it a 'lane'.");
 		}
 		if (!method.lane().isEmpty() && !rules.knows(method.lane())) {
@@ -97,24 +98,24 @@ final class LetterHandler implements Handler {
 	 */
 	boolean wants(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
-		if (isOfRival(letter)) {
+		if (isForOtherListener(letter)) {
 			return true;
 		}
 		String origin = letter.originTopic();
 		return this.source.obtain().owns(letter)
-				&& (letter.group() != null || (origin != null && this.first.topics().consumes(origin)))
-				&& this.calls.containsKey(this.first.settings().lanes().rules().of(record.headers()).lane());
+				&& (letter.group() != null || (origin != null && this.sourceQueue.topics().consumes(origin)))
+				&& this.calls.containsKey(this.sourceQueue.settings().lanes().rules().of(record.headers()).lane());
 	}
 
 	@Override
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> adapter() {
 		return (record, acknowledgment, consumer) -> {
 			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
-			if (isOfRival(DeadLetter.of(attempt.record()))) {
+			if (isForOtherListener(DeadLetter.of(attempt.record()))) {
 				QueueConfigurationException problem = this.methods.get(0)
 					.sharesGroupWith(Text.printable(
 							LenientHeaders.text(attempt.record().headers(), DeadLetterHeaders.LISTENER) + "-letters"));
-				if (!this.hasNamedRival.getAndSet(true)) {
+				if (!this.hasLoggedSharedGroup.getAndSet(true)) {
 					LOGGER.error(
 							"{} Its letters are held here, so that they are not lost. {} If you renamed this queue's group instead, change it back until they are processed",
 							problem.getDescription(), problem.getAction());
@@ -132,8 +133,8 @@ final class LetterHandler implements Handler {
 
 	@Override
 	public Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
-		return LetterConsumer.of(consumer, this.first,
-				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.first, this.created));
+		return LetterConsumer.of(consumer, this.sourceQueue,
+				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.sourceQueue, this.created));
 	}
 
 	/**
@@ -141,8 +142,8 @@ final class LetterHandler implements Handler {
 	 * consumer group. Such a letter is accepted and then fails, because skipping would
 	 * commit it, and that listener would never get it.
 	 */
-	private boolean isOfRival(DeadLetter letter) {
-		return !this.source.obtain().owns(letter) && FirstOffsets.isMarkedFor(this.first, letter);
+	private boolean isForOtherListener(DeadLetter letter) {
+		return !this.source.obtain().owns(letter) && FirstOffsets.isMarkedFor(this.sourceQueue, letter);
 	}
 
 }
