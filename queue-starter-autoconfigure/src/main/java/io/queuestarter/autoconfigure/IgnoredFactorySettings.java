@@ -98,14 +98,14 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 		ignored.put("record interceptor", factory.interceptor() != null && !queue.takesBatch());
 		ignored.put("batch flag", factory.isBatch() && !queue.takesBatch() && annotation.batch().isBlank());
 		ignored.put("auto-startup",
-				!factory.startsByItself() && annotation.autoStartup().isBlank() && queuesStartAutomatically());
+				!factory.isAutoStartup() && annotation.autoStartup().isBlank() && queuesStartAutomatically());
 		return names(ignored);
 	}
 
 	private boolean queuesStartAutomatically() {
 		return new ApplicationFactory(QueueListener.CONTAINER_FACTORY,
 				this.beans.getBean(QueueListener.CONTAINER_FACTORY, AbstractKafkaListenerContainerFactory.class))
-			.startsByItself();
+			.isAutoStartup();
 	}
 
 	/** Returns the settings that a queue ignores even if it names the factory. */

@@ -73,13 +73,13 @@ record AdoptedHandler(PlainListener plain, Object adapter, WatchedAdapter watche
 	}
 
 	@Override
-	public AcknowledgingConsumerAwareMessageListener<Object, Object> records(LaneEngine lane,
+	public AcknowledgingConsumerAwareMessageListener<Object, Object> recordListener(LaneEngine lane,
 			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
 		return new RecordCalls(this, lane, inbox);
 	}
 
 	@Override
-	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> batches(LaneEngine lane,
+	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> batchListener(LaneEngine lane,
 			HandlerEnvironment environment,
 			UnaryOperator<BatchAcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
 		BatchCalls batches = new BatchCalls(this, lane, environment);

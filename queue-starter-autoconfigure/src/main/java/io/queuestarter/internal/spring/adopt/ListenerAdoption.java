@@ -189,7 +189,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			AdoptionObstacles.refuse(obstaclesWithoutRecoverer);
 		}
 		// The test kit keeps all queues stopped.
-		boolean mayStart = new ApplicationFactory(QueueListener.CONTAINER_FACTORY, containerFactory).startsByItself();
+		boolean mayStart = new ApplicationFactory(QueueListener.CONTAINER_FACTORY, containerFactory).isAutoStartup();
 		AdoptedContainer container = containerFactory.builder()
 			.adopt(plain.definition(), settings, plain.subscription(), plain.consumers(), handler,
 					(parts) -> new AdoptedContainer(parts, handler, obstaclesWithoutRecoverer, this.context));

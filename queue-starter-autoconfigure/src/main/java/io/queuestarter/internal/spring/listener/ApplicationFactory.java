@@ -29,7 +29,7 @@ public record ApplicationFactory(String name, AbstractKafkaListenerContainerFact
 		return Boolean.TRUE.equals(this.factory.isBatchListener());
 	}
 
-	public boolean startsByItself() {
+	public boolean isAutoStartup() {
 		return !Boolean.FALSE.equals(PrivateField.FACTORY_AUTO_STARTUP.of(this.factory));
 	}
 

@@ -42,24 +42,25 @@ final class ByteConsumers {
 
 	private final boolean suppliesServers;
 
-	private final BooleanSupplier hasInstances;
+	private final BooleanSupplier hasDeserializerInstances;
 
 	/** How a custom factory creates consumers; null until it has been probed. */
 	@GuardedBy("this")
-	private @Nullable Creation chosen;
+	private @Nullable ConsumerCreator chosen;
 
 	@SuppressWarnings("unchecked")
-	ByteConsumers(ConsumerFactory<?, ?> factory, Queue queue, BooleanSupplier hasInstances) {
+	ByteConsumers(ConsumerFactory<?, ?> factory, Queue queue, BooleanSupplier hasDeserializerInstances) {
 		this.factory = (ConsumerFactory<byte[], byte[]>) factory;
 		this.queue = queue;
-		this.hasInstances = hasInstances;
+		this.hasDeserializerInstances = hasDeserializerInstances;
 		this.suppliesServers = PrivateField.targetOf(factory) instanceof DefaultKafkaConsumerFactory
 				&& PrivateField.SERVERS_SUPPLIER.of(factory) != null;
 	}
 
 	Consumer<byte[], byte[]> create(@Nullable String group, @Nullable String prefix, @Nullable String suffix,
 			Properties properties) {
-		boolean isProbed = CustomConsumerFactory.isCustom(this.factory) && (isAdopted() || overrides(properties));
+		boolean isProbed = CustomConsumerFactory.isCustom(this.factory)
+				&& (isAdopted() || factoryOverrides(properties));
 		return (isProbed ? ofCustom(properties) : ofStandard(properties)).create(group, prefix, suffix, properties);
 	}
 
@@ -67,8 +68,8 @@ final class ByteConsumers {
 		return this.queue.settings().adopted() != null;
 	}
 
-	private boolean overrides(Properties properties) {
-		return this.hasInstances.getAsBoolean()
+	private boolean factoryOverrides(Properties properties) {
+		return this.hasDeserializerInstances.getAsBoolean()
 				|| (this.suppliesServers && properties.containsKey(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG));
 	}
 
@@ -76,12 +77,13 @@ final class ByteConsumers {
 	 * Uses the factory, or a copy without its overrides. Each consumer gets a new copy,
 	 * because the application may change the properties of its factory.
 	 */
-	private Creation ofStandard(Properties properties) {
-		return overrides(properties) ? (group, prefix, suffix, own) -> copy(this.factory.getConfigurationProperties())
-			.createConsumer(group, prefix, suffix, own) : this.factory::createConsumer;
+	private ConsumerCreator ofStandard(Properties properties) {
+		return factoryOverrides(properties) ? (group, prefix, suffix,
+				own) -> copy(this.factory.getConfigurationProperties()).createConsumer(group, prefix, suffix, own)
+				: this.factory::createConsumer;
 	}
 
-	private synchronized Creation ofCustom(Properties properties) {
+	private synchronized ConsumerCreator ofCustom(Properties properties) {
 		if (this.chosen == null) {
 			CustomConsumerFactory custom = new CustomConsumerFactory(this.factory);
 			try {
@@ -97,8 +99,8 @@ final class ByteConsumers {
 		return this.chosen;
 	}
 
-	private Creation withoutProbe(CustomConsumerFactory custom, Properties properties, String why) {
-		if (overrides(properties)) {
+	private ConsumerCreator withoutProbe(CustomConsumerFactory custom, Properties properties, String why) {
+		if (factoryOverrides(properties)) {
 			LOGGER.warn(
 					"Queue '{}' does not run the code of the consumer factory {}, which {}. If that code sets isolation.level or another property, add it to the factory's properties",
 					this.queue.id(), custom.name(), why);
@@ -111,7 +113,7 @@ final class ByteConsumers {
 	 * the group, which the queue must set itself. In that case, a standard factory gets
 	 * the probed properties.
 	 */
-	private Creation ofProbed(CustomConsumerFactory custom, Properties asked, Map<String, Object> actual) {
+	private ConsumerCreator ofProbed(CustomConsumerFactory custom, Properties asked, Map<String, Object> actual) {
 		List<String> overridden = Stream
 			.of(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)
 			.filter((name) -> asked.containsKey(name)
@@ -143,7 +145,7 @@ final class ByteConsumers {
 		return copy;
 	}
 
-	private interface Creation {
+	private interface ConsumerCreator {
 
 		Consumer<byte[], byte[]> create(@Nullable String group, @Nullable String prefix, @Nullable String suffix,
 				Properties properties);

@@ -41,7 +41,7 @@ final class Decoders implements AutoCloseable {
 
 	private final Map<String, Parts> lanes = new ConcurrentHashMap<>();
 
-	private final Set<Deserializer<?>> used = Collections
+	private final Set<Deserializer<?>> toClose = Collections
 		.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
 	/** Volatile; set before the queue starts. */
@@ -86,7 +86,7 @@ final class Decoders implements AutoCloseable {
 			this.hasInstances = true;
 		}
 		if (instance != null && (this.prefersInstances || this.settings.listener().getProperty(name) == null)) {
-			if (this.used.add(instance) && configuresInstances()) {
+			if (this.toClose.add(instance) && configuresInstances()) {
 				instance.configure(this.settings.all(), part.equals(KEY));
 			}
 			return PartDecoder.single(part, instance);
@@ -99,7 +99,7 @@ final class Decoders implements AutoCloseable {
 		}
 		return PartDecoder.pooled(part, () -> {
 			Deserializer<?> deserializer = newInstance(name, configured);
-			this.used.add(deserializer);
+			this.toClose.add(deserializer);
 			deserializer.configure(this.settings.all(), part.equals(KEY));
 			return deserializer;
 		});
@@ -123,8 +123,8 @@ final class Decoders implements AutoCloseable {
 
 	@Override
 	public void close() {
-		List.copyOf(this.used).forEach((deserializer) -> Utils.closeQuietly(deserializer, "deserializer"));
-		this.used.clear();
+		List.copyOf(this.toClose).forEach((deserializer) -> Utils.closeQuietly(deserializer, "deserializer"));
+		this.toClose.clear();
 	}
 
 	private record Parts(PartDecoder keys, PartDecoder values) {

@@ -18,7 +18,7 @@ final class FetchSizes {
 	 */
 	private static final int RECORD_BYTES = 10 * 1024;
 
-	private static final int LEAST_RECORDS = 50;
+	private static final int MIN_POLL_RECORDS = 50;
 
 	private FetchSizes() {
 	}
@@ -34,12 +34,12 @@ final class FetchSizes {
 		lower(settings, ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
 				ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES, heapBytes / PARTITIONS);
 		lower(settings, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, ConsumerConfig.DEFAULT_MAX_POLL_RECORDS,
-				Math.max(LEAST_RECORDS, heapBytes / RECORD_BYTES));
+				Math.max(MIN_POLL_RECORDS, heapBytes / RECORD_BYTES));
 	}
 
-	private static void lower(ConsumerSettings settings, String name, int ofKafka, long most) {
-		if (settings.get(name) == null && most < ofKafka) {
-			settings.listener().setProperty(name, Long.toString(most));
+	private static void lower(ConsumerSettings settings, String name, int kafkaDefault, long limit) {
+		if (settings.get(name) == null && limit < kafkaDefault) {
+			settings.listener().setProperty(name, Long.toString(limit));
 		}
 	}
 

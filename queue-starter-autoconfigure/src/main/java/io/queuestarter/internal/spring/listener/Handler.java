@@ -72,7 +72,7 @@ public interface Handler {
 	 * @param inbox wraps a listener in the inbox's transaction, if the queue has an inbox
 	 */
 	@SuppressWarnings("unchecked")
-	default AcknowledgingConsumerAwareMessageListener<Object, Object> records(LaneEngine lane,
+	default AcknowledgingConsumerAwareMessageListener<Object, Object> recordListener(LaneEngine lane,
 			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
 		return inbox.apply((AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter());
 	}
@@ -82,7 +82,7 @@ public interface Handler {
 	 * @param inbox wraps a listener in the inbox's transaction, if the queue has an inbox
 	 */
 	@SuppressWarnings("unchecked")
-	default BatchAcknowledgingConsumerAwareMessageListener<Object, Object> batches(LaneEngine lane,
+	default BatchAcknowledgingConsumerAwareMessageListener<Object, Object> batchListener(LaneEngine lane,
 			HandlerEnvironment environment,
 			UnaryOperator<BatchAcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
 		return inbox.apply((BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter());

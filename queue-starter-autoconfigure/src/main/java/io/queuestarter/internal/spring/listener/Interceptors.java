@@ -43,14 +43,14 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 	/** The consumer property through which {@link CommitRelay} gets this object. */
 	static final String PROPERTY = "kafka-queue.interceptors";
 
-	private final List<Class<?>> ofBytes = new ArrayList<>();
+	private final List<Class<?>> byteInterceptors = new ArrayList<>();
 
-	private final List<ConsumerInterceptor<Object, Object>> ofValues = new ArrayList<>();
+	private final List<ConsumerInterceptor<Object, Object>> workerInterceptors = new ArrayList<>();
 
 	private final ReentrantLock lock = new ReentrantLock();
 
 	/** The latest commits that have not been passed to {@code onCommit} yet. */
-	private final Map<TopicPartition, OffsetAndMetadata> commits = new ConcurrentHashMap<>();
+	private final Map<TopicPartition, OffsetAndMetadata> pendingCommits = new ConcurrentHashMap<>();
 
 	private final LogLimit failures;
 
@@ -62,13 +62,13 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);
 			if (Boolean.TRUE.equals(seeBytes)
 					|| (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class)) {
-				this.ofBytes.add(type);
+				this.byteInterceptors.add(type);
 			}
 			else {
 				ConsumerInterceptor<Object, Object> interceptor = (ConsumerInterceptor<Object, Object>) Utils
 					.newInstance(type);
 				interceptor.configure(settings.all());
-				this.ofValues.add(interceptor);
+				this.workerInterceptors.add(interceptor);
 				if (seeBytes == null) {
 					warnIfForBytes(declared, type, queue);
 				}
@@ -112,7 +112,7 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 
 	/** Whether no interceptor runs on the worker threads. */
 	boolean isEmpty() {
-		return this.ofValues.isEmpty();
+		return this.workerInterceptors.isEmpty();
 	}
 
 	/**
@@ -122,7 +122,7 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 	void configure(Properties consumer) {
 		if (!isEmpty()) {
 			consumer.setProperty(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG,
-					Stream.concat(this.ofBytes.stream(), Stream.of(CommitRelay.class))
+					Stream.concat(this.byteInterceptors.stream(), Stream.of(CommitRelay.class))
 						.map(Class::getName)
 						.collect(Collectors.joining(",")));
 			consumer.put(PROPERTY, this);
@@ -138,16 +138,16 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 		ConsumerRecords<Object, Object> current = records;
 		awaitTurn();
 		try {
-			for (ConsumerInterceptor<Object, Object> interceptor : this.ofValues) {
+			for (ConsumerInterceptor<Object, Object> interceptor : this.workerInterceptors) {
 				try {
 					ConsumerRecords<Object, Object> result = interceptor.onConsume(current);
 					current = (result.count() > 0 || mayDrop) ? result : current;
 				}
 				catch (RuntimeException ex) {
-					failed(interceptor, ex);
+					logFailure(interceptor, ex);
 				}
 			}
-			tellCommits();
+			callOnCommit();
 			return current;
 		}
 		finally {
@@ -171,10 +171,10 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 	 * worker has the lock, the commit is left for a worker to pass on.
 	 */
 	void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
-		this.commits.putAll(offsets);
+		this.pendingCommits.putAll(offsets);
 		if (this.lock.tryLock()) {
 			try {
-				tellCommits();
+				callOnCommit();
 			}
 			finally {
 				this.lock.unlock();
@@ -182,30 +182,30 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 		}
 	}
 
-	private void tellCommits() {
-		if (this.commits.isEmpty()) {
+	private void callOnCommit() {
+		if (this.pendingCommits.isEmpty()) {
 			return;
 		}
-		Map<TopicPartition, OffsetAndMetadata> offsets = Map.copyOf(this.commits);
-		offsets.forEach(this.commits::remove);
-		for (ConsumerInterceptor<Object, Object> interceptor : this.ofValues) {
+		Map<TopicPartition, OffsetAndMetadata> offsets = Map.copyOf(this.pendingCommits);
+		offsets.forEach(this.pendingCommits::remove);
+		for (ConsumerInterceptor<Object, Object> interceptor : this.workerInterceptors) {
 			try {
 				interceptor.onCommit(offsets);
 			}
 			catch (RuntimeException ex) {
-				failed(interceptor, ex);
+				logFailure(interceptor, ex);
 			}
 		}
 	}
 
-	private void failed(Object interceptor, RuntimeException error) {
+	private void logFailure(Object interceptor, RuntimeException error) {
 		this.failures.warn(LOGGER, "Interceptor {} failed with {}; the queue goes on without its result",
 				interceptor.getClass().getName(), Errors.describe(error));
 	}
 
 	@Override
 	public void close() {
-		this.ofValues.forEach((interceptor) -> Utils.closeQuietly(interceptor, "interceptor"));
+		this.workerInterceptors.forEach((interceptor) -> Utils.closeQuietly(interceptor, "interceptor"));
 	}
 
 }

@@ -39,7 +39,7 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
  */
 final class MethodChecks {
 
-	private static final Set<Integer> JOINING = Set.of(TransactionDefinition.PROPAGATION_REQUIRED,
+	private static final Set<Integer> JOINING_PROPAGATIONS = Set.of(TransactionDefinition.PROPAGATION_REQUIRED,
 			TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_MANDATORY);
 
 	private MethodChecks() {
@@ -126,7 +126,7 @@ final class MethodChecks {
 					"Use true for a method that takes a List of records, or false. Without it, the queue's containerFactory decides, or else a List is a batch.");
 		}
 		if (!takesBatch && Stream.of(method.getParameters())
-			.anyMatch((parameter) -> isMany(parameter.getType()) && !parameter.isAnnotationPresent(Header.class)
+			.anyMatch((parameter) -> isBatchType(parameter.getType()) && !parameter.isAnnotationPresent(Header.class)
 					&& (batch.isEmpty() || holdsRecords(parameter)))) {
 			throw new QueueConfigurationException(
 					"Queue method " + name
@@ -146,7 +146,7 @@ final class MethodChecks {
 
 	/** Checks a method against the settings of its queue. */
 	static void check(Method method, QueueSettings settings) {
-		inbox(settings, method);
+		checkInbox(settings, method);
 		if (settings.adopted() == null) {
 			MethodWarnings.reportAsync(method, settings);
 		}
@@ -156,7 +156,7 @@ final class MethodChecks {
 	 * Rejects a method whose work would be outside the inbox's transaction. That
 	 * transaction commits when the method returns, on the thread that called it.
 	 */
-	private static void inbox(QueueSettings settings, Method method) {
+	private static void checkInbox(QueueSettings settings, Method method) {
 		if (settings.inbox() == null) {
 			return;
 		}
@@ -172,7 +172,7 @@ final class MethodChecks {
 					"Remove @Async. The queue already runs records in parallel.");
 		}
 		TransactionAttribute transaction = QueueDefinition.transactionOf(method);
-		if (transaction != null && !JOINING.contains(transaction.getPropagationBehavior())) {
+		if (transaction != null && !JOINING_PROPAGATIONS.contains(transaction.getPropagationBehavior())) {
 			throw new QueueConfigurationException("Queue method " + name
 					+ " has an inbox, but the propagation of its @Transactional keeps its work out of the "
 					+ "inbox's transaction.", "Remove 'propagation'.");
@@ -199,7 +199,7 @@ final class MethodChecks {
 				|| AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class);
 	}
 
-	private static boolean isMany(Class<?> type) {
+	private static boolean isBatchType(Class<?> type) {
 		return List.class.equals(type) || Collection.class.equals(type) || Iterable.class.equals(type)
 				|| type.getName().equals("org.apache.kafka.clients.consumer.ConsumerRecords");
 	}

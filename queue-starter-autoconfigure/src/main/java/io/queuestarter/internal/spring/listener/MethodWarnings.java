@@ -93,9 +93,9 @@ final class MethodWarnings {
 
 	static void reportAsync(Method method, QueueSettings settings) {
 		Origin limit = settings.origins().get("dispatch.max-in-flight");
-		boolean isChosen = limit != null
+		boolean hasExplicitLimit = limit != null
 				&& (limit.source().startsWith("kafka-queue.listeners") || limit.source().contains("'maxInFlight'"));
-		if (MethodChecks.isAsync(method) && method.getReturnType() == void.class && !isChosen) {
+		if (MethodChecks.isAsync(method) && method.getReturnType() == void.class && !hasExplicitLimit) {
 			LOGGER.warn("Queue method {} has @Async, but runs on the threads of queue '{}', up to {} at once. "
 					+ "To keep the limit of its executor, set maxInFlight to that number of threads. To keep the executor, return a CompletableFuture",
 					QueueDefinition.nameOf(method), settings.id(), settings.properties().dispatch().maxInFlight());

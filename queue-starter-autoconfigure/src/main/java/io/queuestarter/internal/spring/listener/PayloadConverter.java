@@ -48,8 +48,8 @@ record PayloadConverter(RecordMessageConverter converter, PayloadTypes types) im
 	 * the chosen type. A converter of the application has its own rules for type headers.
 	 */
 	private @Nullable Type typeOf(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
-		return (this.types instanceof HandlerClass && !(this.converter instanceof OnDemandMessageConverter)) ? inferred
-				: this.types.of(record, inferred);
+		return (this.types instanceof ClassPayloadTypes && !(this.converter instanceof OnDemandMessageConverter))
+				? inferred : this.types.of(record, inferred);
 	}
 
 	@Override

@@ -10,7 +10,7 @@ import org.springframework.messaging.Message;
  * Chooses the type to which a record is converted for a queue's handler, which is one
  * method or a class with {@code @KafkaHandler} methods.
  */
-sealed interface PayloadTypes permits HandlerMethod, HandlerClass {
+sealed interface PayloadTypes permits MethodPayloadTypes, ClassPayloadTypes {
 
 	/** Whether the type that Spring Kafka infers is right for every record. */
 	boolean areInferred();

@@ -73,19 +73,19 @@ final class QueueBinding implements AutoCloseable {
 		this.ownHandler = handler;
 	}
 
-	private RecordFiltering screeningFor(Handler handler) {
+	private RecordFiltering filteringFor(Handler handler) {
 		Interceptors ofConsumers = this.consumers.interceptors();
 		return new RecordFiltering(ofConsumers.isEmpty() ? null : ofConsumers,
 				new RecordInterception(
 						handler.callsInterceptors() ? null : TracingAgent.aroundRecords(this.interceptor)),
-				this.ownHandler.filter(), readBefore(queue().settings().inbox()));
+				this.ownHandler.filter(), headersReadBeforeInterceptors(queue().settings().inbox()));
 	}
 
 	/**
 	 * The headers that interceptors must not set, because the queue reads them from the
 	 * raw record.
 	 */
-	private static List<String> readBefore(@Nullable String inbox) {
+	private static List<String> headersReadBeforeInterceptors(@Nullable String inbox) {
 		return (inbox != null && inbox.startsWith(IdentityRule.HEADER))
 				? List.of(QueueSchedule.HEADER, inbox.substring(IdentityRule.HEADER.length()))
 				: List.of(QueueSchedule.HEADER);
@@ -132,31 +132,32 @@ final class QueueBinding implements AutoCloseable {
 		if (observer != null) {
 			observer.prepare(adapter);
 		}
-		String part = queue.settings().inbox();
+		String inboxIdPart = queue.settings().inbox();
 		IdentityRule identities = queue.identities(engine.lane());
 		int isolation = QueueDefinition.isolationOf(handler.methods());
 		InboxIds ids = new InboxIds(identities, () -> queue.deadLetters().listenerGroup() != null);
-		Inbox own = (part != null) ? inbox(id) : null;
+		Inbox inbox = (inboxIdPart != null) ? requireInbox(id) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
-		RecordFiltering screening = screeningFor(handler);
+		RecordFiltering filtering = filteringFor(handler);
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
-			var batches = handler.batches(engine, environment,
-					(inner) -> (own != null) ? own.guard(inner, ids, isolation) : inner);
-			var screened = screening.wrap(batches);
+			var batches = handler.batchListener(engine, environment,
+					(inner) -> (inbox != null) ? inbox.guard(inner, ids, isolation) : inner);
+			var filtered = filtering.wrap(batches);
 			var runner = new BatchHandlerRunner(decoder,
-					handler.callsInterceptors() ? screened : TracingAgent.trace(screened), consumer, engine.opener(),
+					handler.callsInterceptors() ? filtered : TracingAgent.trace(filtered), consumer, engine.opener(),
 					environment);
 			engine.runners().bind((batch) -> runner.run(handler.arrange(batch)));
 		}
 		else {
-			var records = handler.records(engine, (inner) -> (own != null) ? own.guard(inner, ids, isolation) : inner);
+			var records = handler.recordListener(engine,
+					(inner) -> (inbox != null) ? inbox.guard(inner, ids, isolation) : inner);
 			engine.runners()
-				.bind(new HandlerRunner(decoder, screening.wrap(records), consumer, engine.opener(), environment));
+				.bind(new HandlerRunner(decoder, filtering.wrap(records), consumer, engine.opener(), environment));
 		}
 	}
 
-	private Inbox inbox(String queue) {
+	private Inbox requireInbox(String queue) {
 		Inbox created = this.application.inbox().get();
 		if (created == null) {
 			throw new QueueConfigurationException(

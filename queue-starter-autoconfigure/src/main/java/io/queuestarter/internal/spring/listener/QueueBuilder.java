@@ -43,7 +43,7 @@ public final class QueueBuilder {
 
 	private final Queues queues;
 
-	private final Map<String, QueueBinding> bound = new HashMap<>();
+	private final Map<String, QueueBinding> bindings = new HashMap<>();
 
 	private final Map<String, MessageListenerContainer> containers = new HashMap<>();
 
@@ -90,25 +90,26 @@ public final class QueueBuilder {
 			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
 		}
 		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
-		String named = checks.group(queueSettings, beans.compatibility());
+		String configuredGroup = checks.resolveGroup(queueSettings, beans.compatibility());
 		// The default group of a dead-letter listener begins with the group of its
 		// queue, which already has the suffix for the served lanes.
-		boolean hasLanes = definition.lettersOf() != null && named.startsWith(definition.lettersOf().group() + ".");
-		String group = hasLanes ? named : named + queueSettings.lanes().groupSuffix();
-		checks.consumer(queueSettings);
+		boolean hasLaneSuffix = definition.lettersOf() != null
+				&& configuredGroup.startsWith(definition.lettersOf().group() + ".");
+		String group = hasLaneSuffix ? configuredGroup : configuredGroup + queueSettings.lanes().groupSuffix();
+		checks.checkConsumer(queueSettings);
 		ConsumerOverrides overrides = new ConsumerOverrides(beans.isOwnFactory() ? beans.consumers() : null,
 				checks.listenerProperties());
 		Queue queue = this.queues
 			.prepare(new Queue(queueSettings, group, checks.subscription(), overrides, this.runtime));
 		try {
 			definition.methods().forEach((method) -> MethodChecks.check(method, queueSettings));
-			checks.priorities(queueSettings);
-			checks.deadLetters(queueSettings, queue.topics().subscription());
-			checks.sideTopics(queueSettings, queue.topics().subscription());
-			checks.topicNames(queue);
-			checks.sharing(queue, others);
-			if (!hasLanes) {
-				checks.quotesInGroup(named, queue);
+			checks.checkPriorities(queueSettings);
+			checks.checkDeadLetterTopics(queueSettings, queue.topics().subscription());
+			checks.checkSideTopics(queueSettings, queue.topics().subscription());
+			checks.checkTopicNames(queue);
+			checks.checkSharedGroup(queue, others);
+			if (!hasLaneSuffix) {
+				checks.checkQuotesInGroup(configuredGroup, queue);
 			}
 			return queue;
 		}
@@ -122,8 +123,8 @@ public final class QueueBuilder {
 	QueueConsumerFactory consumersOf(Queue queue, QueueDefinition definition, KafkaListenerEndpoint endpoint,
 			ApplicationBeans beans) {
 		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
-		checks.sharing(queue, this.queues.all());
-		checks.tellSharing(queue, this.queues.all());
+		checks.checkSharedGroup(queue, this.queues.all());
+		checks.logSharedGroup(queue, this.queues.all());
 		QueueConsumerFactory consumers = new QueueConsumerFactory(beans, queue, this.runtime,
 				endpoint.getConsumerProperties());
 		if (consumers.maySpread()) {
@@ -143,7 +144,7 @@ public final class QueueBuilder {
 
 	void add(QueueBinding binding, MessageListenerContainer container) {
 		Queue queue = binding.queue();
-		this.bound.put(queue.id(), binding);
+		this.bindings.put(queue.id(), binding);
 		this.containers.put(queue.id(), container);
 		queue.bind(container, binding.fetchMinBytes());
 		this.queues.add(queue);
@@ -183,12 +184,12 @@ public final class QueueBuilder {
 	 * while the queue is stopped.
 	 */
 	public Consumer<Handler> binderOf(String id) {
-		return Objects.requireNonNull(this.bound.get(id))::bindOwn;
+		return Objects.requireNonNull(this.bindings.get(id))::bindOwn;
 	}
 
 	/** Returns null if there is no such queue. */
 	@Nullable BoundQueue find(String id, @Nullable RecordMessageConverter converter) {
-		QueueBinding binding = this.bound.get(id);
+		QueueBinding binding = this.bindings.get(id);
 		Set<String> ownLanes = this.laneAdapters.keySet()
 			.stream()
 			.filter((handler) -> handler.queue().equals(id))
@@ -199,7 +200,7 @@ public final class QueueBuilder {
 	}
 
 	void remove(Queue queue) {
-		QueueBinding binding = this.bound.remove(queue.id());
+		QueueBinding binding = this.bindings.remove(queue.id());
 		if (binding != null) {
 			binding.close();
 		}
@@ -218,7 +219,7 @@ public final class QueueBuilder {
 	 * may have processed records of that lane already.
 	 */
 	private void refuseLate(LaneHandler handler) {
-		QueueBinding binding = this.bound.get(handler.queue());
+		QueueBinding binding = this.bindings.get(handler.queue());
 		if (binding != null && binding.queue().isStarted()) {
 			throw new QueueConfigurationException(
 					handler.methodName() + " handles lane '" + handler.lane() + "' of queue '" + handler.queue()
@@ -232,9 +233,9 @@ public final class QueueBuilder {
 	 * added, because the two may be created in any order.
 	 */
 	private void bindLane(LaneHandler handler, Handler adapter) {
-		QueueBinding queue = this.bound.get(handler.queue());
-		if (queue != null) {
-			queue.bindLane(handler.lane(), adapter);
+		QueueBinding binding = this.bindings.get(handler.queue());
+		if (binding != null) {
+			binding.bindLane(handler.lane(), adapter);
 		}
 	}
 
@@ -265,7 +266,7 @@ public final class QueueBuilder {
 	}
 
 	void close() {
-		this.bound.values().forEach(QueueBinding::close);
+		this.bindings.values().forEach(QueueBinding::close);
 	}
 
 }

@@ -48,8 +48,8 @@ final class QueueChecks {
 	private final @Nullable Properties listener;
 
 	/**
-	 * The setting that names the group, for messages. It is null before {@link #group}
-	 * has run, and if the group is the consumer's {@code group.id}.
+	 * The setting that names the group, for messages. It is null before
+	 * {@link #resolveGroup} has run, and if the group is the consumer's {@code group.id}.
 	 */
 	private @Nullable String groupSource;
 
@@ -64,7 +64,7 @@ final class QueueChecks {
 	 * Resolves and checks the consumer group. The queue's own property comes first, then
 	 * the annotation, the default for all queues, and the consumer's {@code group.id}.
 	 */
-	String group(QueueSettings settings, Compatibility compatibility) {
+	String resolveGroup(QueueSettings settings, Compatibility compatibility) {
 		Origin origin = settings.origins().get("group");
 		// Only the prefix is compared, since an id with dots is written in brackets.
 		boolean isOwn = origin != null && origin.source().startsWith("kafka-queue.listeners");
@@ -92,10 +92,10 @@ final class QueueChecks {
 	}
 
 	/**
-	 * Checks the result of {@link #group} for quotes, which may need a request to the
-	 * broker.
+	 * Checks the result of {@link #resolveGroup} for quotes, which may need a request to
+	 * the broker.
 	 */
-	void quotesInGroup(String name, Queue queue) {
+	void checkQuotesInGroup(String name, Queue queue) {
 		if (queue.settings().adopted() == null) {
 			GroupNames.checkQuotes(name, this.groupSource, queue);
 		}
@@ -123,7 +123,7 @@ final class QueueChecks {
 	 * become findings instead, because a queue works without its side and schedule
 	 * topics, and a pattern may match any topic later.
 	 */
-	void topicNames(Queue queue) {
+	void checkTopicNames(Queue queue) {
 		try {
 			if (this.endpoint.getTopicPattern() == null) {
 				queue.topics()
@@ -139,7 +139,7 @@ final class QueueChecks {
 		}
 	}
 
-	void consumer(QueueSettings settings) {
+	void checkConsumer(QueueSettings settings) {
 		refuseAutoCommit();
 		refuseLongDrain(settings);
 		refuseConcurrency();
@@ -155,7 +155,7 @@ final class QueueChecks {
 	 * Refuses a priority for a topic that the queue does not consume. A pattern is not
 	 * checked, because it may match any topic later.
 	 */
-	void priorities(QueueSettings settings) {
+	void checkPriorities(QueueSettings settings) {
 		Set<String> unknown = new TreeSet<>(settings.properties().priority().topics().keySet());
 		subscription().forEach(unknown::remove);
 		if (!unknown.isEmpty() && this.endpoint.getTopicPattern() == null) {
@@ -166,7 +166,7 @@ final class QueueChecks {
 	}
 
 	/** A queue must not consume its own dead letters, or they would circulate forever. */
-	void deadLetters(QueueSettings settings, List<String> subscription) {
+	void checkDeadLetterTopics(QueueSettings settings, List<String> subscription) {
 		List<QueueSettings> writing = new ArrayList<>(settings.lanes().settings(settings).values());
 		if (settings.lanes().foreign() == Foreign.DEAD_LETTER) {
 			writing.add(settings);
@@ -200,7 +200,7 @@ final class QueueChecks {
 	/**
 	 * A side topic must not be a source topic, or its records would circulate forever.
 	 */
-	void sideTopics(QueueSettings settings, List<String> subscription) {
+	void checkSideTopics(QueueSettings settings, List<String> subscription) {
 		String sideTopic = settings.retry().sideTopic();
 		if (sideTopic != null) {
 			refuseReading(sideTopic, subscription, "records that would block a partition", "retry.side-topic");
@@ -218,7 +218,7 @@ final class QueueChecks {
 	}
 
 	/** Queues in one group must not share source topics or dead-letter topics. */
-	void sharing(Queue queue, Collection<Queue> others) {
+	void checkSharedGroup(Queue queue, Collection<Queue> others) {
 		String group = queue.group();
 		for (Queue other : others) {
 			if (!shareGroup(queue, other)) {
@@ -245,7 +245,7 @@ final class QueueChecks {
 	}
 
 	/** Logs once for each queue that joins the group of another. */
-	void tellSharing(Queue queue, Collection<Queue> others) {
+	void logSharedGroup(Queue queue, Collection<Queue> others) {
 		others.stream()
 			.filter((other) -> queue.settings().adopted() == null && shareGroup(queue, other))
 			.findFirst()
@@ -264,7 +264,7 @@ final class QueueChecks {
 	 */
 	private void refuseAutoCommit() {
 		String name = ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG;
-		if (Boolean.parseBoolean(own(name))) {
+		if (Boolean.parseBoolean(listenerProperty(name))) {
 			throw new QueueConfigurationException(
 					"'properties' of @QueueListener on " + method() + " sets " + name
 							+ " to true, which would commit unprocessed records of queue '" + id() + "'.",
@@ -298,12 +298,12 @@ final class QueueChecks {
 	}
 
 	private @Nullable String property(String name) {
-		String own = own(name);
+		String own = listenerProperty(name);
 		Object inherited = this.application.get(name);
 		return (own != null || inherited == null) ? own : inherited.toString();
 	}
 
-	private @Nullable String own(String name) {
+	private @Nullable String listenerProperty(String name) {
 		return (this.listener != null) ? this.listener.getProperty(name) : null;
 	}
 

@@ -47,11 +47,11 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final String isolationLevel;
 
-	private final ConsumerSettings annotated;
+	private final ConsumerSettings consumerSettings;
 
 	private final Decoders decoders;
 
-	private final ByteConsumers bytes;
+	private final ByteConsumers byteConsumers;
 
 	private final Interceptors interceptors;
 
@@ -65,12 +65,13 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		this.queue = queue;
 		Map<String, Object> properties = new HashMap<>(this.application.getConfigurationProperties());
 		properties.put(ConsumerConfig.GROUP_ID_CONFIG, queue.group());
-		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + queue.group() + "-" + legal(queue.id()));
-		this.annotated = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
-		this.decoders = new Decoders(this.application, this.annotated, queue.settings().adopted() != null);
-		this.bytes = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
-		this.interceptors = new Interceptors(this.annotated, queue, beans.compatibility().interceptorsSeeBytes());
-		queue.setIsolation(isolationOf(this.annotated));
+		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + queue.group() + "-" + escape(queue.id()));
+		this.consumerSettings = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
+		this.decoders = new Decoders(this.application, this.consumerSettings, queue.settings().adopted() != null);
+		this.byteConsumers = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
+		this.interceptors = new Interceptors(this.consumerSettings, queue,
+				beans.compatibility().interceptorsSeeBytes());
+		queue.setIsolation(isolationOf(this.consumerSettings));
 	}
 
 	private IsolationLevel isolationOf(ConsumerSettings settings) {
@@ -104,8 +105,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	 * of a consumer's rack.
 	 */
 	boolean maySpread() {
-		return choosesAssignor(this.annotated) && !this.queue.settings().readsLetters()
-				&& this.annotated.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null
+		return choosesAssignor(this.consumerSettings) && !this.queue.settings().readsLetters()
+				&& this.consumerSettings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null
 				&& this.queue.settings().properties().zone().own() == null;
 	}
 
@@ -141,7 +142,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		properties.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
 		OffsetReset reset = offsetReset(settings, properties);
 		if (choosesAssignor(settings)) {
-			assignors(properties);
+			setAssignors(properties);
 		}
 		if (!isAdopted()) {
 			properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
@@ -159,7 +160,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties);
 		String instanceId = instanceId(settings, clientIdSuffix);
 		Supplier<Consumer<byte[], byte[]>> members = () -> this.wrapper
-			.apply(this.bytes.create(groupId, clientIdPrefix, clientIdSuffix, properties));
+			.apply(this.byteConsumers.create(groupId, clientIdPrefix, clientIdSuffix, properties));
 		if (instanceId == null) {
 			return this.queue.createConsumer(members, readers, reset);
 		}
@@ -186,7 +187,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	 */
 	private OffsetReset offsetReset(ConsumerSettings settings, Properties properties) {
 		// These settings include what the code of an adopted listener's factory sets.
-		String annotatedReset = this.annotated.listener().getProperty(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
+		String annotatedReset = this.consumerSettings.listener().getProperty(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
 		if (isAdopted() && annotatedReset != null) {
 			properties.putIfAbsent(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, annotatedReset);
 		}
@@ -203,7 +204,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	 * Sets the assignors. Kafka's assignor is always listed, because a group uses the
 	 * first assignor that all members have, including members of earlier versions.
 	 */
-	private void assignors(Properties properties) {
+	private void setAssignors(Properties properties) {
 		String assignors = CooperativeStickyAssignor.class.getName();
 		GroupMembership membership = this.runtime.spread().membership(this.queue.id());
 		if (membership != null && !this.runtime.spread().isNeedless()) {
@@ -223,7 +224,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 			Properties properties = new Properties();
 			properties.putAll(member);
 			properties.putAll(purpose.properties());
-			return this.bytes.create(groupId, prefix,
+			return this.byteConsumers.create(groupId, prefix,
 					Objects.toString(suffix, "") + "-" + purpose.name().toLowerCase(Locale.ROOT), properties);
 		};
 	}
@@ -246,20 +247,20 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		if (base.endsWith(number)) {
 			base = base.substring(0, base.length() - number.length());
 		}
-		return base + "-" + legal(this.queue.id()) + number;
+		return base + "-" + escape(this.queue.id()) + number;
 	}
 
 	/**
 	 * Escapes the characters that Kafka forbids in a {@code group.instance.id}, which
 	 * follows the rules of topic names.
 	 */
-	private static String legal(String id) {
+	private static String escape(String id) {
 		return ILLEGAL.matcher(id).replaceAll((match) -> "_" + Integer.toHexString(match.group().codePointAt(0)));
 	}
 
 	/** The {@code fetch.min.bytes} of the consumers. */
 	int fetchMinBytes() {
-		Object configured = this.annotated.get(ConsumerConfig.FETCH_MIN_BYTES_CONFIG);
+		Object configured = this.consumerSettings.get(ConsumerConfig.FETCH_MIN_BYTES_CONFIG);
 		return (Integer) ConfigDef.parseType(ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
 				(configured != null) ? configured : 1, ConfigDef.Type.INT);
 	}

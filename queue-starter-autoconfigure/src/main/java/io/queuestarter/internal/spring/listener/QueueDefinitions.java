@@ -37,7 +37,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	private final Map<String, LaneHandler> laneHandlers = new ConcurrentHashMap<>();
 
 	/** Class of the bean, by queue id. */
-	private final Map<String, Class<?>> owners = new ConcurrentHashMap<>();
+	private final Map<String, Class<?>> beanClasses = new ConcurrentHashMap<>();
 
 	private final Expressions resolver;
 
@@ -93,7 +93,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	 * annotated bean). The other attributes are resolved later, when that bean is no
 	 * longer known.
 	 */
-	private QueueListener withListener(QueueListener annotation, @Nullable ApplicationFactory factory) {
+	private QueueListener resolveEarlyAttributes(QueueListener annotation, @Nullable ApplicationFactory factory) {
 		Map<String, Object> attributes = new HashMap<>(AnnotationUtils.getAnnotationAttributes(annotation));
 		attributes.replaceAll((name, value) -> (value instanceof String text && text.contains(Expressions.LISTENER))
 				? this.resolver.apply(text) : value);
@@ -102,10 +102,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		return AnnotationUtils.synthesizeAnnotation(attributes, QueueListener.class, null);
 	}
 
-	private String addQueue(QueueListener typed, AnnotatedElement element) {
-		ApplicationFactory factory = this.resolver.factory(typed.containerFactory(),
+	private String addQueue(QueueListener declared, AnnotatedElement element) {
+		ApplicationFactory factory = this.resolver.factory(declared.containerFactory(),
 				(element instanceof Method named) ? QueueDefinition.nameOf(named) : element.toString());
-		QueueListener annotation = withListener(typed, factory);
+		QueueListener annotation = resolveEarlyAttributes(declared, factory);
 		String id = this.resolver.apply(annotation.id());
 		QueueDefinition definition;
 		if (element instanceof Method method) {
@@ -120,7 +120,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 					MethodChecks.handlersOf(type, annotation.batch()), type, factory, null, null);
 		}
 		add(definition);
-		refuseSecondHeir(definition);
+		refuseInheritedDuplicate(definition);
 		return definition.id();
 	}
 
@@ -128,10 +128,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	 * Refuses two bean classes that inherit one annotated method and get the same queue
 	 * id.
 	 */
-	private void refuseSecondHeir(QueueDefinition definition) {
+	private void refuseInheritedDuplicate(QueueDefinition definition) {
 		Object bean = this.resolver.listener();
 		Class<?> type = (bean != null) ? AopProxyUtils.ultimateTargetClass(bean) : Object.class;
-		Class<?> other = this.owners.putIfAbsent(definition.id(), type);
+		Class<?> other = this.beanClasses.putIfAbsent(definition.id(), type);
 		if (other != null && other != type) {
 			throw new QueueConfigurationException(
 					"Queue id '" + definition.id() + "' is used twice: " + other.getSimpleName() + " and "

@@ -64,7 +64,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	private final Set<String> ignored = new ConcurrentSkipListSet<>();
 
 	/** The queue whose container is being created; Spring Kafka creates one at a time. */
-	private @Nullable QueueConsumerFactory current;
+	private @Nullable QueueConsumerFactory currentConsumers;
 
 	/** The lane handler whose container is being created. */
 	private @Nullable LaneHandler currentLane;
@@ -118,10 +118,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		methodEndpoint.setBatchListener(queue.settings().properties().batch() != null);
 		ApplicationFactory factory = definition.factory();
 		if (factory != null) {
-			takeOver(factory, definition.annotation(), methodEndpoint);
+			copyFilterAndAutoStartup(factory, definition.annotation(), methodEndpoint);
 		}
-		boolean needsBytes = prepare(methodEndpoint, definition.methods(), beans, factory);
-		this.current = consumers;
+		boolean needsBytes = prepareConversion(methodEndpoint, definition.methods(), beans, factory);
+		this.currentConsumers = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
 			this.builder
@@ -130,7 +130,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			return container;
 		}
 		finally {
-			this.current = null;
+			this.currentConsumers = null;
 		}
 	}
 
@@ -155,7 +155,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		endpoint.setGroupId(handler.id());
 		endpoint.setBatchListener(handler.takesBatch());
 		QueueDefinition queue = this.definitions.find(handler.queue());
-		boolean needsBytes = prepare(endpoint, List.of(handler.method()), this.builder.beansOf(queue),
+		boolean needsBytes = prepareConversion(endpoint, List.of(handler.method()), this.builder.beansOf(queue),
 				(queue != null) ? queue.factory() : null);
 		this.currentLane = handler;
 		try {
@@ -168,27 +168,28 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	private static void takeOver(ApplicationFactory factory, QueueListener annotation,
+	private static void copyFilterAndAutoStartup(ApplicationFactory factory, QueueListener annotation,
 			MethodKafkaListenerEndpoint<?, ?> endpoint) {
 		RecordFilterStrategy<Object, Object> filter = factory.filter();
 		if (filter != null && annotation.filter().isBlank()) {
 			endpoint.setRecordFilterStrategy(filter);
 		}
-		if (endpoint.getAutoStartup() == null && !factory.startsByItself()) {
+		if (endpoint.getAutoStartup() == null && !factory.isAutoStartup()) {
 			endpoint.setAutoStartup(false);
 		}
 	}
 
 	/** Sets up the conversion of arguments. Returns whether the handler needs bytes. */
-	private boolean prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods, ApplicationBeans beans,
-			@Nullable ApplicationFactory factory) {
+	private boolean prepareConversion(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods,
+			ApplicationBeans beans, @Nullable ApplicationFactory factory) {
 		boolean takesBatch = endpoint.isBatchListener();
 		RecordMessageConverter chosen = (this.converter != null && factory == null) ? this.converter
 				: beans.converter();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
 		Signature first = new Signature(methods.get(0), bean, takesBatch);
-		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint) ? new HandlerClass(methods, bean)
-				: new HandlerMethod(first, chosen instanceof OnDemandMessageConverter, beans.values());
+		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint)
+				? new ClassPayloadTypes(methods, bean)
+				: new MethodPayloadTypes(first, chosen instanceof OnDemandMessageConverter, beans.values());
 		endpoint.setMessageHandlerMethodFactory(
 				new AnsweringHandlerMethodFactory(beans.handlerMethods(), beans.transactions(),
 						(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), chosen, beans.values())));
@@ -212,7 +213,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			return new LaneHandlerContainer(new ContainerProperties(handler.queue()),
 					() -> this.builder.check(handler));
 		}
-		QueueConsumerFactory consumers = Objects.requireNonNull(this.current,
+		QueueConsumerFactory consumers = Objects.requireNonNull(this.currentConsumers,
 				"Only createListenerContainer creates queues");
 		return new QueueMessageListenerContainer(this.builder.containerParts(consumers, endpoint));
 	}

@@ -30,7 +30,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 
 	private final QueueThreads threads;
 
-	private final AtomicInteger started = new AtomicInteger();
+	private final AtomicInteger createdThreads = new AtomicInteger();
 
 	private final IntakeListener listener = new IntakeListener();
 
@@ -45,7 +45,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		// Creates the consumers on the calling thread.
 		this.threads.withClassLoader(() -> {
 			if (!isRunning()) {
-				prepare();
+				enforceProperties();
 				this.queue.lanes().heapShare().divideAmong(getConcurrency());
 				this.queue.starting();
 			}
@@ -89,13 +89,13 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 	 * daemon, so that it keeps an application without a web server alive.
 	 */
 	protected final Thread newConsumerThread(Runnable consumer) {
-		int index = this.started.getAndIncrement() % getConcurrency();
+		int index = this.createdThreads.getAndIncrement() % getConcurrency();
 		Thread thread = this.threads.create(this.queue.id() + "-" + index + "-C-1", consumer);
 		thread.setDaemon(false);
 		return thread;
 	}
 
-	private void prepare() {
+	private void enforceProperties() {
 		ContainerProperties properties = getContainerProperties();
 		this.queue.setHasRebalanceListener(properties.getConsumerRebalanceListener() != null);
 		properties.setMessageListener(this.listener);

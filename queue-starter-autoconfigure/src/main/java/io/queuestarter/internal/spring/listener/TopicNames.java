@@ -17,23 +17,23 @@ final class TopicNames {
 	private TopicNames() {
 	}
 
-	static String[] of(Collection<String> typed, QueueDefinition definition) {
-		String[] topics = typed.stream()
+	static String[] of(Collection<String> values, QueueDefinition definition) {
+		String[] topics = values.stream()
 			.flatMap((text) -> Stream
 				.of(StringUtils.tokenizeToStringArray(text.strip().replaceAll("^\\[(.*)]$", "$1"), ",; \t\r\n")))
 			.map(LenientHeaders::unquoted)
 			.distinct()
 			.toArray(String[]::new);
-		String place = "'topics' of queue '" + definition.id() + "' (method " + definition.methodName() + ") is "
-				+ typed;
+		String messageStart = "'topics' of queue '" + definition.id() + "' (method " + definition.methodName() + ") is "
+				+ values;
 		if (topics.length == 0) {
-			throw new QueueConfigurationException(place + ", which names no topic.",
+			throw new QueueConfigurationException(messageStart + ", which names no topic.",
 					"Set a topic, or several with commas between them.");
 		}
 		for (String topic : topics) {
 			if (!topic.matches("[a-zA-Z0-9._-]{1,249}")) {
-				throw new QueueConfigurationException(place + ", but '" + topic + "' is not the name of a topic.",
-						adviceFor(topic));
+				throw new QueueConfigurationException(
+						messageStart + ", but '" + topic + "' is not the name of a topic.", adviceFor(topic));
 			}
 		}
 		return topics;

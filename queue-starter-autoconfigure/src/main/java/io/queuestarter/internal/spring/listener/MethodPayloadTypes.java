@@ -16,23 +16,23 @@ import io.queuestarter.internal.engine.handler.decode.Signature;
  * The type comes from the method's signature. Spring Kafka's own inference is relied on
  * only for a single parameter without annotations or generics.
  */
-final class HandlerMethod implements PayloadTypes {
+final class MethodPayloadTypes implements PayloadTypes {
 
 	private final Signature signature;
 
 	private final @Nullable Type payload;
 
-	private final Class<?> raw;
+	private final Class<?> payloadClass;
 
-	private final boolean isOwnConverter;
+	private final boolean isBuiltInConverter;
 
 	private final ElementConverter elements;
 
-	HandlerMethod(Signature signature, boolean isOwnConverter, ElementConverter elements) {
+	MethodPayloadTypes(Signature signature, boolean isBuiltInConverter, ElementConverter elements) {
 		this.signature = signature;
 		this.payload = signature.payload();
-		this.raw = Signature.classOf(this.payload);
-		this.isOwnConverter = isOwnConverter;
+		this.payloadClass = Signature.classOf(this.payload);
+		this.isBuiltInConverter = isBuiltInConverter;
 		this.elements = elements;
 	}
 
@@ -40,7 +40,7 @@ final class HandlerMethod implements PayloadTypes {
 	public boolean areInferred() {
 		Parameter[] parameters = this.signature.method().getParameters();
 		return parameters.length == 1 && parameters[0].getAnnotations().length == 0
-				&& parameters[0].getParameterizedType() == this.raw;
+				&& parameters[0].getParameterizedType() == this.payloadClass;
 	}
 
 	/**
@@ -49,7 +49,7 @@ final class HandlerMethod implements PayloadTypes {
 	 */
 	@Override
 	public @Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
-		if (this.isOwnConverter) {
+		if (this.isBuiltInConverter) {
 			return this.payload;
 		}
 		return (this.payload != null && inferred != null) ? this.payload : inferred;
@@ -62,8 +62,8 @@ final class HandlerMethod implements PayloadTypes {
 
 	@Override
 	public Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
-		return (this.signature.takesBatch() && ElementConverter.isNeeded(message.getPayload(), this.raw))
-				? MessageBuilder.createMessage(this.elements.convert(message.getPayload(), this.raw),
+		return (this.signature.takesBatch() && ElementConverter.isNeeded(message.getPayload(), this.payloadClass))
+				? MessageBuilder.createMessage(this.elements.convert(message.getPayload(), this.payloadClass),
 						message.getHeaders())
 				: message;
 	}

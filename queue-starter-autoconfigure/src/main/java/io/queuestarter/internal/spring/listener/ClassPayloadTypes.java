@@ -35,7 +35,7 @@ import io.queuestarter.internal.engine.handler.decode.Protobufs;
  * that the record's type header names. Only the parameter types of these methods count,
  * so no record can make the queue load another class.
  */
-final class HandlerClass implements PayloadTypes {
+final class ClassPayloadTypes implements PayloadTypes {
 
 	private final Class<?> bean;
 
@@ -48,9 +48,9 @@ final class HandlerClass implements PayloadTypes {
 	/**
 	 * The type of a record without a type header; null to leave its value unconverted.
 	 */
-	private final @Nullable Type common;
+	private final @Nullable Type typeWithoutHeader;
 
-	HandlerClass(List<Method> methods, Class<?> bean) {
+	ClassPayloadTypes(List<Method> methods, Class<?> bean) {
 		this.bean = bean;
 		this.types = methods.stream().flatMap((method) -> payloadOf(method, bean).stream()).toList();
 		this.hasDefault = methods.stream()
@@ -60,8 +60,8 @@ final class HandlerClass implements PayloadTypes {
 			.filter((type) -> type.toClass() != Object.class && type.toClass() != KafkaNull.class)
 			.toList();
 		this.parent = parentOf(payloads);
-		this.common = (this.parent == null && payloads.size() == 1 && !this.hasDefault) ? typeOf(payloads.get(0))
-				: this.parent;
+		this.typeWithoutHeader = (this.parent == null && payloads.size() == 1 && !this.hasDefault)
+				? typeOf(payloads.get(0)) : this.parent;
 	}
 
 	private static Optional<ResolvableType> payloadOf(Method method, Class<?> bean) {
@@ -102,7 +102,7 @@ final class HandlerClass implements PayloadTypes {
 	public @Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
 		String name = LenientHeaders.text(record.headers(), JsonPayloads.TYPE_HEADER);
 		if (name == null) {
-			return this.common;
+			return this.typeWithoutHeader;
 		}
 		List<ResolvableType> named = matching((type) -> type.getName().equals(name));
 		if (named.isEmpty()) {
