@@ -171,7 +171,7 @@ public final class QueueOutboxAutoConfiguration {
 			QueueProperties defaults = this.properties.defaults();
 			return new Outbox(new JdbcOutboxStore(table, caller, relay::rowCommitted), serializers,
 					new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
-					this.properties.propagation().enabled(), tracing(context), producer.mostBytes());
+					this.properties.propagation().enabled(), tracing(context), producer.maxRecordBytes());
 		}
 
 		/**

@@ -89,7 +89,7 @@ enum Dialect {
 	 * {@link #arguments}. PostgreSQL gets an array, so that the statement is the same for
 	 * any number of values.
 	 */
-	String among(int count) {
+	String inClause(int count) {
 		return (this != POSTGRESQL) ? " IN (?" + ", ?".repeat(count - 1) + ")" : " = ANY (?)";
 	}
 

@@ -43,7 +43,7 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	 * The limit of one query. Ordered and timed rows are queried separately, so that
 	 * neither kind starves.
 	 */
-	static final int MOST_ROWS = 500;
+	static final int MAX_ROWS = 500;
 
 	/**
 	 * An instance retries the rows of its failing topics this much later. So any instance
@@ -54,7 +54,7 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	/** A key with so many rows in one claim is busy. */
 	private static final int BUSY_ROWS = 50;
 
-	private static final long MOST_BYTES = 4L * 1024 * 1024;
+	private static final long MAX_BYTES = 4L * 1024 * 1024;
 
 	private static final String SKIP_LOCKED = " FOR UPDATE SKIP LOCKED";
 
@@ -109,27 +109,27 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	 * finds the rows of the other topics.
 	 */
 	private List<Entry> withHealthyTopics(Condition condition, String lock) {
-		List<Entry> first = first(condition, lock);
+		List<Entry> first = queryFirst(condition, lock);
 		List<Entry> failing = first.stream().filter((entry) -> this.failingTopics.contains(entry.topic())).toList();
 		return (failing.isEmpty()
 				|| !isFull(first))
 						? first
 						: Stream
 							.concat(failing.stream(),
-									first(condition.and("topic" + notIn(this.failingTopics.size()), this.failingTopics),
-											lock)
+									queryFirst(condition.and("topic" + notIn(this.failingTopics.size()),
+											this.failingTopics), lock)
 										.stream())
 							.toList();
 	}
 
-	private List<Entry> first(Condition condition, String lock) {
+	private List<Entry> queryFirst(Condition condition, String lock) {
 		Condition own = condition.and("service = ?", List.of(this.table.service()));
 		List<Entry> entries = new ArrayList<>();
 		AtomicLong bytes = new AtomicLong();
 		this.session.jdbc()
 			.query("SELECT id, topic, record_key, seq, send_at, bytes FROM " + this.table.name() + " WHERE " + own.sql()
-					+ " ORDER BY service, send_at, seq LIMIT " + MOST_ROWS + lock, (ResultSet row) -> {
-						if (bytes.getAndAdd(row.getLong("bytes")) < MOST_BYTES) {
+					+ " ORDER BY service, send_at, seq LIMIT " + MAX_ROWS + lock, (ResultSet row) -> {
+						if (bytes.getAndAdd(row.getLong("bytes")) < MAX_BYTES) {
 							entries.add(new Entry(row.getString("id"), row.getString("topic"), keyOf(row),
 									row.getLong("seq"), row.getLong("send_at"), row.getLong("bytes")));
 						}
@@ -138,7 +138,7 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	}
 
 	private static boolean isFull(List<Entry> entries) {
-		return entries.size() >= MOST_ROWS || entries.stream().mapToLong(Entry::bytes).sum() >= MOST_BYTES;
+		return entries.size() >= MAX_ROWS || entries.stream().mapToLong(Entry::bytes).sum() >= MAX_BYTES;
 	}
 
 	private static String notIn(int count) {
@@ -161,11 +161,11 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 				withHealthyTopics(timed(found.lower(new ScanStart.Position(0, this.now))), SKIP_LOCKED), isStillDue);
 	}
 
-	private List<OutboxRow> read(List<Entry> entries, String rest) {
+	private List<OutboxRow> read(List<Entry> entries, String sqlSuffix) {
 		Dialect dialect = this.session.dialect();
 		return entries.isEmpty() ? List.of() : this.session.jdbc()
 			.query("SELECT id, name, topic, record_key, headers, payload, send_at, held_key, attempts, bytes FROM "
-					+ this.table.name() + " WHERE id" + dialect.among(entries.size()) + rest,
+					+ this.table.name() + " WHERE id" + dialect.inClause(entries.size()) + sqlSuffix,
 					(row, number) -> rowOf(row),
 					dialect.arguments(entries.stream().map(Entry::id).toArray(String[]::new)));
 	}

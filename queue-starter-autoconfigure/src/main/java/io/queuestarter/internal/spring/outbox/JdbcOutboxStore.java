@@ -44,7 +44,7 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 		String values = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, " + time + ", " + (isOrdered ? "?" : time) + ")";
 		String sql = (name != null) ? schema.withoutSnapshot() + dialect.upsert(schema.table(), COLUMNS, values)
 				: "INSERT INTO " + schema.table() + " (" + String.join(", ", COLUMNS) + ") " + values;
-		explained(() -> this.table.jdbc().update(sql, (row) -> {
+		explainMissingTable(() -> this.table.jdbc().update(sql, (row) -> {
 			row.setString(1, (name != null) ? idOf(name) : OutboxTable.newId());
 			row.setString(2, this.table.service());
 			row.setString(3, record.topic());
@@ -65,7 +65,7 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 	@Override
 	public boolean cancel(Name name) {
 		OutboxSchema schema = checkedSchema(name.topic());
-		return explained(() -> (schema.dialect() == Dialect.POSTGRESQL) ? deleteByAddress(schema, idOf(name))
+		return explainMissingTable(() -> (schema.dialect() == Dialect.POSTGRESQL) ? deleteByAddress(schema, idOf(name))
 				: delete(schema, idOf(name))) > 0;
 	}
 
@@ -129,7 +129,7 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 		return this.table.idOf(name.topic(), name.lane(), name.text());
 	}
 
-	private int explained(IntSupplier statement) {
+	private int explainMissingTable(IntSupplier statement) {
 		try {
 			return statement.getAsInt();
 		}

@@ -47,22 +47,22 @@ public final class Outbox implements QueueOutbox {
 
 	private final Consumer<ProducerRecord<?, ?>> tracing;
 
-	private final long mostBytes;
+	private final long maxRecordBytes;
 
 	/**
 	 * Creates an outbox.
 	 * @param propagates whether the records of a handler inherit its lane and zone
 	 * @param tracing adds the headers of the current trace
-	 * @param mostBytes size of the largest record that the producer accepts
+	 * @param maxRecordBytes size of the largest record that the producer accepts
 	 */
 	public Outbox(OutboxStore store, RecordSerializers serializers, LaneHeaders lanes, boolean propagates,
-			Consumer<ProducerRecord<?, ?>> tracing, long mostBytes) {
+			Consumer<ProducerRecord<?, ?>> tracing, long maxRecordBytes) {
 		this.store = store;
 		this.serializers = serializers;
 		this.lanes = lanes;
 		this.propagates = propagates;
 		this.tracing = tracing;
-		this.mostBytes = mostBytes;
+		this.maxRecordBytes = maxRecordBytes;
 	}
 
 	@Override
@@ -86,9 +86,9 @@ public final class Outbox implements QueueOutbox {
 				payload);
 		this.tracing.accept(record);
 		long size = sizeOf(record);
-		if (size > this.mostBytes) {
+		if (size > this.maxRecordBytes) {
 			throw new IllegalArgumentException("The record for '" + draft.topic() + "' has " + size
-					+ " bytes, but the producer accepts " + this.mostBytes
+					+ " bytes, but the producer accepts " + this.maxRecordBytes
 					+ ". Send less, or raise the producer's max.request.size and the topic's max.message.bytes");
 		}
 		this.store.add(record, (draft.name() != null) ? nameOf(draft, headers) : null, draft.due());

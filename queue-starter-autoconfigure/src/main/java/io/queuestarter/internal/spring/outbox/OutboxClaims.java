@@ -53,7 +53,7 @@ final class OutboxClaims {
 	private static final long LONGEST_RELEASE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	/** The column {@code last_error} has 500 characters. */
-	private static final int LONGEST_ERROR = 450;
+	private static final int MAX_ERROR_LENGTH = 450;
 
 	private final OutboxTable table;
 
@@ -106,8 +106,8 @@ final class OutboxClaims {
 			if (state.isOwn() && !this.lease.keep(session, state)) {
 				return Claim.LEASE_TAKEN;
 			}
-			List<OutboxRow> rows = new ArrayList<>(withoutHeld(session, due.readOrdered(found)));
-			rows.addAll(withoutNames(session, due.lockTimed(found)));
+			List<OutboxRow> rows = new ArrayList<>(holdBlockedRows(session, due.readOrdered(found)));
+			rows.addAll(removeNames(session, due.lockTimed(found)));
 			return (rows.isEmpty() && found.ordered().isEmpty()) ? Claim.NOTHING_DUE
 					: new Claim(rows, found.isBacklog() ? Claim.Kind.BACKLOG : Claim.Kind.ROWS);
 		});
@@ -117,7 +117,7 @@ final class OutboxClaims {
 	 * Gives each named row a new id and no name, because it is about to be sent.
 	 * Afterwards a cancel finds nothing, and a send with that name creates a new row.
 	 */
-	private List<OutboxRow> withoutNames(OutboxSession session, List<OutboxRow> rows) {
+	private List<OutboxRow> removeNames(OutboxSession session, List<OutboxRow> rows) {
 		List<OutboxRow> unnamed = new ArrayList<>();
 		List<Object[]> changes = new ArrayList<>();
 		for (OutboxRow row : rows) {
@@ -132,13 +132,13 @@ final class OutboxClaims {
 	}
 
 	/** Holds the rows whose key has a delayed or held row, and returns the others. */
-	private List<OutboxRow> withoutHeld(OutboxSession session, List<OutboxRow> rows) {
+	private List<OutboxRow> holdBlockedRows(OutboxSession session, List<OutboxRow> rows) {
 		Long[] keys = rows.stream().flatMap((row) -> Stream.ofNullable(row.orderKey())).distinct().toArray(Long[]::new);
 		if (keys.length == 0) {
 			return rows;
 		}
 		Set<Long> held = new HashSet<>(
-				heldKeys(session, "held_key" + session.dialect().among(keys.length) + " GROUP BY held_key",
+				heldKeys(session, "held_key" + session.dialect().inClause(keys.length) + " GROUP BY held_key",
 						session.dialect().arguments(keys)));
 		session.jdbc()
 			.batchUpdate("UPDATE " + this.table.name() + " SET send_at = -1, held_key = ? WHERE id = ?",
@@ -149,9 +149,9 @@ final class OutboxClaims {
 		return rows.stream().filter((row) -> !held.contains(row.orderKey())).toList();
 	}
 
-	private List<Long> heldKeys(OutboxSession session, String rest, Object... arguments) {
+	private List<Long> heldKeys(OutboxSession session, String sqlSuffix, Object... arguments) {
 		return session.jdbc()
-			.query("SELECT held_key FROM " + this.table.name() + " WHERE held_key IS NOT NULL AND " + rest,
+			.query("SELECT held_key FROM " + this.table.name() + " WHERE held_key IS NOT NULL AND " + sqlSuffix,
 					(row, number) -> row.getLong(1), arguments);
 	}
 
@@ -209,7 +209,7 @@ final class OutboxClaims {
 		this.connection.inTransaction((session) -> {
 			release(session, results.freedKeys());
 			delete(session, results.sent());
-			delay(session, results.slow(), (row) -> OutboxLease.LIFE.toSeconds(), (row) -> null);
+			delay(session, results.slow(), (row) -> OutboxLease.DURATION.toSeconds(), (row) -> null);
 			delay(session, results.refused().keySet(),
 					(row) -> Math.min(1L << Math.min(row.attempts(), Byte.SIZE), LONGEST_DELAY_SECONDS),
 					(row) -> textOf(Objects.requireNonNull(results.refused().get(row))));
@@ -247,7 +247,7 @@ final class OutboxClaims {
 			.batchUpdate(
 					"UPDATE " + this.table.name() + " SET attempts = ?, send_at = " + session.dialect().now()
 							+ " + ?, last_error = COALESCE(?, last_error), held_key = ? WHERE id = ?",
-					rows, DueRows.MOST_ROWS, (change, row) -> {
+					rows, DueRows.MAX_ROWS, (change, row) -> {
 						change.setInt(1, row.attempts() + 1);
 						change.setLong(2, 1_000 * seconds.applyAsLong(row));
 						change.setString(3, error.apply(row));
@@ -259,7 +259,7 @@ final class OutboxClaims {
 	static String textOf(Exception error) {
 		String text = (error instanceof QueueException) ? String.valueOf(error.getMessage())
 				: NestedExceptionUtils.getMostSpecificCause(error).toString();
-		return StringUtils.truncate(text, LONGEST_ERROR).replace('\0', ' ');
+		return StringUtils.truncate(text, MAX_ERROR_LENGTH).replace('\0', ' ');
 	}
 
 	/**

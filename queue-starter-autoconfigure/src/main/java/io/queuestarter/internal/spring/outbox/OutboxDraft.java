@@ -29,10 +29,10 @@ import io.queuestarter.internal.base.log.Text;
 record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable String name,
 		OutboxStore.@Nullable Due due, List<Header> headers) implements QueueOutbox.Draft {
 
-	private static final int LONGEST_NAME = 255;
+	private static final int MAX_NAME_LENGTH = 255;
 
 	/** Limits due times and delays, so that sums of milliseconds cannot overflow. */
-	private static final Duration FARTHEST = Duration.ofDays(365L * 10_000);
+	private static final Duration MAX_TIME = Duration.ofDays(365L * 10_000);
 
 	@Override
 	public QueueOutbox.Draft key(String newKey) {
@@ -41,10 +41,10 @@ record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable 
 
 	@Override
 	public QueueOutbox.Draft name(String newName) {
-		if (!StringUtils.hasText(newName) || newName.length() > LONGEST_NAME || newName.indexOf(0) >= 0) {
+		if (!StringUtils.hasText(newName) || newName.length() > MAX_NAME_LENGTH || newName.indexOf(0) >= 0) {
 			throw new IllegalArgumentException("The name of a record for '" + this.topic + "' is '"
 					+ Text.printable(StringUtils.truncate(String.valueOf(newName))) + "'; use a text of 1 to "
-					+ LONGEST_NAME + " characters, without NUL");
+					+ MAX_NAME_LENGTH + " characters, without NUL");
 		}
 		return new OutboxDraft(this.outbox, this.topic, this.key, newName, this.due, this.headers);
 	}
@@ -66,7 +66,7 @@ record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable 
 	 * @param given the caller's argument, for the error message
 	 */
 	private QueueOutbox.Draft dueIn(Duration time, boolean isDelay, Object given) {
-		if (time.compareTo(FARTHEST) > 0) {
+		if (time.compareTo(MAX_TIME) > 0) {
 			throw new IllegalArgumentException("The time of a record for '" + this.topic + "' is " + given
 					+ ", thousands of years ahead; check its unit");
 		}

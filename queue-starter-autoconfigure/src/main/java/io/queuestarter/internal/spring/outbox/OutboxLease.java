@@ -15,10 +15,10 @@ final class OutboxLease {
 	 * How long the lease lasts without renewal. After a crash, the other instances wait
 	 * this long.
 	 */
-	static final Duration LIFE = Duration.ofSeconds(10);
+	static final Duration DURATION = Duration.ofSeconds(10);
 
 	/** Time after which the holder renews the lease. */
-	static final Duration RENEWAL = LIFE.dividedBy(4);
+	static final Duration RENEWAL_INTERVAL = DURATION.dividedBy(4);
 
 	private final OutboxTable table;
 
@@ -57,7 +57,7 @@ final class OutboxLease {
 		if (update(session, "OR due_at <= " + session.dialect().now())) {
 			return true;
 		}
-		if (session.number("SELECT COUNT(*) FROM " + this.table.name() + " WHERE id = ?", this.id) > 0) {
+		if (session.queryNumber("SELECT COUNT(*) FROM " + this.table.name() + " WHERE id = ?", this.id) > 0) {
 			return false;
 		}
 		session.jdbc().update(this.table.schema().reserve(), this.id, this.table.service());
@@ -71,7 +71,7 @@ final class OutboxLease {
 	 * @return false if another instance has taken the lease meanwhile
 	 */
 	boolean keep(OutboxSession session, State state) {
-		if (state.end() - state.now() < LIFE.minus(RENEWAL).toMillis()) {
+		if (state.end() - state.now() < DURATION.minus(RENEWAL_INTERVAL).toMillis()) {
 			return renew(session);
 		}
 		this.isHeld = !session.jdbc()
@@ -86,10 +86,10 @@ final class OutboxLease {
 		return update(session, "");
 	}
 
-	private boolean update(OutboxSession session, String otherwise) {
+	private boolean update(OutboxSession session, String orCondition) {
 		this.isHeld = session.jdbc()
 			.update("UPDATE " + this.table.name() + " SET name = ?, due_at = " + session.dialect().now()
-					+ " + ? WHERE id = ? AND (name = ? " + otherwise + ")", this.holder, LIFE.toMillis(), this.id,
+					+ " + ? WHERE id = ? AND (name = ? " + orCondition + ")", this.holder, DURATION.toMillis(), this.id,
 					this.holder) > 0;
 		return this.isHeld;
 	}

@@ -65,7 +65,7 @@ public final class OutboxProducer implements AutoCloseable {
 
 	private final Map<String, Unavailable> unavailable = new HashMap<>();
 
-	private long patienceNanos = FIRST_WAIT_NANOS;
+	private long metadataWaitNanos = FIRST_WAIT_NANOS;
 
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
 		this.time = time;
@@ -79,7 +79,7 @@ public final class OutboxProducer implements AutoCloseable {
 	}
 
 	/** Size of the largest record that the producer accepts. */
-	public long mostBytes() {
+	public long maxRecordBytes() {
 		return Math.min(number(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), number(ProducerConfig.BUFFER_MEMORY_CONFIG));
 	}
 
@@ -124,13 +124,13 @@ public final class OutboxProducer implements AutoCloseable {
 			try {
 				int count = producer.partitionsFor(topic).size();
 				this.unavailable.remove(topic);
-				this.patienceNanos = NEW_TOPIC_NANOS;
+				this.metadataWaitNanos = NEW_TOPIC_NANOS;
 				return count;
 			}
 			catch (KafkaException ex) {
-				boolean isSilent = ex instanceof RetriableException;
-				if (!isSilent || known != null || this.time.nanoTime() - start > this.patienceNanos) {
-					RuntimeException error = isSilent
+				boolean isRetriable = ex instanceof RetriableException;
+				if (!isRetriable || known != null || this.time.nanoTime() - start > this.metadataWaitNanos) {
+					RuntimeException error = isRetriable
 							? new QueueException("Topic '" + topic + "' does not exist, or no broker answers", ex) : ex;
 					this.unavailable.put(topic, new Unavailable(error, this.time.nanoTime()));
 					throw error;
@@ -143,7 +143,7 @@ public final class OutboxProducer implements AutoCloseable {
 	 * Replaces the producer if the host's clock was set back, which would stall Kafka's
 	 * client. Call it between rounds.
 	 */
-	void followClock() {
+	void resetIfClockWasSetBack() {
 		if (this.clock.wasSetBack()) {
 			this.factory.reset();
 		}

@@ -41,10 +41,10 @@ public final class OutboxRelay implements SmartLifecycle {
 	private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(20);
 
 	/** An idle holder frees the lease after this time, and others ask for it as often. */
-	private static final Duration HANDOVER_INTERVAL = Duration.ofMillis(100);
+	private static final Duration LEASE_CHANGE_INTERVAL = Duration.ofMillis(100);
 
 	/** Shortest round, so that many commits share the cost of one. */
-	private static final Duration SHORTEST = Duration.ofMillis(5);
+	private static final Duration SHORTEST_ROUND = Duration.ofMillis(5);
 
 	/** Longest wait for each of the three steps of {@link #stop()}. */
 	private static final long STOP_SECONDS = 3;
@@ -63,7 +63,7 @@ public final class OutboxRelay implements SmartLifecycle {
 
 	private final RecurringTask task = new RecurringTask(this::relay, () -> this.isClosed);
 
-	private final LogLimit refusals;
+	private final LogLimit refusalWarnings;
 
 	private volatile boolean isRunning;
 
@@ -88,7 +88,7 @@ public final class OutboxRelay implements SmartLifecycle {
 		this.sends = new OutboxSends(this.claims, producer, this.unanswered, this::isRunning, this.task::wake, time);
 		this.producer = producer;
 		this.time = time;
-		this.refusals = new LogLimit(time::nanoTime);
+		this.refusalWarnings = new LogLimit(time::nanoTime);
 		this.activeNanos = time.nanoTime();
 	}
 
@@ -143,8 +143,9 @@ public final class OutboxRelay implements SmartLifecycle {
 		log(results.refused());
 		boolean isActive = claim.mayHaveMore() || !results.isEmpty();
 		this.activeNanos = isActive ? this.time.nanoTime() : this.activeNanos;
-		boolean yields = this.unanswered.isAnySilent() || (isActive && results.sent().isEmpty());
-		if (yields || !this.isRunning || this.time.nanoTime() - this.activeNanos > HANDOVER_INTERVAL.toNanos()) {
+		boolean yieldsLease = this.unanswered.isAnySilent() || (isActive && results.sent().isEmpty());
+		if (yieldsLease || !this.isRunning
+				|| this.time.nanoTime() - this.activeNanos > LEASE_CHANGE_INTERVAL.toNanos()) {
 			this.claims.freeLease();
 		}
 		if (claim.kind() == OutboxClaims.Claim.Kind.LEASE_TAKEN) {
@@ -156,7 +157,7 @@ public final class OutboxRelay implements SmartLifecycle {
 			LOGGER.info("The outbox can use its table again");
 		}
 		// The longer pause lets another instance take the lease.
-		this.time.sleep(yields ? ACTIVE_INTERVAL : SHORTEST.minusNanos(this.time.nanoTime() - start));
+		this.time.sleep(yieldsLease ? ACTIVE_INTERVAL : SHORTEST_ROUND.minusNanos(this.time.nanoTime() - start));
 		return isActive ? Duration.ZERO : idlePause(claim);
 	}
 
@@ -168,8 +169,8 @@ public final class OutboxRelay implements SmartLifecycle {
 		if (this.claims.hasLease() || this.connection.isBorrowed()) {
 			return ACTIVE_INTERVAL;
 		}
-		return (claim.kind() == OutboxClaims.Claim.Kind.LEASE_TAKEN || !this.unanswered.isEmpty()) ? HANDOVER_INTERVAL
-				: INTERVAL;
+		return (claim.kind() == OutboxClaims.Claim.Kind.LEASE_TAKEN || !this.unanswered.isEmpty())
+				? LEASE_CHANGE_INTERVAL : INTERVAL;
 	}
 
 	/**
@@ -181,7 +182,7 @@ public final class OutboxRelay implements SmartLifecycle {
 			.stream()
 			.filter((each) -> each.getKey().attempts() == 0)
 			.findFirst()
-			.ifPresent((first) -> this.refusals.warn(LOGGER,
+			.ifPresent((first) -> this.refusalWarnings.warn(LOGGER,
 					"The outbox could not send {} of its rows, such as {} to '{}'. Unless another instance has sent them, they are retried, and later rows of their keys wait. Cause: {}",
 					refused.size(), first.getKey().id(), first.getKey().topic(),
 					OutboxClaims.textOf(first.getValue())));
@@ -208,7 +209,7 @@ public final class OutboxRelay implements SmartLifecycle {
 			this.producer.close();
 			if (!awaitRun()) {
 				LOGGER.warn("The outbox stops within a round; its rows are sent again after {} s",
-						OutboxLease.LIFE.toSeconds());
+						OutboxLease.DURATION.toSeconds());
 			}
 		}
 	}

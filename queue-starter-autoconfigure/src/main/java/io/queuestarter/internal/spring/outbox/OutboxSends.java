@@ -44,7 +44,7 @@ final class OutboxSends {
 	 */
 	private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-	private static final int MOST_REPEATS = 2;
+	private static final int MAX_RESENDS = 2;
 
 	private final OutboxClaims claims;
 
@@ -85,12 +85,12 @@ final class OutboxSends {
 	 * would send them again.
 	 */
 	boolean mayClaim() {
-		return this.results.isEmpty() && this.unanswered.haveRoom();
+		return this.results.isEmpty() && this.unanswered.isBelowMemoryLimit();
 	}
 
 	/** Sends the rows, and stores and returns all answers so far. */
 	OutboxClaims.Results round(List<OutboxRow> rows) throws InterruptedException {
-		this.producer.followClock();
+		this.producer.resetIfClockWasSetBack();
 		this.startNanos = this.time.nanoTime();
 		this.renewedNanos = this.startNanos;
 		Map<Object, Deque<OutboxRow>> byKey = new LinkedHashMap<>();
@@ -100,7 +100,7 @@ final class OutboxSends {
 		try {
 			byKey.values().forEach(this::startFirst);
 			for (Answer answer = nextAnswer(); answer != null; answer = nextAnswer()) {
-				answered(answer.send(), answer.error());
+				processAnswer(answer.send(), answer.error());
 				renewLeaseIfDue();
 			}
 		}
@@ -108,7 +108,7 @@ final class OutboxSends {
 			for (Send send : this.started) {
 				this.unanswered.noteSlow(send.partition);
 				this.results.slow().add(send.row);
-				send.later.clear();
+				send.laterRows.clear();
 				send.isSlow = true;
 			}
 			this.started.clear();
@@ -151,7 +151,7 @@ final class OutboxSends {
 			return;
 		}
 		// The producer may still hold this row from an earlier round.
-		if (this.unanswered.contain(partition, row)) {
+		if (this.unanswered.contains(partition, row)) {
 			this.results.slow().add(row);
 		}
 		else if (this.unanswered.isStalled(partition)) {
@@ -177,7 +177,7 @@ final class OutboxSends {
 		});
 	}
 
-	private void answered(Send send, @Nullable Exception error) {
+	private void processAnswer(Send send, @Nullable Exception error) {
 		OutboxRow row = send.row;
 		this.unanswered.remove(send.partition, row);
 		// A valid record gets a plain KafkaException if its batch has an invalid record.
@@ -185,11 +185,11 @@ final class OutboxSends {
 		// A producer that is being closed reports this error too, so do not resend
 		// during a stop.
 		if (error != null && error.getClass() == KafkaException.class && this.isRunning.getAsBoolean()
-				&& send.repeats++ < MOST_REPEATS) {
+				&& send.resends++ < MAX_RESENDS) {
 			start(send);
 			return;
 		}
-		boolean isPrompt = this.started.remove(send);
+		boolean isOfThisRound = this.started.remove(send);
 		if (error != null) {
 			refuse(row, error);
 			return;
@@ -198,11 +198,11 @@ final class OutboxSends {
 		this.results.sent().add(row);
 		// The row was delayed in the table, so later rows of its key may be held behind
 		// it.
-		if (row.orderKey() != null && (!isPrompt || row.attempts() > 0)) {
+		if (row.orderKey() != null && (!isOfThisRound || row.attempts() > 0)) {
 			this.results.freedKeys().add(row.orderKey());
 		}
-		if (!send.later.isEmpty() && this.time.nanoTime() - this.startNanos < BUSY_NANOS) {
-			startFirst(send.later);
+		if (!send.laterRows.isEmpty() && this.time.nanoTime() - this.startNanos < BUSY_NANOS) {
+			startFirst(send.laterRows);
 		}
 	}
 
@@ -212,7 +212,8 @@ final class OutboxSends {
 	}
 
 	private void renewLeaseIfDue() {
-		if (this.claims.hasLease() && this.time.nanoTime() - this.renewedNanos >= OutboxLease.RENEWAL.toNanos()) {
+		if (this.claims.hasLease()
+				&& this.time.nanoTime() - this.renewedNanos >= OutboxLease.RENEWAL_INTERVAL.toNanos()) {
 			this.renewedNanos = this.time.nanoTime();
 			this.claims.renewLease();
 		}
@@ -225,17 +226,17 @@ final class OutboxSends {
 
 		private final OutboxRow row;
 
-		private final Deque<OutboxRow> later;
+		private final Deque<OutboxRow> laterRows;
 
-		private int repeats;
+		private int resends;
 
 		/** Volatile; read by the producer's thread. */
 		private volatile boolean isSlow;
 
-		Send(TopicPartition partition, OutboxRow row, Deque<OutboxRow> later) {
+		Send(TopicPartition partition, OutboxRow row, Deque<OutboxRow> laterRows) {
 			this.partition = partition;
 			this.row = row;
-			this.later = later;
+			this.laterRows = laterRows;
 		}
 
 	}

@@ -55,7 +55,7 @@ final class OutboxSession implements AutoCloseable {
 			set_config('idle_in_transaction_session_timeout', '#s', true),
 			CASE WHEN version() LIKE '%linux%' AND current_setting('tcp_user_timeout', true) IS NOT NULL
 			THEN set_config('tcp_user_timeout', '#s', true) END""".replace("#",
-			Long.toString(OutboxLease.LIFE.toSeconds()));
+			Long.toString(OutboxLease.DURATION.toSeconds()));
 
 	/**
 	 * MySQL has no timeout for an idle transaction, but these timeouts end its
@@ -137,7 +137,7 @@ final class OutboxSession implements AutoCloseable {
 				.query("SELECT @@wait_timeout, @@net_read_timeout, @@net_write_timeout",
 						(row, number) -> new Object[] { row.getLong(1), row.getLong(2), row.getLong(3) })
 				.get(0);
-			long seconds = OutboxLease.LIFE.toSeconds();
+			long seconds = OutboxLease.DURATION.toSeconds();
 			this.jdbc.update(MYSQL_TIMEOUTS, seconds, seconds, seconds);
 			this.resets.push(() -> this.jdbc.update(MYSQL_TIMEOUTS, usual));
 		}
@@ -153,11 +153,11 @@ final class OutboxSession implements AutoCloseable {
 
 	/** The database's time, in milliseconds since 1970. */
 	long now() {
-		return number("SELECT " + dialect().now());
+		return queryNumber("SELECT " + dialect().now());
 	}
 
 	/** The result of a query for one number; 0 for {@code NULL}. */
-	long number(String sql, Object... arguments) {
+	long queryNumber(String sql, Object... arguments) {
 		return Objects.requireNonNullElse(this.jdbc.queryForObject(sql, Long.class, arguments), 0L);
 	}
 

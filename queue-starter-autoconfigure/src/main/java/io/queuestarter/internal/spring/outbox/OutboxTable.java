@@ -145,7 +145,7 @@ public final class OutboxTable {
 			found.ifPresent((schema) -> {
 				this.isNewService = session.inTransaction((own) -> {
 					this.relayDatabase.learnFrom(own);
-					return own.number("SELECT COUNT(*) FROM " + schema.table() + " WHERE id = ?", leaseId()) == 0;
+					return own.queryNumber("SELECT COUNT(*) FROM " + schema.table() + " WHERE id = ?", leaseId()) == 0;
 				});
 				LOGGER.info("The outbox sends the rows of service '{}' in table {}", this.service, schema.table());
 			});

@@ -47,11 +47,11 @@ public final class OutboxWatch implements AutoCloseable {
 	 * Counting reads each row. So the pause after a count grows by this multiple of the
 	 * count's duration.
 	 */
-	private static final int REST_AFTER_DUE = 10;
+	private static final int DUE_PAUSE_FACTOR = 10;
 
-	private static final int REST_AFTER_SCHEDULED = 200;
+	private static final int SCHEDULED_PAUSE_FACTOR = 200;
 
-	private static final long LONGEST_REST_NANOS = TimeUnit.MINUTES.toNanos(2);
+	private static final long LONGEST_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
 	private final OutboxTable table;
 
@@ -67,7 +67,7 @@ public final class OutboxWatch implements AutoCloseable {
 	private volatile boolean isClosed;
 
 	/** Volatile; the start of the count that runs, or null. */
-	private volatile @Nullable Long askedNanos;
+	private volatile @Nullable Long countStartNanos;
 
 	/** Confined to the task; -1 before the first count. */
 	private long scheduled = -1;
@@ -91,30 +91,30 @@ public final class OutboxWatch implements AutoCloseable {
 	}
 
 	public OutboxStatus status() {
-		Long asked = this.askedNanos;
-		boolean isSilent = asked != null
-				&& TimeUnit.NANOSECONDS.toSeconds(this.time.nanoTime() - asked) >= SILENT_SECONDS;
+		Long countStart = this.countStartNanos;
+		boolean isSilent = countStart != null
+				&& TimeUnit.NANOSECONDS.toSeconds(this.time.nanoTime() - countStart) >= SILENT_SECONDS;
 		return isSilent ? new OutboxStatus(null, null, null, null, true,
 				"The database does not answer, or has no free connection.") : this.status;
 	}
 
 	public RecurringTask task() {
-		return new RecurringTask(() -> this.isStarted.getAsBoolean() ? look() : INTERVAL, () -> this.isClosed);
+		return new RecurringTask(() -> this.isStarted.getAsBoolean() ? refresh() : INTERVAL, () -> this.isClosed);
 	}
 
 	/** The number of due rows now. Waits for the database. */
 	public long countDue() {
-		return this.table.inSeparateTransaction(this::due).stream().mapToLong(Due::rows).sum();
+		return this.table.inSeparateTransaction(this::countDueByTopic).stream().mapToLong(Due::rows).sum();
 	}
 
-	private Duration look() {
-		this.askedNanos = this.time.nanoTime();
+	private Duration refresh() {
+		this.countStartNanos = this.time.nanoTime();
 		try {
 			countScheduledIfDue();
 			long start = this.time.nanoTime();
-			report(this.table.inTransaction(this::due));
+			report(this.table.inTransaction(this::countDueByTopic));
 			return INTERVAL
-				.plusNanos(Math.min(REST_AFTER_DUE * (this.time.nanoTime() - start), LONGEST_REST_NANOS / 4));
+				.plusNanos(Math.min(DUE_PAUSE_FACTOR * (this.time.nanoTime() - start), LONGEST_PAUSE_NANOS / 4));
 		}
 		catch (DataAccessException | TransactionException | QueueException ex) {
 			// Not logged here, because the relay logs such failures.
@@ -123,7 +123,7 @@ public final class OutboxWatch implements AutoCloseable {
 			return INTERVAL;
 		}
 		finally {
-			this.askedNanos = null;
+			this.countStartNanos = null;
 		}
 	}
 
@@ -131,7 +131,7 @@ public final class OutboxWatch implements AutoCloseable {
 	 * Counts the due rows of each topic. The second query adds the rows that wait for a
 	 * retry, which have a {@code held_key} and a future {@code send_at}.
 	 */
-	private List<Due> due(OutboxSession session) {
+	private List<Due> countDueByTopic(OutboxSession session) {
 		this.table.relayDatabase().learnFrom(session);
 		long now = session.now();
 		String select = "SELECT topic, COUNT(*), MIN(due_at), COUNT(last_error), MAX(last_error) FROM "
@@ -154,14 +154,14 @@ public final class OutboxWatch implements AutoCloseable {
 				stranded.warnOfOtherServices(BEHIND_MILLIS);
 				stranded.warnOfOtherSchemas();
 			}
-			this.scheduled = this.table.inTransaction((session) -> session.number(
+			this.scheduled = this.table.inTransaction((session) -> session.queryNumber(
 					"SELECT COUNT(*) FROM " + this.table.name() + " WHERE service = ? AND send_at > ? AND attempts = 0",
 					this.table.service(), session.now()));
 			// Use the shorter of the last two counts, because one slow answer is no sign
 			// of a large table.
 			long took = this.time.nanoTime() - start;
 			this.nextScheduledNanos = start
-					+ Math.min(REST_AFTER_SCHEDULED * Math.min(took, this.lastCountNanos), LONGEST_REST_NANOS);
+					+ Math.min(SCHEDULED_PAUSE_FACTOR * Math.min(took, this.lastCountNanos), LONGEST_PAUSE_NANOS);
 			this.lastCountNanos = took;
 		}
 	}

@@ -29,7 +29,7 @@ final class RelayConnection {
 	private static final int IDLE_DIVISOR = 4;
 
 	/** Some pools close a connection that was borrowed a minute ago. */
-	private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(50);
+	private static final long LONGEST_BORROW_NANOS = TimeUnit.SECONDS.toNanos(50);
 
 	private final OutboxTable table;
 
@@ -45,7 +45,7 @@ final class RelayConnection {
 	 * The network timeout of the next connection. It is short, to notice a vanished host
 	 * soon. After a failure it is long, in case the host is only slow.
 	 */
-	private Duration timeout = OutboxLease.LIFE;
+	private Duration timeout = OutboxLease.DURATION;
 
 	/** Volatile; the last call of {@link #rowCommitted()}. */
 	private volatile long committedNanos;
@@ -59,7 +59,7 @@ final class RelayConnection {
 	<T> T inTransaction(Function<OutboxSession, T> work) {
 		try {
 			T result = session().inTransaction(work);
-			this.timeout = OutboxLease.LIFE;
+			this.timeout = OutboxLease.DURATION;
 			return result;
 		}
 		catch (RuntimeException | Error ex) {
@@ -98,7 +98,7 @@ final class RelayConnection {
 		long held = now - this.borrowedNanos;
 		boolean isNeeded = now - this.committedNanos <= this.waitedNanos / IDLE_DIVISOR
 				|| (hasBacklog && held < this.waitedNanos);
-		if (this.waitedNanos < SCARCE_NANOS || !isNeeded || held > LONGEST_NANOS) {
+		if (this.waitedNanos < SCARCE_NANOS || !isNeeded || held > LONGEST_BORROW_NANOS) {
 			release();
 		}
 	}

@@ -34,7 +34,7 @@ final class UnansweredSends {
 	private static final long STALLED_BYTES = 2L * 1024 * 1024;
 
 	/** While the unanswered sends have this size, the relay claims no rows at all. */
-	private static final long MOST_BYTES = Math.min(16L * 1024 * 1024,
+	private static final long MAX_BYTES = Math.min(16L * 1024 * 1024,
 			Math.max(2 * STALLED_BYTES, Runtime.getRuntime().maxMemory() / 32));
 
 	/**
@@ -64,11 +64,11 @@ final class UnansweredSends {
 		return this.open.isEmpty();
 	}
 
-	boolean haveRoom() {
-		return this.bytes < MOST_BYTES;
+	boolean isBelowMemoryLimit() {
+		return this.bytes < MAX_BYTES;
 	}
 
-	boolean contain(TopicPartition partition, OutboxRow row) {
+	boolean contains(TopicPartition partition, OutboxRow row) {
 		return this.open.getOrDefault(partition, Map.of()).containsKey(row.id());
 	}
 

@@ -222,7 +222,8 @@ class OutboxDatabaseTests {
 				assertThat(settings.get()).isEqualTo(within);
 			});
 			assertThat(outbox.relay()).containsExactly("name");
-			assertThatException().isThrownBy(() -> outbox.table.inTransaction((session) -> session.number("no SQL")));
+			assertThatException()
+				.isThrownBy(() -> outbox.table.inTransaction((session) -> session.queryNumber("no SQL")));
 
 			assertThat(settings.get()).isEqualTo(before);
 		}
