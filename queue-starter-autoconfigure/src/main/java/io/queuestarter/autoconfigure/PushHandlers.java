@@ -20,11 +20,11 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.push.Endpoints;
-import io.queuestarter.internal.spring.push.Outgoing;
 import io.queuestarter.internal.spring.push.Protocol;
 import io.queuestarter.internal.spring.push.PushExtension;
 import io.queuestarter.internal.spring.push.PushHandler;
 import io.queuestarter.internal.spring.push.RequestAddition;
+import io.queuestarter.internal.spring.push.RequestHeaders;
 import io.queuestarter.setting.QueueProperties.Push;
 
 /**
@@ -107,7 +107,7 @@ final class PushHandlers {
 	PushHandler create(Queue queue, PushConfiguration configuration) {
 		Push push = configuration.push(queue.id());
 		String suffix = queue.settings().lanes().groupSuffix();
-		Outgoing outgoing = new Outgoing(push.format(), push.contentType(), push.forwardHeaders(),
+		RequestHeaders outgoing = new RequestHeaders(push.format(), push.contentType(), push.forwardHeaders(),
 				queue.group().substring(0, queue.group().length() - suffix.length()), suffix);
 		List<RequestAddition> additions = this.beans.getBeanProvider(PushExtension.class)
 			.orderedStream()

@@ -23,7 +23,7 @@ record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 	static final String ACTION = "kafka-action";
 
 	/** The delay if a service is busy, but does not say for how long. */
-	private static final Duration SHORT = Duration.ofSeconds(1);
+	private static final Duration DEFAULT_BUSY_DELAY = Duration.ofSeconds(1);
 
 	/**
 	 * Replaces the verdict if the service names an action, as services written for
@@ -31,7 +31,7 @@ record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 	 * @param action value of the header or trailer {@value #ACTION}, or {@code null}
 	 * @param unknown the verdict for any other text
 	 */
-	Answer with(@Nullable String action, Verdict unknown) {
+	Answer withAction(@Nullable String action, Verdict unknown) {
 		Verdict wanted = switch ((action != null) ? action : "") {
 			case "Retry" -> Verdict.RETRY;
 			case "Stash" -> Verdict.BAD_RECORD;
@@ -48,7 +48,7 @@ record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 	@Nullable Exception failure() {
 		return switch (this.verdict) {
 			case DONE -> null;
-			case BUSY -> new QueueBusyException((this.delay != null) ? this.delay : SHORT,
+			case BUSY -> new QueueBusyException((this.delay != null) ? this.delay : DEFAULT_BUSY_DELAY,
 					new EndpointException(this.text, null));
 			case BAD_RECORD -> new BadRecordException(this.text);
 			case UNAUTHORIZED -> new UnauthorizedException(this.text);

@@ -80,10 +80,10 @@ final class Connections<C> {
 	 * Retires a client, so that the next request creates a new client. Does nothing if it
 	 * has been replaced already.
 	 */
-	synchronized void drop(@Nullable C doubted) {
-		if (doubted != null && doubted.equals(this.client)) {
+	synchronized void drop(@Nullable C suspect) {
+		if (suspect != null && suspect.equals(this.client)) {
 			this.client = null;
-			this.retire.accept(doubted);
+			this.retire.accept(suspect);
 		}
 	}
 

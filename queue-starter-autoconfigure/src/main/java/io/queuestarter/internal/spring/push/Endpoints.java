@@ -30,11 +30,11 @@ public final class Endpoints {
 	 * @param timeout longest timeout of the queue and its lanes
 	 * @param additions add further headers
 	 */
-	public static PushHandler handler(Outgoing outgoing, URI url, Map<String, URI> lanes,
+	public static PushHandler handler(RequestHeaders requestHeaders, URI url, Map<String, URI> lanes,
 			Supplier<@Nullable SslBundle> certificates, Duration timeout, List<RequestAddition> additions) {
 		Function<URI, Endpoint> endpoint = (address) -> (Protocol.of(address) == Protocol.GRPC)
 				? GrpcEndpoint.of(address, certificates, timeout) : new HttpEndpoint(address, certificates);
-		return new PushHandler(outgoing, endpoint.apply(url),
+		return new PushHandler(requestHeaders, endpoint.apply(url),
 				lanes.entrySet()
 					.stream()
 					.collect(Collectors.toMap(Map.Entry::getKey, (lane) -> endpoint.apply(lane.getValue()))),

@@ -45,12 +45,12 @@ final class Exchange {
 
 	/**
 	 * Starts the exchange.
-	 * @param later sends the request if it had to wait for a token, so that its DNS
-	 * lookup does not delay other queues that wait for the same token
+	 * @param sendExecutor sends the request if it had to wait for a token, so that its
+	 * DNS lookup does not delay other queues that wait for the same token
 	 * @return completes when the service has processed the record; cancelling it ends the
 	 * request
 	 */
-	CompletableFuture<Void> begin(List<RequestAddition> additions, Executor later) {
+	CompletableFuture<Void> begin(List<RequestAddition> additions, Executor sendExecutor) {
 		this.state.waitsFor("an access token");
 		List<CompletableFuture<Consumer<@Nullable Throwable>>> added = additions.stream()
 			.map((addition) -> addition.begin(this.request.headers()))
@@ -58,7 +58,7 @@ final class Exchange {
 		CompletableFuture<Void> ready = CompletableFuture.allOf(added.toArray(CompletableFuture<?>[]::new));
 		// The service gets the whole timeout, however long the token takes.
 		Duration time = ready.isDone() ? Duration.ZERO : this.attempt.remaining();
-		Future<?> unused = ready.thenComposeAsync((none) -> send(time), ready.isDone() ? Runnable::run : later)
+		Future<?> unused = ready.thenComposeAsync((none) -> send(time), ready.isDone() ? Runnable::run : sendExecutor)
 			.whenComplete((answer, error) -> {
 				Throwable failure = failureOf(answer, error);
 				added.stream()

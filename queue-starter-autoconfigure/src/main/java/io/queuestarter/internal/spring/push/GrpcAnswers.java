@@ -41,9 +41,9 @@ final class GrpcAnswers {
 		String wait = trailers.get(PUSHBACK);
 		String description = Objects.toString(status.getDescription(), "")
 				+ ((status.getCause() != null) ? " (" + status.getCause() + ")" : "");
-		boolean isOfAnswer = hasResponse
+		boolean isAboutResponse = hasResponse
 				|| (status.getCause() instanceof HeaderListSizeException size && size.duringDecode());
-		boolean isTooLarge = !isOfAnswer && TOO_LARGE.matcher(description).find();
+		boolean isTooLarge = !isAboutResponse && TOO_LARGE.matcher(description).find();
 		Verdict verdict = switch (status.getCode()) {
 			case OK, ALREADY_EXISTS -> Verdict.DONE;
 			case NOT_FOUND, INVALID_ARGUMENT, FAILED_PRECONDITION, ABORTED, OUT_OF_RANGE, DATA_LOSS ->
@@ -57,7 +57,8 @@ final class GrpcAnswers {
 		};
 		String text = call + " answered " + status.getCode() + (description.isEmpty() ? "" : ": " + description);
 		Duration delay = (wait != null && wait.matches("[0-9]{1,9}")) ? Duration.ofMillis(Long.parseLong(wait)) : null;
-		return new Answer(verdict, text, delay).with(trailers.get(ACTION), status.isOk() ? verdict : Verdict.FAILED);
+		return new Answer(verdict, text, delay).withAction(trailers.get(ACTION),
+				status.isOk() ? verdict : Verdict.FAILED);
 	}
 
 }

@@ -38,18 +38,19 @@ final class GrpcChannels {
 	 * Runs the next DNS check. The JVM caches addresses for 30 seconds, so a new address
 	 * is used within 40.
 	 */
-	private static final Executor LATER = CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS, Connections.THREADS);
+	private static final Executor NEXT_DNS_CHECK = CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS,
+			Connections.THREADS);
 
 	/** The shortest ping interval that gRPC's client allows. */
-	private static final long LEAST_PING_SECONDS = 10;
+	private static final long MIN_PING_SECONDS = 10;
 
 	private static final long PING_TIMEOUT_SECONDS = 5;
 
 	/** Large, because services put stack traces into their trailers. */
-	private static final int MOST_TRAILER_BYTES = 256 * 1024;
+	private static final int MAX_TRAILER_BYTES = 256 * 1024;
 
 	/** The response is ignored, but must be accepted, because the status follows it. */
-	private static final int MOST_RESPONSE_BYTES = 32 * 1024 * 1024;
+	private static final int MAX_RESPONSE_BYTES = 32 * 1024 * 1024;
 
 	private final URI url;
 
@@ -81,9 +82,9 @@ final class GrpcChannels {
 		NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + this.url.getAuthority())
 			.defaultLoadBalancingPolicy("round_robin")
 			.directExecutor()
-			.maxInboundMetadataSize(MOST_TRAILER_BYTES)
-			.maxInboundMessageSize(MOST_RESPONSE_BYTES)
-			.keepAliveTime(Math.max(LEAST_PING_SECONDS, this.timeout.toSeconds() / 2), TimeUnit.SECONDS)
+			.maxInboundMetadataSize(MAX_TRAILER_BYTES)
+			.maxInboundMessageSize(MAX_RESPONSE_BYTES)
+			.keepAliveTime(Math.max(MIN_PING_SECONDS, this.timeout.toSeconds() / 2), TimeUnit.SECONDS)
 			.keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
 		if (this.url.getScheme().equals("grpc")) {
 			builder.usePlaintext();
@@ -120,7 +121,7 @@ final class GrpcChannels {
 			return;
 		}
 		channel.resetConnectBackoff();
-		LATER.execute(() -> watch(channel, found));
+		NEXT_DNS_CHECK.execute(() -> watch(channel, found));
 	}
 
 	private Set<InetAddress> addresses(Set<InetAddress> known) {

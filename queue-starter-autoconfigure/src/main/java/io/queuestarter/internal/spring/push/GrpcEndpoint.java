@@ -68,8 +68,8 @@ final class GrpcEndpoint implements Endpoint {
 
 	@Override
 	public CompletableFuture<Answer> send(Request request) {
-		String name = "kafka.consumerproxy." + request.headers().get(Outgoing.GROUP) + "/"
-				+ request.headers().get(Outgoing.TOPIC);
+		String name = "kafka.consumerproxy." + request.headers().get(RequestHeaders.GROUP) + "/"
+				+ request.headers().get(RequestHeaders.TOPIC);
 		ManagedChannel channel = this.connections.current();
 		ClientCall<byte[], byte[]> call = channel.newCall(MethodDescriptor.newBuilder(BYTES, BYTES)
 			.setType(MethodDescriptor.MethodType.UNARY)

@@ -148,7 +148,7 @@ final class HttpEndpoint implements Endpoint {
 		Future<?> unused = body.getBody()
 			.toCompletableFuture()
 			.copy()
-			.completeOnTimeout("", Math.min(ResponsePrefix.PATIENCE_MILLIS * 2, attempt.remaining().toMillis() / 2),
+			.completeOnTimeout("", Math.min(ResponsePrefix.READ_TIMEOUT_MILLIS * 2, attempt.remaining().toMillis() / 2),
 					TimeUnit.MILLISECONDS)
 			.thenAccept((reason) -> answer.complete(answerOf(head, reason)));
 		return body;
@@ -166,7 +166,7 @@ final class HttpEndpoint implements Endpoint {
 		};
 		return new Answer(verdict, this.text + " answered " + status + (body.isBlank() ? "" : ": " + body),
 				(wait != null) ? RetryAfter.of(wait, TimeSource.SYSTEM.now()) : null)
-			.with(head.headers().firstValue(Answer.ACTION).orElse(null), verdict);
+			.withAction(head.headers().firstValue(Answer.ACTION).orElse(null), verdict);
 	}
 
 	@Override

@@ -49,7 +49,7 @@ public final class OAuth2Token implements RequestAddition {
 	 * A token is renewed this long before it expires, or after three quarters of its
 	 * life.
 	 */
-	private static final Duration AHEAD = Duration.ofMinutes(1);
+	private static final Duration RENEW_AHEAD = Duration.ofMinutes(1);
 
 	/**
 	 * The assumed life of a token that does not say when it expires. An answer of 401
@@ -69,10 +69,10 @@ public final class OAuth2Token implements RequestAddition {
 	private @Nullable Token token;
 
 	@GuardedBy("this")
-	private @Nullable CompletableFuture<Token> next;
+	private @Nullable CompletableFuture<Token> pendingRequest;
 
 	@GuardedBy("this")
-	private long endedNanos = TimeSource.SYSTEM.nanoTime() - PAUSE_NANOS;
+	private long lastRequestEndNanos = TimeSource.SYSTEM.nanoTime() - PAUSE_NANOS;
 
 	public OAuth2Token(ClientRegistrationRepository repository, String registration) {
 		this.repository = repository;
@@ -109,14 +109,15 @@ public final class OAuth2Token implements RequestAddition {
 		if (known != null && now - known.renewalNanos() < 0) {
 			return CompletableFuture.completedFuture(known);
 		}
-		CompletableFuture<Token> requested = this.next;
+		CompletableFuture<Token> requested = this.pendingRequest;
 		if (requested == null) {
 			CompletableFuture<Token> created = new CompletableFuture<>();
 			CompletableFuture
-				.delayedExecutor(this.endedNanos + PAUSE_NANOS - now, TimeUnit.NANOSECONDS, Connections.THREADS)
+				.delayedExecutor(this.lastRequestEndNanos + PAUSE_NANOS - now, TimeUnit.NANOSECONDS,
+						Connections.THREADS)
 				.execute(() -> obtain(created));
 			requested = created;
-			this.next = created;
+			this.pendingRequest = created;
 		}
 		return (known != null && now - known.endNanos() < 0) ? CompletableFuture.completedFuture(known) : requested;
 	}
@@ -157,7 +158,7 @@ public final class OAuth2Token implements RequestAddition {
 		// Spring Security reports a missing 'expires_in' as one second.
 		long life = Math.min((stated.toSeconds() > 1) ? stated.toSeconds() : UNKNOWN_LIFE.toSeconds(),
 				Integer.MAX_VALUE) * TimeUnit.SECONDS.toNanos(1);
-		long ahead = Math.min(AHEAD.toNanos(), life / 4);
+		long ahead = Math.min(RENEW_AHEAD.toNanos(), life / 4);
 		// Stop using the token a little early, so that it is still valid when it reaches
 		// the service.
 		return new Token(issued.getTokenValue(), identityOf(client), now + life - ahead, now + life - ahead / 4);
@@ -165,8 +166,8 @@ public final class OAuth2Token implements RequestAddition {
 
 	private synchronized void ended(@Nullable Token obtained) {
 		this.token = (obtained != null) ? obtained : this.token;
-		this.next = null;
-		this.endedNanos = TimeSource.SYSTEM.nanoTime();
+		this.pendingRequest = null;
+		this.lastRequestEndNanos = TimeSource.SYSTEM.nanoTime();
 	}
 
 	/**

@@ -21,11 +21,11 @@ public final class PushHandler implements AutoCloseable {
 
 	private static final byte[] EMPTY = {};
 
-	private final Outgoing outgoing;
+	private final RequestHeaders requestHeaders;
 
 	private final Endpoint endpoint;
 
-	private final Map<String, Endpoint> lanes;
+	private final Map<String, Endpoint> laneEndpoints;
 
 	private final List<RequestAddition> additions;
 
@@ -33,29 +33,30 @@ public final class PushHandler implements AutoCloseable {
 	 * Sends the requests that had to wait for a token. It has at most one thread, which
 	 * ends when it is idle. The number of slots bounds its waiting tasks.
 	 */
-	private final Executor later = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
+	private final Executor sendExecutor = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
 			Connections::newThread);
 
-	PushHandler(Outgoing outgoing, Endpoint endpoint, Map<String, Endpoint> lanes, List<RequestAddition> additions) {
-		this.outgoing = outgoing;
+	PushHandler(RequestHeaders requestHeaders, Endpoint endpoint, Map<String, Endpoint> laneEndpoints,
+			List<RequestAddition> additions) {
+		this.requestHeaders = requestHeaders;
 		this.endpoint = endpoint;
-		this.lanes = lanes;
+		this.laneEndpoints = laneEndpoints;
 		this.additions = additions;
 	}
 
 	/** Sends a record. The result completes when the service has processed it. */
 	public CompletionStage<Void> push(ConsumerRecord<byte[], byte[]> record, QueueContext context) {
 		AttemptContext attempt = (AttemptContext) context;
-		Endpoint target = this.lanes.getOrDefault(context.lane(), this.endpoint);
-		return new Exchange(target, attempt, this.outgoing.headersOf(record, attempt, target.protocol()),
+		Endpoint target = this.laneEndpoints.getOrDefault(context.lane(), this.endpoint);
+		return new Exchange(target, attempt, this.requestHeaders.headersOf(record, attempt, target.protocol()),
 				(record.value() != null) ? record.value() : EMPTY)
-			.begin(this.additions, this.later);
+			.begin(this.additions, this.sendExecutor);
 	}
 
 	@Override
 	public void close() {
 		this.endpoint.close();
-		this.lanes.values().forEach(Endpoint::close);
+		this.laneEndpoints.values().forEach(Endpoint::close);
 	}
 
 }

@@ -24,7 +24,7 @@ final class ResponsePrefix implements BodySubscriber<String> {
 	 * After this time the response is cancelled, because a new connection costs less than
 	 * reading on.
 	 */
-	static final long PATIENCE_MILLIS = 1000;
+	static final long READ_TIMEOUT_MILLIS = 1000;
 
 	private final CompletableFuture<String> body = new CompletableFuture<>();
 
@@ -35,7 +35,7 @@ final class ResponsePrefix implements BodySubscriber<String> {
 
 	@Override
 	public void onSubscribe(Subscription subscription) {
-		Future<?> unused = this.ended.completeOnTimeout(false, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+		Future<?> unused = this.ended.completeOnTimeout(false, READ_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
 			.thenAccept((hasEnded) -> {
 				this.body.complete(this.bytes.toString(StandardCharsets.UTF_8));
 				if (!hasEnded) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class RetryAfter {
 
 	/** Longer numbers could overflow, and mean more than any queue waits. */
-	private static final int MOST_DIGITS = 9;
+	private static final int MAX_DIGITS = 9;
 
 	/** A year with two digits is read as at most 49 years ago, or 50 years ahead. */
 	private static final int YEARS_BACK = 49;
@@ -30,7 +30,7 @@ final class RetryAfter {
 	static @Nullable Duration of(String text, Instant now) {
 		if (text.matches("[0-9]+")) {
 			String digits = text.replaceFirst("^0+(?=.)", "");
-			return Duration.ofSeconds((digits.length() <= MOST_DIGITS) ? Long.parseLong(digits) : Integer.MAX_VALUE);
+			return Duration.ofSeconds((digits.length() <= MAX_DIGITS) ? Long.parseLong(digits) : Integer.MAX_VALUE);
 		}
 		// The day of the week adds nothing.
 		String date = text.replaceFirst("^[A-Za-z]+,? +", "");

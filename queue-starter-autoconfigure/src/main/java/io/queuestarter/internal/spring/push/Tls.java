@@ -42,12 +42,13 @@ final class Tls {
 			if (all.size() < 2 || password == null) {
 				return bundle.createSslContext();
 			}
-			KeyStore one = KeyStore.getInstance("PKCS12");
-			one.load(null, null);
-			one.setKeyEntry(alias, all.getKey(alias, password.toCharArray()), password.toCharArray(),
+			KeyStore singleKeyStore = KeyStore.getInstance("PKCS12");
+			singleKeyStore.load(null, null);
+			singleKeyStore.setKeyEntry(alias, all.getKey(alias, password.toCharArray()), password.toCharArray(),
 					all.getCertificateChain(alias));
 			return SslManagerBundle
-				.from(SslStoreBundle.of(one, password, bundle.getStores().getTrustStore()), SslBundleKey.NONE)
+				.from(SslStoreBundle.of(singleKeyStore, password, bundle.getStores().getTrustStore()),
+						SslBundleKey.NONE)
 				.createSslContext(bundle.getProtocol());
 		}
 		catch (GeneralSecurityException | IOException ex) {

@@ -29,7 +29,7 @@ import io.queuestarter.setting.PushFormat;
  * @param group the consumer group as configured
  * @param groupSuffix what an instance that serves only some lanes appends to the group
  */
-public record Outgoing(PushFormat format, String contentType, List<String> forwarded, String group,
+public record RequestHeaders(PushFormat format, String contentType, List<String> forwarded, String group,
 		String groupSuffix) {
 
 	static final String GROUP = "kafka-consumergroup";
@@ -38,7 +38,7 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 
 	private static final String CONTENT_TYPE = "content-type";
 
-	private static final String EVENT = "ce_";
+	private static final String EVENT_PREFIX = "ce_";
 
 	private static final String EVENT_CONTENT_TYPE = "ce_datacontenttype";
 
@@ -83,17 +83,17 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		String ofEvent = "";
 		for (Header header : record.headers()) {
 			if (header.key().equalsIgnoreCase(CONTENT_TYPE)) {
-				own = plain(header);
+				own = printableValue(header);
 			}
 			else if (header.key().equals(EVENT_CONTENT_TYPE) && this.format == PushFormat.CLOUD_EVENT) {
-				ofEvent = plain(header);
+				ofEvent = printableValue(header);
 			}
 		}
 		return own.isEmpty() ? (ofEvent.isEmpty() ? this.contentType : ofEvent) : own;
 	}
 
 	/** The header's value, without characters that could end a request header. */
-	private static String plain(Header header) {
+	private static String printableValue(Header header) {
 		return (header.value() != null)
 				? new String(header.value(), StandardCharsets.US_ASCII).replaceAll("[^ -~]", "").strip() : "";
 	}
@@ -108,7 +108,7 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		for (Header header : record.headers()) {
 			if (header.value() != null && ATTRIBUTE.matcher(header.key()).matches()
 					&& !header.key().equals(EVENT_CONTENT_TYPE)) {
-				String name = "ce-" + header.key().substring(EVENT.length());
+				String name = "ce-" + header.key().substring(EVENT_PREFIX.length());
 				headers.put(name, protocol.isBinary(name) ? protocol.valueOf(name, header.value())
 						: Protocol.encode(header.value()));
 			}
