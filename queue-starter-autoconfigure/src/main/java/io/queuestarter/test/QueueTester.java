@@ -36,7 +36,7 @@ import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
-import io.queuestarter.internal.spring.send.Payloads;
+import io.queuestarter.internal.spring.send.PayloadSerializer;
 import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
@@ -104,7 +104,7 @@ public final class QueueTester implements AutoCloseable {
 	static RecordSerializers serializersOf(BeanFactory beans) {
 		return beans.getBean(KafkaQueueProperties.class).send().applicationSerializers()
 				? RecordSerializers.of(beans.getBean(ProducerFactory.class), null, true) : RecordSerializers
-					.builtIn(new Payloads(beans.getBeanProvider(JsonPayloads.class).getIfUnique(), true));
+					.builtIn(new PayloadSerializer(beans.getBeanProvider(JsonPayloads.class).getIfUnique(), true));
 	}
 
 	private String topicOf(String queue) {

@@ -21,7 +21,7 @@ import org.springframework.kafka.core.ProducerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.ClockWatch;
-import io.queuestarter.internal.spring.send.Payloads;
+import io.queuestarter.internal.spring.send.PayloadSerializer;
 import io.queuestarter.internal.spring.send.ProducerCopies;
 import io.queuestarter.internal.spring.send.RecordSerializers;
 
@@ -70,7 +70,8 @@ public final class OutboxProducer implements AutoCloseable {
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
 		this.time = time;
 		this.clock = new ClockWatch(time);
-		this.factory = ProducerCopies.of(application, "-outbox", RecordSerializers.builtIn(new Payloads(null, false)));
+		this.factory = ProducerCopies.of(application, "-outbox",
+				RecordSerializers.builtIn(new PayloadSerializer(null, false)));
 		Map<String, Object> settings = this.factory.getConfigurationProperties();
 		this.hashesKeys = settings.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) == null
 				&& !Boolean.parseBoolean(String.valueOf(settings.get(ProducerConfig.PARTITIONER_IGNORE_KEYS_CONFIG)));

@@ -35,15 +35,18 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 	 * queue must have the lane.
 	 */
 	public Header of(String topic, String lane) {
-		List<Queue> laned = this.queues.all().stream().filter((queue) -> lanesOf(queue).header() != null).toList();
-		for (Queue queue : laned) {
+		List<Queue> queuesWithLanes = this.queues.all()
+			.stream()
+			.filter((queue) -> lanesOf(queue).header() != null)
+			.toList();
+		for (Queue queue : queuesWithLanes) {
 			if (queue.topics().subscription().contains(topic)) {
-				return checked(queue, lane);
+				return checkedHeader(queue, lane);
 			}
 		}
 		// Another service consumes the topic.
 		List<Lanes> known = (this.defaults != null && this.defaults.header() != null) ? List.of(this.defaults)
-				: laned.stream().map(LaneHeaders::lanesOf).toList();
+				: queuesWithLanes.stream().map(LaneHeaders::lanesOf).toList();
 		if (known.stream().map(Lanes::header).distinct().count() != 1) {
 			throw new IllegalArgumentException("It is unknown which header names the lane '" + lane + "' in topic '"
 					+ topic + "'; set kafka-queue.defaults.lanes.header, or call header(name, value)");
@@ -78,13 +81,13 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 		Map<String, Lane> named = Objects.requireNonNullElse(lanes.named(), Map.of());
 		return named.entrySet()
 			.stream()
-			.filter((lane) -> takes(lane.getValue(), value))
+			.filter((lane) -> matches(lane.getValue(), value))
 			.map(Map.Entry::getKey)
 			.findFirst()
 			.orElse(value);
 	}
 
-	private static boolean takes(Lane lane, String value) {
+	private static boolean matches(Lane lane, String value) {
 		return (lane.values() != null && lane.values().stream().map(String::strip).anyMatch(value::equalsIgnoreCase))
 				|| (lane.pattern() != null && lane.pattern().matcher(value).matches());
 	}
@@ -93,7 +96,7 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 		return queue.settings().properties().lanes();
 	}
 
-	private static Header checked(Queue queue, String lane) {
+	private static Header checkedHeader(Queue queue, String lane) {
 		Header header = header(lanesOf(queue), lane);
 		ContextRules rules = queue.settings().lanes().rules();
 		if (rules.of(new RecordHeaders().add(header)).lane().equals(ContextRules.UNKNOWN_LANE)) {

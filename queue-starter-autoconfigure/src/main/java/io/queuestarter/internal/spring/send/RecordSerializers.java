@@ -20,7 +20,7 @@ import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
  */
 public record RecordSerializers(Serializer<Object> keys, Serializer<Object> values) implements AutoCloseable {
 
-	public static RecordSerializers builtIn(Payloads payloads) {
+	public static RecordSerializers builtIn(PayloadSerializer payloads) {
 		return new RecordSerializers(payloads, payloads);
 	}
 
@@ -35,7 +35,7 @@ public record RecordSerializers(Serializer<Object> keys, Serializer<Object> valu
 			return new RecordSerializers(ApplicationSerializer.of(factory.getKeySerializer(), settings, true),
 					ApplicationSerializer.of(factory.getValueSerializer(), settings, false));
 		}
-		return builtIn(new Payloads(json,
+		return builtIn(new PayloadSerializer(json,
 				!String.valueOf(settings.get("spring.json.add.type.headers")).equalsIgnoreCase("false")));
 	}
 

@@ -17,9 +17,9 @@ import io.queuestarter.internal.engine.handler.decode.Protobufs;
  * objects become JSON. <em>Thread-safe.</em>
  *
  * @param json the application's JSON mapper, or {@code null}
- * @param namesTypes whether objects get a header with their class
+ * @param addsTypeHeader whether objects get a header with their class
  */
-public record Payloads(@Nullable JsonPayloads json, boolean namesTypes) implements Serializer<Object> {
+public record PayloadSerializer(@Nullable JsonPayloads json, boolean addsTypeHeader) implements Serializer<Object> {
 
 	@Override
 	public byte @Nullable [] serialize(String topic, @Nullable Object payload) {
@@ -31,7 +31,7 @@ public record Payloads(@Nullable JsonPayloads json, boolean namesTypes) implemen
 		boolean isObject = payload != null && !(payload instanceof byte[] || payload instanceof String);
 		// JDK classes get no type header, because a JSON deserializer cannot create the
 		// hidden ones, such as the class of List.of.
-		if (payload != null && isObject && this.namesTypes && !payload.getClass().getName().startsWith("java.")
+		if (payload != null && isObject && this.addsTypeHeader && !payload.getClass().getName().startsWith("java.")
 				&& headers.lastHeader(JsonPayloads.TYPE_HEADER) == null) {
 			headers.add(JsonPayloads.TYPE_HEADER, bytes(payload.getClass().getName()));
 		}
