@@ -72,10 +72,10 @@ final class LocalBrokerRegistrar implements ImportBeanDefinitionRegistrar {
 
 	static void requireTestCode(Class<?> type) {
 		CodeSource source = type.getProtectionDomain().getCodeSource();
-		String place = String.valueOf((source != null) ? source.getLocation() : null);
-		if (!TEST_CODE.matcher(place).matches()) {
+		String location = String.valueOf((source != null) ? source.getLocation() : null);
+		if (!TEST_CODE.matcher(location).matches()) {
 			throw new QueueConfigurationException(
-					type.getName() + " has @LocalBroker, but comes from " + place
+					type.getName() + " has @LocalBroker, but comes from " + location
 							+ ". In production, that broker would lose all records.",
 					"Move the class to src/test, and run it with 'mvn spring-boot:test-run'.");
 		}

@@ -57,7 +57,7 @@ import io.queuestarter.setting.QueueProperties;
 public final class QueueSimulator implements AutoCloseable {
 
 	/** Longest time that a record is waited for, on the simulated clock. */
-	private static final Duration PATIENCE = Duration.ofDays(1);
+	private static final Duration MAX_WAIT = Duration.ofDays(1);
 
 	private static final Duration STEP = Duration.ofMillis(100);
 
@@ -73,9 +73,9 @@ public final class QueueSimulator implements AutoCloseable {
 	private final MockProducer<byte[], byte[]> deadLetters = new MockProducer<>(Cluster.empty(), true, null,
 			new ByteArraySerializer(), new ByteArraySerializer());
 
-	private final TestBed bed = new SimulatedBed();
+	private final TestBed testBed = new SimulatedBed();
 
-	private final Map<String, SimulatedConsumer> running = new HashMap<>();
+	private final Map<String, SimulatedConsumer> consumers = new HashMap<>();
 
 	private final ConfigurableApplicationContext context;
 
@@ -132,7 +132,7 @@ public final class QueueSimulator implements AutoCloseable {
 		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterBackgroundTasks"));
 		created.registerBean(Inbox.class, () -> {
 			SimulatedInbox inbox = new SimulatedInbox();
-			return new Inbox(inbox, inbox, PATIENCE, this.clock);
+			return new Inbox(inbox, inbox, MAX_WAIT, this.clock);
 		});
 		for (Object bean : beans) {
 			register(created, bean);
@@ -162,7 +162,7 @@ public final class QueueSimulator implements AutoCloseable {
 	 * @return the record
 	 */
 	public TestRecord send(String queue, @Nullable String key, Object payload) {
-		SimulatedConsumer target = this.running.computeIfAbsent(queue, this::start);
+		SimulatedConsumer target = this.consumers.computeIfAbsent(queue, this::start);
 		return send(target, QueueTester.recordOf(this.serializers, target.firstPartition().topic(), key, payload));
 	}
 
@@ -180,13 +180,13 @@ public final class QueueSimulator implements AutoCloseable {
 			.findFirst()
 			.orElseThrow(
 					() -> new IllegalArgumentException("'" + record.topic() + "' is not the first topic of any queue"));
-		return send(this.running.computeIfAbsent(queue.id(), this::start), record);
+		return send(this.consumers.computeIfAbsent(queue.id(), this::start), record);
 	}
 
 	private TestRecord send(SimulatedConsumer target, ProducerRecord<byte[], byte[]> record) {
 		long offset = target.send(record);
-		settle();
-		return new TestRecord(this.bed, target.firstPartition(), offset);
+		runUntilIdle();
+		return new TestRecord(this.testBed, target.firstPartition(), offset);
 	}
 
 	/**
@@ -213,13 +213,13 @@ public final class QueueSimulator implements AutoCloseable {
 	 * @param duration how far to move it
 	 */
 	public void advance(Duration duration) {
-		settle();
+		runUntilIdle();
 		Duration left = duration;
 		while (left.compareTo(Duration.ZERO) > 0) {
 			Duration step = (left.compareTo(STEP) < 0) ? left : STEP;
 			this.clock.advance(step);
 			left = left.minus(step);
-			settle();
+			runUntilIdle();
 		}
 	}
 
@@ -227,18 +227,18 @@ public final class QueueSimulator implements AutoCloseable {
 	 * Polls, and runs timers and workers, until nothing is left to do at the current
 	 * simulated time.
 	 */
-	private void settle() {
-		boolean goesOn = true;
-		while (goesOn) {
-			this.running.values().forEach(SimulatedConsumer::poll);
+	private void runUntilIdle() {
+		boolean hasMoreWork = true;
+		while (hasMoreWork) {
+			this.consumers.values().forEach(SimulatedConsumer::poll);
 			this.timer.runDue();
-			goesOn = !this.workers.isEmpty();
+			hasMoreWork = !this.workers.isEmpty();
 			while (!this.workers.isEmpty()) {
 				this.workers.remove().run();
 			}
 			// Observers of attempts that timed out run in this pool.
 			ForkJoinPool.commonPool().awaitQuiescence(1, TimeUnit.SECONDS);
-			goesOn |= forward();
+			hasMoreWork |= forward();
 		}
 	}
 
@@ -248,7 +248,7 @@ public final class QueueSimulator implements AutoCloseable {
 	 */
 	private boolean forward() {
 		List<ProducerRecord<byte[], byte[]>> due = this.rows.takeDue();
-		due.forEach(this.outbox::left);
+		due.forEach(this.outbox::addSent);
 		due.forEach((record) -> forward(record, (queue) -> true));
 		List<ProducerRecord<byte[], byte[]>> written = this.deadLetters.history();
 		List<ProducerRecord<byte[], byte[]>> letters = written.subList(this.forwarded, written.size());
@@ -260,7 +260,7 @@ public final class QueueSimulator implements AutoCloseable {
 	private void forward(ProducerRecord<byte[], byte[]> record, Predicate<Queue> readers) {
 		for (Queue queue : this.context.getBean(Queues.class).all()) {
 			if (readers.test(queue) && queue.topics().subscription().contains(record.topic())) {
-				this.running.computeIfAbsent(queue.id(), this::start).send(record);
+				this.consumers.computeIfAbsent(queue.id(), this::start).send(record);
 			}
 		}
 	}
@@ -285,7 +285,7 @@ public final class QueueSimulator implements AutoCloseable {
 		@Override
 		public void await(BooleanSupplier condition) {
 			Duration waited = Duration.ZERO;
-			while (!condition.getAsBoolean() && waited.compareTo(PATIENCE) < 0) {
+			while (!condition.getAsBoolean() && waited.compareTo(MAX_WAIT) < 0) {
 				advance(STEP);
 				waited = waited.plus(STEP);
 			}

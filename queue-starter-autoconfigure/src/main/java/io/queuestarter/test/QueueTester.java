@@ -47,13 +47,13 @@ import io.queuestarter.internal.spring.send.RecordSerializers;
  */
 public final class QueueTester implements AutoCloseable {
 
-	private static final Duration PATIENCE = Duration.ofSeconds(30);
+	private static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
 	private final Queues queues;
 
 	private final RecordSerializers serializers;
 
-	private final TestBed bed;
+	private final TestBed testBed;
 
 	private final @Nullable OutboxWatch outbox;
 
@@ -69,7 +69,7 @@ public final class QueueTester implements AutoCloseable {
 		KafkaCluster cluster = runtime.clusters().of(Map.of());
 		this.producers = cluster.producers();
 		this.consumer = cluster.newConsumer(Map.of());
-		this.bed = new BrokerBed(journal);
+		this.testBed = new BrokerBed(journal);
 	}
 
 	/**
@@ -125,8 +125,8 @@ public final class QueueTester implements AutoCloseable {
 		try {
 			RecordMetadata sent = this.producers.of(record.topic(), Compression.CONFIGURED)
 				.send(record)
-				.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-			return new TestRecord(this.bed, new TopicPartition(sent.topic(), sent.partition()), sent.offset());
+				.get(MAX_WAIT.toSeconds(), TimeUnit.SECONDS);
+			return new TestRecord(this.testBed, new TopicPartition(sent.topic(), sent.partition()), sent.offset());
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
@@ -150,9 +150,9 @@ public final class QueueTester implements AutoCloseable {
 		RemainingWork work = new RemainingWork(this.queues, () -> (this.outbox != null) ? this.outbox.countDue() : 0,
 				this.consumer);
 		List<String> left = new ArrayList<>();
-		this.bed.await(() -> {
+		this.testBed.await(() -> {
 			left.clear();
-			synchronized (this.bed) {
+			synchronized (this.testBed) {
 				return !left.addAll(work.find());
 			}
 		});
@@ -226,7 +226,7 @@ public final class QueueTester implements AutoCloseable {
 
 		@Override
 		public void await(BooleanSupplier condition) {
-			long end = TimeSource.SYSTEM.nanoTime() + PATIENCE.toNanos();
+			long end = TimeSource.SYSTEM.nanoTime() + MAX_WAIT.toNanos();
 			try {
 				while (!condition.getAsBoolean() && TimeSource.SYSTEM.nanoTime() - end < 0) {
 					TimeUnit.MILLISECONDS.sleep(10);

@@ -33,7 +33,7 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 	 * after it was sent.
 	 */
 	List<String> find() {
-		Map<TopicPartition, Long> ends = ends();
+		Map<TopicPartition, Long> ends = endOffsets();
 		List<String> work = new ArrayList<>();
 		running().forEach((queue) -> ends.forEach((partition, end) -> {
 			if (end > 0 && reads(queue, partition.topic()) && !hasFinished(queue, partition, end)) {
@@ -44,14 +44,14 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 		if (due > 0) {
 			work.add("the outbox has " + due + " due rows");
 		}
-		return (work.isEmpty() && !ends().equals(ends)) ? List.of("records still arrive") : work;
+		return (work.isEmpty() && !endOffsets().equals(ends)) ? List.of("records still arrive") : work;
 	}
 
 	private Stream<Queue> running() {
 		return this.queues.all().stream().filter((queue) -> queue.isStarted() && queue.state() != QueueState.STOPPED);
 	}
 
-	private Map<TopicPartition, Long> ends() {
+	private Map<TopicPartition, Long> endOffsets() {
 		return this.consumer.endOffsets(this.consumer.listTopics()
 			.values()
 			.stream()

@@ -32,11 +32,11 @@ import io.queuestarter.internal.engine.waiting.Readers;
 final class SimulatedConsumer {
 
 	/** The next offset of each partition, in the order of the subscription. */
-	private final Map<TopicPartition, Long> ends = new LinkedHashMap<>();
+	private final Map<TopicPartition, Long> endOffsets = new LinkedHashMap<>();
 
 	/** Uses the deprecated constructor, because its replacement requires Kafka 4. */
 	@SuppressWarnings("deprecation")
-	private final MockConsumer<byte[], byte[]> kafka = new MockConsumer<>(OffsetResetStrategy.EARLIEST);
+	private final MockConsumer<byte[], byte[]> mockConsumer = new MockConsumer<>(OffsetResetStrategy.EARLIEST);
 
 	private final Consumer<byte[], byte[]> consumer;
 
@@ -46,8 +46,8 @@ final class SimulatedConsumer {
 
 	SimulatedConsumer(Queue queue, TimeSource clock) {
 		this.clock = clock;
-		queue.topics().subscription().forEach((topic) -> this.ends.put(new TopicPartition(topic, 0), 0L));
-		this.consumer = queue.createConsumer(() -> this.kafka, Readers.NONE, OffsetReset.BY_CLIENT);
+		queue.topics().subscription().forEach((topic) -> this.endOffsets.put(new TopicPartition(topic, 0), 0L));
+		this.consumer = queue.createConsumer(() -> this.mockConsumer, Readers.NONE, OffsetReset.BY_CLIENT);
 		this.consumer.subscribe(queue.topics().subscription(), new ConsumerRebalanceListener() {
 
 			@Override
@@ -62,17 +62,17 @@ final class SimulatedConsumer {
 			}
 
 		});
-		this.kafka.rebalance(List.copyOf(this.ends.keySet()));
-		this.kafka.updateBeginningOffsets(Map.copyOf(this.ends));
+		this.mockConsumer.rebalance(List.copyOf(this.endOffsets.keySet()));
+		this.mockConsumer.updateBeginningOffsets(Map.copyOf(this.endOffsets));
 	}
 
 	TopicPartition firstPartition() {
-		return this.ends.keySet().iterator().next();
+		return this.endOffsets.keySet().iterator().next();
 	}
 
 	long send(ProducerRecord<byte[], byte[]> record) {
-		long offset = this.ends.merge(new TopicPartition(record.topic(), 0), 1L, Long::sum) - 1;
-		this.kafka.addRecord(new ConsumerRecord<>(record.topic(), 0, offset, this.clock.now().toEpochMilli(),
+		long offset = this.endOffsets.merge(new TopicPartition(record.topic(), 0), 1L, Long::sum) - 1;
+		this.mockConsumer.addRecord(new ConsumerRecord<>(record.topic(), 0, offset, this.clock.now().toEpochMilli(),
 				TimestampType.CREATE_TIME, sizeOf(record.key()), sizeOf(record.value()), record.key(), record.value(),
 				record.headers(), Optional.empty()));
 		return offset;

@@ -45,7 +45,7 @@ public final class SimulatedOutbox implements QueueOutbox {
 		this.target = outbox;
 	}
 
-	void left(ProducerRecord<byte[], byte[]> record) {
+	void addSent(ProducerRecord<byte[], byte[]> record) {
 		this.sent.add(record);
 	}
 

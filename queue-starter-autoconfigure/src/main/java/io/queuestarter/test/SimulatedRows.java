@@ -33,7 +33,7 @@ final class SimulatedRows implements OutboxStore {
 
 	@Override
 	public void add(ProducerRecord<byte[], byte[]> record, @Nullable Name name, @Nullable Due due) {
-		joinCaller();
+		switchTransaction();
 		this.rows.removeIf((row) -> name != null && name.equals(row.name()));
 		long now = this.clock.now().toEpochMilli();
 		this.rows.add(new Row(record, name, (due != null) ? due.millis() + (due.isDelay() ? now : 0) : now));
@@ -41,12 +41,12 @@ final class SimulatedRows implements OutboxStore {
 
 	@Override
 	public boolean cancel(Name name) {
-		joinCaller();
+		switchTransaction();
 		return this.rows.removeIf((row) -> name.equals(row.name()));
 	}
 
 	List<ProducerRecord<byte[], byte[]>> takeDue() {
-		joinCaller();
+		switchTransaction();
 		long now = this.clock.now().toEpochMilli();
 		List<ProducerRecord<byte[], byte[]>> due = this.rows.stream()
 			.filter((row) -> row.dueMillis() <= now)
@@ -61,7 +61,7 @@ final class SimulatedRows implements OutboxStore {
 	 * running attempt, if any. All handlers run on one thread, so the earlier handler has
 	 * returned by now.
 	 */
-	private void joinCaller() {
+	private void switchTransaction() {
 		Attempt caller = this.attempts.running();
 		if (this.open != null && !this.open.attempt().equals(caller)) {
 			this.rows = this.open.hasFailed() ? this.open.before() : this.rows;

@@ -22,7 +22,7 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
  */
 public final class TestRecord {
 
-	private final TestBed bed;
+	private final TestBed testBed;
 
 	private final TopicPartition partition;
 
@@ -30,8 +30,8 @@ public final class TestRecord {
 
 	private @Nullable Headers letter;
 
-	TestRecord(TestBed bed, TopicPartition partition, long offset) {
-		this.bed = bed;
+	TestRecord(TestBed testBed, TopicPartition partition, long offset) {
+		this.testBed = testBed;
 		this.partition = partition;
 		this.offset = offset;
 	}
@@ -65,7 +65,8 @@ public final class TestRecord {
 	}
 
 	private void await(String what, BooleanSupplier condition) {
-		this.bed.await(() -> condition.getAsBoolean() || outcomes().contains(AttemptOutcome.ACKED) || isDeadLettered());
+		this.testBed
+			.await(() -> condition.getAsBoolean() || outcomes().contains(AttemptOutcome.ACKED) || isDeadLettered());
 		if (!condition.getAsBoolean()) {
 			throw new AssertionError(this + " was not " + what + "; attempts: " + outcomes()
 					+ ((outcomes().isEmpty() && !isDeadLettered())
@@ -77,7 +78,7 @@ public final class TestRecord {
 
 	private boolean isDeadLettered() {
 		if (this.letter == null && !outcomes().contains(AttemptOutcome.ACKED)) {
-			this.letter = this.bed.deadLetters()
+			this.letter = this.testBed.deadLetters()
 				.stream()
 				.filter((headers) -> this.partition.topic().equals(text(headers, KafkaHeaders.DLT_ORIGINAL_TOPIC))
 						&& number(headers, KafkaHeaders.DLT_ORIGINAL_PARTITION) == this.partition.partition()
@@ -89,7 +90,7 @@ public final class TestRecord {
 	}
 
 	private List<AttemptOutcome> outcomes() {
-		return this.bed.journal().of(this.partition, this.offset);
+		return this.testBed.journal().of(this.partition, this.offset);
 	}
 
 	/**
