@@ -38,18 +38,18 @@ final class BrokerLoadCheck {
 	private static final Logger LOGGER = LoggerFactory.getLogger(BrokerLoadCheck.class);
 
 	/** Maximum number of partitions per consumer. */
-	private static final int PARTITIONS = 300;
+	private static final int MAX_PARTITIONS = 300;
 
 	/**
 	 * Maximum number of partitions per consumer if {@code fetch.min.bytes} is above 1.
 	 */
-	private static final int PARTITIONS_OF_LONG_FETCHES = 100;
+	private static final int MAX_PARTITIONS_OF_LONG_FETCHES = 100;
 
 	/**
 	 * Too many partitions are reported only after this time, because fewer consumers
 	 * share them during a deployment.
 	 */
-	private static final Duration DEPLOYMENT = Duration.ofMinutes(10);
+	private static final Duration DEPLOYMENT_GRACE = Duration.ofMinutes(10);
 
 	/** By queue id. */
 	private final Map<String, TopicGrowth> patterns = new HashMap<>();
@@ -61,17 +61,17 @@ final class BrokerLoadCheck {
 	private final Map<String, Map<Kind, Instant>> since = new HashMap<>();
 
 	/** Returns the findings by queue id. */
-	Map<String, List<Finding>> look(Collection<Queue> queues, Instant now) {
-		Set<KafkaCluster> silent = new HashSet<>();
-		Set<String> asked = new HashSet<>();
+	Map<String, List<Finding>> check(Collection<Queue> queues, Instant now) {
+		Set<KafkaCluster> unreachable = new HashSet<>();
+		Set<String> checkedGroups = new HashSet<>();
 		for (Queue queue : queues.stream().filter(Queue::isStarted).toList()) {
 			KafkaCluster cluster = queue.cluster();
-			if (silent.contains(cluster)) {
+			if (unreachable.contains(cluster)) {
 				continue;
 			}
 			try {
 				countTopics(queue, cluster, now);
-				if (asked.add(groupOf(queue))) {
+				if (checkedGroups.add(groupOf(queue))) {
 					this.groups.computeIfAbsent(groupOf(queue), (key) -> new MemberHistory(queue.group()))
 						.add(cluster.groups().withDenialBackoff().members(queue.group()), now);
 				}
@@ -81,7 +81,7 @@ final class BrokerLoadCheck {
 				if (ex.isUnanswered()) {
 					// Skips the other queues of this cluster, because each would wait
 					// for a timeout too.
-					silent.add(cluster);
+					unreachable.add(cluster);
 				}
 			}
 		}
@@ -109,7 +109,7 @@ final class BrokerLoadCheck {
 		List<Finding> findings = new ArrayList<>();
 		problems.forEach((kind, text) -> {
 			Instant start = starts.computeIfAbsent(kind, (added) -> now);
-			if (kind != Kind.FETCH_TOO_WIDE || !start.plus(DEPLOYMENT).isAfter(now)) {
+			if (kind != Kind.FETCH_TOO_WIDE || !start.plus(DEPLOYMENT_GRACE).isAfter(now)) {
 				findings.add(new Finding(kind, null, null, null, start, text));
 			}
 		});
@@ -118,7 +118,7 @@ final class BrokerLoadCheck {
 
 	private Map<Kind, String> problems(Queue queue) {
 		Map<Kind, String> problems = new EnumMap<>(Kind.class);
-		width(queue.partitionsPerConsumer(), queue.fetchMinBytes())
+		fetchProblem(queue.partitionsPerConsumer(), queue.fetchMinBytes())
 			.ifPresent((text) -> problems.put(Kind.FETCH_TOO_WIDE, text));
 		Optional.ofNullable(this.patterns.get(queue.id()))
 			.flatMap(TopicGrowth::problem)
@@ -130,17 +130,17 @@ final class BrokerLoadCheck {
 	}
 
 	/** Describes the problem and its fix if a consumer fetches too many partitions. */
-	static Optional<String> width(int partitions, int minBytes) {
+	static Optional<String> fetchProblem(int partitions, int minBytes) {
 		boolean isLong = minBytes > 1;
-		if (partitions <= (isLong ? PARTITIONS_OF_LONG_FETCHES : PARTITIONS)) {
+		if (partitions <= (isLong ? MAX_PARTITIONS_OF_LONG_FETCHES : MAX_PARTITIONS)) {
 			return Optional.empty();
 		}
 		List<String> fixes = new ArrayList<>();
 		if (isLong) {
 			fixes.add("remove 'fetch.min.bytes'");
 		}
-		if (partitions > PARTITIONS) {
-			fixes.add("split them over " + ((partitions + PARTITIONS - 1) / PARTITIONS)
+		if (partitions > MAX_PARTITIONS) {
+			fixes.add("split them over " + ((partitions + MAX_PARTITIONS - 1) / MAX_PARTITIONS)
 					+ " consumers, with more instances or a higher 'concurrency'");
 		}
 		return Optional

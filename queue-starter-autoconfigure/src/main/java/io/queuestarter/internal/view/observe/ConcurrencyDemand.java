@@ -29,7 +29,7 @@ final class ConcurrencyDemand {
 
 	private static final double TARGET_SECONDS = 60;
 
-	private double inFlight;
+	private double inFlightSum;
 
 	private int samples;
 
@@ -43,11 +43,11 @@ final class ConcurrencyDemand {
 	private double busySeconds;
 
 	/** Records per second that arrived in the interval before the last update. */
-	private double arrived;
+	private double previousArrivalRate;
 
 	private Counts last;
 
-	private long lookedNanos;
+	private long updatedNanos;
 
 	/** Written by the checking thread. */
 	private volatile double wanted;
@@ -55,42 +55,43 @@ final class ConcurrencyDemand {
 	/** Starts to watch a queue. */
 	ConcurrencyDemand(Counts counts, long nowNanos) {
 		this.last = counts;
-		this.lookedNanos = nowNanos;
+		this.updatedNanos = nowNanos;
 	}
 
 	/**
 	 * Notes how many records are in flight. Call it several times between two updates.
 	 */
 	synchronized void sample(int number, boolean isShortOfSlots) {
-		this.inFlight += number;
+		this.inFlightSum += number;
 		this.samples++;
 		this.fullSamples += isShortOfSlots ? 1 : 0;
 	}
 
 	/** Computes a new estimate from the samples since the last update. */
-	synchronized void look(Counts counts, long nowNanos) {
-		double seconds = (double) (nowNanos - this.lookedNanos) / TimeUnit.SECONDS.toNanos(1);
+	synchronized void update(Counts counts, long nowNanos) {
+		double seconds = (double) (nowNanos - this.updatedNanos) / TimeUnit.SECONDS.toNanos(1);
 		if (this.samples == 0 || seconds <= 0) {
 			return;
 		}
-		double used = this.inFlight / this.samples;
+		double used = this.inFlightSum / this.samples;
 		long ended = counts.attempts() - this.last.attempts();
 		this.busySeconds += used * seconds;
 		// If no attempt has ended, each takes at least as long as it has run so far.
 		double secondsPerRecord = this.busySeconds / ((ended > 0) ? ended : Math.max(1, used));
-		double arriving = Math.max(0,
+		double arrivalRate = Math.max(0,
 				counts.finished() - this.last.finished() + counts.unfinished() - this.last.unfinished()) / seconds;
 		// Uses the lower of the last two arrival rates, because a single burst already
 		// counts as backlog and is not expected to continue.
-		double needed = secondsPerRecord * (Math.min(arriving, this.arrived) + counts.runnable() / TARGET_SECONDS);
+		double needed = secondsPerRecord
+				* (Math.min(arrivalRate, this.previousArrivalRate) + counts.runnable() / TARGET_SECONDS);
 		this.wanted = (2 * this.fullSamples > this.samples) ? Math.min(needed, (double) counts.runnable()) : used;
 		this.busySeconds = (ended > 0 || used == 0) ? 0 : this.busySeconds;
-		this.arrived = arriving;
-		this.inFlight = 0;
+		this.previousArrivalRate = arrivalRate;
+		this.inFlightSum = 0;
 		this.samples = 0;
 		this.fullSamples = 0;
 		this.last = counts;
-		this.lookedNanos = nowNanos;
+		this.updatedNanos = nowNanos;
 	}
 
 	/** Number of records that should be in flight. Thread-safe. */

@@ -140,7 +140,7 @@ public final class DeadLetterWatch {
 				List<Queue> all = List.copyOf(this.queues.all());
 				List<SourceOverview> found = this.browser.overview(all.stream().map(LetterSource::of).toList(), true);
 				for (int index = 0; index < all.size(); index++) {
-					note(all.get(index), found.get(index));
+					store(all.get(index), found.get(index));
 					boolean isEmpty = Long.valueOf(0).equals(depth(all.get(index)));
 					this.emptyNanos.compute(all.get(index).id(), (id, before) -> isEmpty ? startNanos : null);
 				}
@@ -156,7 +156,7 @@ public final class DeadLetterWatch {
 	 * Stores a complete count. Otherwise the queue has no count, because a partial or old
 	 * count would look complete and current.
 	 */
-	private void note(Queue queue, SourceOverview overview) {
+	private void store(Queue queue, SourceOverview overview) {
 		QueueException error = overview.error();
 		if (error != null) {
 			failed(queue, error);

@@ -60,13 +60,13 @@ public final class Doctor {
 	 * The findings that are logged and have not cleared, by subject. Confined to the task
 	 * that calls {@link #check()}.
 	 */
-	private Map<String, String> known = Map.of();
+	private Map<String, String> loggedFindings = Map.of();
 
 	/**
 	 * Queues for which {@link #checkNewGaps()} has already asked the broker, so that it
 	 * does not repeat a failing request. Confined to that method's task.
 	 */
-	private List<Queue> asked = List.of();
+	private List<Queue> askedForLogBounds = List.of();
 
 	public Doctor(Queues queues, DoctorSettings settings, TimeSource time) {
 		this.queues = queues;
@@ -109,10 +109,10 @@ public final class Doctor {
 				.stream()
 				.anyMatch((view) -> view.old().records() > 0 && view.log().start() < 0))
 			.toList();
-		if (!this.asked.containsAll(behind)) {
+		if (!this.askedForLogBounds.containsAll(behind)) {
 			readLogBounds(behind);
 		}
-		this.asked = behind;
+		this.askedForLogBounds = behind;
 	}
 
 	/** Synchronized, because an older answer could otherwise replace a newer one. */
@@ -125,14 +125,14 @@ public final class Doctor {
 	 * and no logged finding remains, only every other call asks the broker.
 	 */
 	public void check() {
-		if (!QueueControl.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
-			this.sourceFindings = this.sources.look(this.queues.all());
+		if (!QueueControl.skips(this.queues.all(), "doctor") || !this.loggedFindings.isEmpty()) {
+			this.sourceFindings = this.sources.check(this.queues.all());
 			readLogBounds(this.queues.all());
-			this.loadFindings = this.load.look(this.queues.all(), this.time.now());
+			this.loadFindings = this.load.check(this.queues.all(), this.time.now());
 		}
 		this.queues.all()
-			.forEach((queue) -> demand(queue).look(ConcurrencyDemand.Counts.of(queue), this.time.nanoTime()));
-		report();
+			.forEach((queue) -> demand(queue).update(ConcurrencyDemand.Counts.of(queue), this.time.nanoTime()));
+		logChanges();
 	}
 
 	private ConcurrencyDemand demand(Queue queue) {
@@ -141,7 +141,7 @@ public final class Doctor {
 	}
 
 	/** Number of records that a queue should have in flight on this instance. */
-	double wanted(Queue queue) {
+	double wantedConcurrency(Queue queue) {
 		ConcurrencyDemand demand = this.demands.get(queue.id());
 		return (demand != null) ? demand.wanted() : 0;
 	}
@@ -151,14 +151,14 @@ public final class Doctor {
 	 * most the number of these partitions, because each instance needs one.
 	 */
 	double wantedInstances(Queue queue) {
-		return Math.min(wanted(queue) / queue.maxInFlight(),
+		return Math.min(wantedConcurrency(queue) / queue.maxInFlight(),
 				(double) queue.partitions()
 					.stream()
 					.filter((view) -> queue.topics().consumes(view.partition().topic()))
 					.count());
 	}
 
-	private void report() {
+	private void logChanges() {
 		Map<String, String> current = new HashMap<>();
 		for (Queue queue : this.queues.all()) {
 			for (Finding finding : unloggedFindings(queue)) {
@@ -168,16 +168,16 @@ public final class Doctor {
 			}
 		}
 		current.forEach((subject, text) -> {
-			if (!this.known.containsKey(subject)) {
+			if (!this.loggedFindings.containsKey(subject)) {
 				LOGGER.warn("{}", text);
 			}
 		});
-		this.known.keySet().forEach((subject) -> {
+		this.loggedFindings.keySet().forEach((subject) -> {
 			if (!current.containsKey(subject)) {
 				LOGGER.info("{}: cleared", subject);
 			}
 		});
-		this.known = current;
+		this.loggedFindings = current;
 	}
 
 	/** The current findings of a queue; empty if it is healthy. */

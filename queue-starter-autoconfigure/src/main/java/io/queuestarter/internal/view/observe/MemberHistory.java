@@ -26,7 +26,7 @@ final class MemberHistory {
 	private static final Duration WINDOW = Duration.ofHours(1);
 
 	/** Maximum ratio between the members of an hour and those at a time. */
-	private static final int RATIO = 4;
+	private static final int MAX_RATIO = 4;
 
 	private final String group;
 
@@ -40,17 +40,17 @@ final class MemberHistory {
 		members.stream()
 			.collect(Collectors.groupingBy(MemberDescription::host))
 			.forEach((host, present) -> this.hosts.computeIfAbsent(host, (name) -> new Host()).add(present, now));
-		this.hosts.values().removeIf((host) -> host.isForgotten(now));
+		this.hosts.values().removeIf((host) -> host.expireMembers(now));
 	}
 
 	/** Describes the first host whose consumers restart too often, if any. */
 	Optional<String> problem() {
 		return this.hosts.entrySet()
 			.stream()
-			.filter((host) -> host.getValue().restarts())
+			.filter((host) -> host.getValue().restartsTooOften())
 			.findFirst()
 			.map((host) -> host.getValue().lastSeen.size() + " consumers at " + host.getKey().replace("/", "")
-					+ " joined group '" + this.group + "' within an hour, at most " + host.getValue().most
+					+ " joined group '" + this.group + "' within an hour, at most " + host.getValue().maxConcurrent
 					+ " at a time; find out why that instance restarts them");
 	}
 
@@ -60,10 +60,10 @@ final class MemberHistory {
 		private final Map<String, Instant> lastSeen = new HashMap<>();
 
 		/** Largest number of members at a time. */
-		private int most;
+		private int maxConcurrent;
 
 		void add(Collection<MemberDescription> members, Instant now) {
-			this.most = Math.max(this.most, members.size());
+			this.maxConcurrent = Math.max(this.maxConcurrent, members.size());
 			members.forEach((member) -> this.lastSeen.put(member.consumerId(), now));
 		}
 
@@ -71,13 +71,13 @@ final class MemberHistory {
 		 * Removes the members that were last seen over an hour ago, and returns whether
 		 * none is left.
 		 */
-		boolean isForgotten(Instant now) {
+		boolean expireMembers(Instant now) {
 			this.lastSeen.values().removeIf((seen) -> seen.plus(WINDOW).isBefore(now));
 			return this.lastSeen.isEmpty();
 		}
 
-		boolean restarts() {
-			return this.lastSeen.size() > RATIO * this.most;
+		boolean restartsTooOften() {
+			return this.lastSeen.size() > MAX_RATIO * this.maxConcurrent;
 		}
 
 	}

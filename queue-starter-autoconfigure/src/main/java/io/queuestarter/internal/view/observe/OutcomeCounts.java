@@ -127,13 +127,13 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 
 	/**
 	 * Describes the failures; there must be some.
-	 * @param place where the records are from, such as " of trips"
+	 * @param sourceText where the records are from, such as " of trips"
 	 */
-	public String failureText(String place) {
+	public String failureText(String sourceText) {
 		String exception = leadingException();
 		String share = (Math.round(failed()) > FEW) ? Math.round(100 * failed() / tried()) + " %"
 				: Long.toString((long) Math.ceil(failed()));
-		return share + " of the latest records" + place + " failed: "
+		return share + " of the latest records" + sourceText + " failed: "
 				+ ((exception != null) ? "dead-lettered" + ((this.deadLettered.size() > 1) ? ", most often" : "")
 						+ " with " + ClassUtils.getShortName(exception) : largest(this.dropped));
 	}

@@ -38,7 +38,7 @@ public final class OutcomeWatch {
 	private static final int RETRYING_SECONDS = 20;
 
 	/** More retries than this for each record that ends are unusual. */
-	private static final int MOST_RETRIES = 3;
+	private static final int MAX_RETRIES_PER_RECORD = 3;
 
 	/** Minimum time before new dead letters cause another count. */
 	private static final int RECOUNT_SECONDS = 5;
@@ -52,7 +52,7 @@ public final class OutcomeWatch {
 
 	private final DeadLetterWatch deadLetters;
 
-	private final Map<Part, OutcomeWindow> windows = new HashMap<>();
+	private final Map<TopicLane, OutcomeWindow> windows = new HashMap<>();
 
 	private final CountSince expired = new CountSince();
 
@@ -65,7 +65,7 @@ public final class OutcomeWatch {
 	private Map<String, Long> unacknowledged = Map.of();
 
 	/** Number of records that have ended since the count of retries was reset. */
-	private double endedBesideRetries;
+	private double endedSinceRetryReset;
 
 	private boolean isFailing;
 
@@ -79,7 +79,7 @@ public final class OutcomeWatch {
 	 */
 	private boolean hasNewLetters;
 
-	private long nextCount = Long.MIN_VALUE;
+	private long nextCountSecond = Long.MIN_VALUE;
 
 	/** Volatile; the result of the last refresh. */
 	private volatile RecentOutcomes recent = RecentOutcomes.NONE;
@@ -99,9 +99,10 @@ public final class OutcomeWatch {
 			JournalBlock.Key key = block.key();
 			OutcomeCounts counts = OutcomeCounts.of(block);
 			if (counts.total() > 0) {
-				this.windows.computeIfAbsent(new Part(key.source().topic(), key.lane()), (part) -> new OutcomeWindow())
+				this.windows
+					.computeIfAbsent(new TopicLane(key.source().topic(), key.lane()), (part) -> new OutcomeWindow())
 					.add(now, key.source().partition(), block.offsets(), counts);
-				this.endedBesideRetries += counts.total();
+				this.endedSinceRetryReset += counts.total();
 			}
 			this.hasNewLetters |= key.kind() == RecordEvent.Kind.DEAD_LETTERED;
 			if (key.action() != null && key.action().job() != null) {
@@ -112,10 +113,10 @@ public final class OutcomeWatch {
 	}
 
 	/** Updates the finding and the recent outcomes. Call it every second. */
-	public synchronized void look() {
+	public synchronized void refresh() {
 		long now = second();
 		followDeadLetters(now);
-		Map<Part, OutcomeCounts> parts = new HashMap<>();
+		Map<TopicLane, OutcomeCounts> parts = new HashMap<>();
 		this.windows.forEach((part, window) -> parts.put(part, window.latest(now)));
 		parts.values().removeIf((counts) -> counts.total() == 0);
 		this.windows.keySet().retainAll(parts.keySet());
@@ -135,12 +136,12 @@ public final class OutcomeWatch {
 	 * a count finds no letters, earlier dead letters no longer count as failures.
 	 */
 	private void followDeadLetters(long now) {
-		boolean isTooLow = this.hasNewLetters && now >= this.nextCount
+		boolean isTooLow = this.hasNewLetters && now >= this.nextCountSecond
 				&& (this.isFailing || Long.valueOf(0).equals(this.deadLetters.depth(this.queue)));
 		if (isTooLow || (this.hasResolved && now - this.resolvedSecond >= 2)) {
 			this.hasResolved &= now - this.resolvedSecond < 2;
 			this.hasNewLetters = false;
-			this.nextCount = now + RECOUNT_SECONDS;
+			this.nextCountSecond = now + RECOUNT_SECONDS;
 			this.deadLetters.countSoon();
 		}
 		this.deadLetters.countIfNew(this.queue);
@@ -150,7 +151,7 @@ public final class OutcomeWatch {
 		}
 	}
 
-	private void report(OutcomeCounts all, Map<Part, OutcomeCounts> parts) {
+	private void report(OutcomeCounts all, Map<TopicLane, OutcomeCounts> parts) {
 		double share = this.isFailing ? RECOVERED_SHARE : OutcomeCounts.BAD_SHARE;
 		Optional<String> text = parts.entrySet()
 			.stream()
@@ -172,7 +173,7 @@ public final class OutcomeWatch {
 	}
 
 	private long expired(long now) {
-		this.expired.follow(this.queue.intakeCounts().expired(), now);
+		this.expired.update(this.queue.intakeCounts().expired(), now);
 		if (now - this.expired.lastSecond > EXPIRED_SECONDS) {
 			this.expired.reset(this.expired.value);
 		}
@@ -184,11 +185,11 @@ public final class OutcomeWatch {
 	 * otherwise 0.
 	 */
 	private long retriedInVain(long now) {
-		this.retried.follow(this.queue.outcomes().retriedCount(), now);
-		if (this.retried.count() <= MOST_RETRIES * this.endedBesideRetries
+		this.retried.update(this.queue.outcomes().retriedCount(), now);
+		if (this.retried.count() <= MAX_RETRIES_PER_RECORD * this.endedSinceRetryReset
 				|| this.queue.partitions().stream().allMatch((view) -> view.unfinished() == 0)) {
 			this.retried.reset(this.retried.value);
-			this.endedBesideRetries = 0;
+			this.endedSinceRetryReset = 0;
 		}
 		return (now - this.retried.firstSecond >= RETRYING_SECONDS) ? this.retried.count() : 0;
 	}
@@ -229,7 +230,7 @@ public final class OutcomeWatch {
 		return TimeUnit.NANOSECONDS.toSeconds(this.queue.time().nanoTime());
 	}
 
-	private record Part(String topic, String lane) {
+	private record TopicLane(String topic, String lane) {
 
 	}
 
@@ -249,7 +250,7 @@ public final class OutcomeWatch {
 			this.value = current;
 		}
 
-		void follow(long current, long now) {
+		void update(long current, long now) {
 			this.firstSecond = (count() > 0) ? this.firstSecond : now;
 			this.lastSecond = (current > this.value) ? now : this.lastSecond;
 			this.value = current;

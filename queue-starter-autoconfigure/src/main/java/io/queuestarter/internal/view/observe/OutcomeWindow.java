@@ -29,9 +29,9 @@ final class OutcomeWindow {
 
 	private static final int HOUR = 3_600;
 
-	private static final int RETRY_SECONDS = 10;
+	private static final int MAX_BACKDATE_SECONDS = 10;
 
-	private static final int LEAST_RECORDS = 20;
+	private static final int MIN_RECORDS = 20;
 
 	/** The latest first. */
 	private final NavigableMap<Long, Second> seconds = new TreeMap<>(Comparator.reverseOrder());
@@ -46,7 +46,7 @@ final class OutcomeWindow {
 	}
 
 	private Second secondOfFailure(long now, int partition, long offset) {
-		return this.seconds.headMap(now - RETRY_SECONDS, true)
+		return this.seconds.headMap(now - MAX_BACKDATE_SECONDS, true)
 			.descendingMap()
 			.values()
 			.stream()
@@ -78,19 +78,19 @@ final class OutcomeWindow {
 			Map.Entry<Long, Second> second = all.next();
 			long age = now - second.getKey();
 			OutcomeCounts counts = second.getValue().counts;
-			double room = LEAST_RECORDS - sum.tried();
-			if (age > RETRY_SECONDS) {
+			double missing = MIN_RECORDS - sum.tried();
+			if (age > MAX_BACKDATE_SECONDS) {
 				second.getValue().highestProcessed.clear();
 			}
 			if (age < MINUTE) {
 				sum = sum.plus(counts);
 			}
-			else if (age < HOUR && room >= 1 && counts.tried() > 0) {
-				sum = sum.plus(counts, Math.min(1, room / counts.tried()));
+			else if (age < HOUR && missing >= 1 && counts.tried() > 0) {
+				sum = sum.plus(counts, Math.min(1, missing / counts.tried()));
 			}
 			// Older records that were passed over on purpose, such as filtered ones, are
 			// added only if no later record was processed or failed.
-			else if (age < HOUR && sum.tried() == 0 && sum.total() < LEAST_RECORDS && counts.total() > 0) {
+			else if (age < HOUR && sum.tried() == 0 && sum.total() < MIN_RECORDS && counts.total() > 0) {
 				sum = sum.plus(counts);
 			}
 			else {

@@ -38,7 +38,7 @@ final class PartitionCheck {
 			}
 			Duration retention = view.log().retention();
 			Duration delay = queue.settings().properties().delay();
-			if (retention != null && delay.compareTo(scaled(retention, settings)) > 0) {
+			if (retention != null && delay.compareTo(warningAge(retention, settings)) > 0) {
 				findings.add(finding(Kind.RETENTION, view, Math.max(view.committed(), 0), now,
 						"the queue's delay of " + delay + " is close to the retention of " + retention
 								+ "; records are deleted before they are processed"));
@@ -56,7 +56,7 @@ final class PartitionCheck {
 					"the backlog goes before new records, because it has used half of the topic's retention. Raise retention.ms or retention.bytes to let new records go first"));
 		}
 		else if (head != null && retention != null) {
-			Instant since = head.timestamp().plus(scaled(retention, settings));
+			Instant since = head.timestamp().plus(warningAge(retention, settings));
 			if (since.isBefore(now)) {
 				findings.add(finding(Kind.RETENTION, view, head.offset(), since,
 						"unsettled record is close to its retention of " + retention + "; " + state(head)));
@@ -87,7 +87,7 @@ final class PartitionCheck {
 	}
 
 	/** The share of the retention after which an unsettled record is reported. */
-	private static Duration scaled(Duration retention, DoctorSettings settings) {
+	private static Duration warningAge(Duration retention, DoctorSettings settings) {
 		return Duration.ofMillis((long) (retention.toMillis() * settings.retentionShare()));
 	}
 

@@ -138,8 +138,8 @@ public final class QueueMeters implements MeterBinder {
 		FunctionCounter.builder(RECORDS, queue, (current) -> current.outcomes().acknowledgedCount())
 			.tags("queue", queue.id(), "outcome", "acked", "reason", "none")
 			.register(registry);
-		handedOver(queue, Kind.SIDE, "side_topic", registry);
-		handedOver(queue, Kind.FORWARD, "forwarded", registry);
+		bindCopied(queue, Kind.SIDE, "side_topic", registry);
+		bindCopied(queue, Kind.FORWARD, "forwarded", registry);
 		FunctionCounter.builder(RECORDS, queue, (current) -> current.admission().skipped())
 			.tags("queue", queue.id(), "outcome", "skipped", "reason", "none")
 			.register(registry);
@@ -154,7 +154,9 @@ public final class QueueMeters implements MeterBinder {
 				.tags("queue", queue.id(), "reason", reason.name().toLowerCase(Locale.ROOT))
 				.register(registry);
 		}
-		Gauge.builder(WANTED_CONCURRENCY, queue, this.doctor::wanted).tag("queue", queue.id()).register(registry);
+		Gauge.builder(WANTED_CONCURRENCY, queue, this.doctor::wantedConcurrency)
+			.tag("queue", queue.id())
+			.register(registry);
 		Gauge.builder(WANTED_INSTANCES, queue, this.doctor::wantedInstances)
 			.tag("queue", queue.id())
 			.register(registry);
@@ -202,7 +204,7 @@ public final class QueueMeters implements MeterBinder {
 		}
 	}
 
-	private static void handedOver(Queue queue, Kind kind, String outcome, MeterRegistry registry) {
+	private static void bindCopied(Queue queue, Kind kind, String outcome, MeterRegistry registry) {
 		FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().copied(kind))
 			.tags("queue", queue.id(), "outcome", outcome, "reason", "none")
 			.register(registry);

@@ -37,24 +37,25 @@ final class SourceCheck {
 	private Set<String> idle = Set.of();
 
 	/** Returns the findings by queue id. */
-	Map<String, List<Finding>> look(Collection<Queue> queues) {
+	Map<String, List<Finding>> check(Collection<Queue> queues) {
 		Set<String> idleNow = new HashSet<>();
 		Map<String, List<Finding>> found = new HashMap<>();
-		Map<KafkaCluster, String> silent = new HashMap<>();
+		Map<KafkaCluster, String> unreachable = new HashMap<>();
 		for (Queue queue : queues) {
 			if (queue.state() != QueueState.STOPPED && queue.state() != QueueState.FAILED) {
 				KafkaCluster cluster = queue.cluster();
-				String silence = silent.get(cluster);
+				String knownProblem = unreachable.get(cluster);
 				try {
 					// An unreachable cluster is asked only once, because each queue
 					// would wait for a timeout.
-					found.put(queue.id(), (silence != null) ? List.of(finding(queue, Kind.BROKER, null, silence))
-							: examine(queue, cluster, idleNow));
+					found.put(queue.id(),
+							(knownProblem != null) ? List.of(finding(queue, Kind.BROKER, null, knownProblem))
+									: examine(queue, cluster, idleNow));
 				}
 				catch (ClusterException ex) {
 					String problem = String.valueOf(ex.getMessage());
 					if (ex.isUnanswered()) {
-						silent.put(cluster, problem);
+						unreachable.put(cluster, problem);
 					}
 					found.put(queue.id(), List.of(finding(queue, Kind.BROKER, null, problem)));
 				}

@@ -26,7 +26,7 @@ final class TopicGrowth {
 	 * Minimum number of hours with new topics, because a deployment adds its topics
 	 * within one or two.
 	 */
-	private static final int HOURS = 3;
+	private static final int MIN_GROWING_HOURS = 3;
 
 	private final String pattern;
 
@@ -65,7 +65,7 @@ final class TopicGrowth {
 				hours++;
 			}
 		}
-		return (last - first < NEW_TOPICS || hours < HOURS) ? Optional.empty()
+		return (last - first < NEW_TOPICS || hours < MIN_GROWING_HOURS) ? Optional.empty()
 				: Optional
 					.of("pattern '" + this.pattern + "' matches " + last + " topics, " + (last - first) + " more than "
 							+ (this.counts.size() - 1) + " hours ago, and each adds partitions to the consumers; use a "

@@ -140,7 +140,7 @@ final class Reporter {
 
 	void sampleIfDue(Instant now) {
 		collect();
-		this.outcomes.look();
+		this.outcomes.refresh();
 		Sample sample = this.sampler.sampleIfDue(now);
 		if (sample != null) {
 			this.board.add(this.instance.run(), sample);

@@ -31,20 +31,20 @@ class BrokerLoadCheckTests {
 
 	@Test
 	void consumerWithMoreThan300PartitionsIsAFinding() {
-		assertThat(BrokerLoadCheck.width(300, 1)).isEmpty();
-		assertThat(BrokerLoadCheck.width(301, 1)).hasValueSatisfying(
+		assertThat(BrokerLoadCheck.fetchProblem(300, 1)).isEmpty();
+		assertThat(BrokerLoadCheck.fetchProblem(301, 1)).hasValueSatisfying(
 				(text) -> assertThat(text).contains("301 partitions", "over 2 consumers").doesNotContain("fetch.min"));
-		assertThat(BrokerLoadCheck.width(4742, 1))
+		assertThat(BrokerLoadCheck.fetchProblem(4742, 1))
 			.hasValueSatisfying((text) -> assertThat(text).contains("over 16 consumers"));
 	}
 
 	@Test
 	void consumerThatWaitsForMoreDataMayHaveFewerPartitions() {
-		assertThat(BrokerLoadCheck.width(100, 65536)).isEmpty();
-		assertThat(BrokerLoadCheck.width(101, 65536))
+		assertThat(BrokerLoadCheck.fetchProblem(100, 65536)).isEmpty();
+		assertThat(BrokerLoadCheck.fetchProblem(101, 65536))
 			.hasValueSatisfying((text) -> assertThat(text).contains("fetch.min.bytes=65536", "remove 'fetch.min.bytes'")
 				.doesNotContain("instances"));
-		assertThat(BrokerLoadCheck.width(301, 65536)).hasValueSatisfying(
+		assertThat(BrokerLoadCheck.fetchProblem(301, 65536)).hasValueSatisfying(
 				(text) -> assertThat(text).contains("remove 'fetch.min.bytes', and split them over 2 consumers"));
 	}
 
@@ -148,7 +148,7 @@ class BrokerLoadCheckTests {
 	}
 
 	private static List<Finding> look(BrokerLoadCheck check, Queue queue, Instant now) {
-		return check.look(List.of(queue), now).getOrDefault(queue.id(), List.of());
+		return check.check(List.of(queue), now).getOrDefault(queue.id(), List.of());
 	}
 
 	static class Tenants {

@@ -85,7 +85,7 @@ class ConcurrencyDemandTests {
 		this.finished += done;
 		this.looks++;
 		this.demand.sample(inFlight, isShortOfSlots);
-		this.demand.look(
+		this.demand.update(
 				new ConcurrencyDemand.Counts(this.finished, this.finished + this.failed, unfinished, unfinished),
 				TimeUnit.SECONDS.toNanos(30L * this.looks));
 	}
