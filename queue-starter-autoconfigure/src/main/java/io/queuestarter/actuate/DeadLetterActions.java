@@ -279,7 +279,7 @@ public final class DeadLetterActions {
 	private WebEndpointResponse<?> start(Queue queue, JobRequest request) {
 		try {
 			JobView job = this.jobs.start(queue, request);
-			this.reports.hurry(queue);
+			this.reports.reportNow(queue);
 			return accepted(job);
 		}
 		catch (JobRunningException ex) {

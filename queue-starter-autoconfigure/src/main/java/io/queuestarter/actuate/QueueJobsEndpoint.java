@@ -137,7 +137,7 @@ public class QueueJobsEndpoint {
 				DeadLetterActions.nameOf(user), "");
 
 		Integer local = new JobCommands(this.jobs).carryOut(command);
-		this.reports.hurry(queue);
+		this.reports.reportNow(queue);
 		List<Integer> results = (local != null) ? List.of(local) : !GroupJobs.mayRun(before) ? List.of(0)
 				: GroupCommands.results(new GroupCommands(this.reports).askOne(queue, command), command);
 		if (results.isEmpty()) {

@@ -26,15 +26,15 @@ import io.queuestarter.internal.control.jobs.model.JobView;
  */
 public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String problem) {
 
-	private static final int HISTORY = 100;
+	private static final int MAX_ENDED_JOBS = 100;
 
-	private static final String SILENT = "Its instance has stopped reporting, and has probably died. What it resolved stays resolved; start the job again for the rest.";
+	private static final String ABANDONED_ERROR = "Its instance has stopped reporting, and has probably died. What it resolved stays resolved; start the job again for the rest.";
 
 	/**
 	 * After this time without a report, a job counts as failed. An active job is reported
 	 * every second.
 	 */
-	private static final Duration DEAD = Duration.ofSeconds(30);
+	private static final Duration ABANDONED_AFTER = Duration.ofSeconds(30);
 
 	static GroupJobs of(List<JobView> own, List<ReceivedReports.Dated<JobView>> reported, @Nullable String problem,
 			Instant now) {
@@ -42,20 +42,22 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 		own.forEach((job) -> all.put(job.id(), job));
 		Duration age = Duration.ZERO;
 		for (ReceivedReports.Dated<JobView> report : reported) {
-			JobView job = (problem == null && report.age(now).compareTo(DEAD) > 0) ? abandoned(report) : report.value();
+			JobView job = (problem == null && report.age(now).compareTo(ABANDONED_AFTER) > 0) ? abandoned(report)
+					: report.value();
 			if (all.putIfAbsent(job.id(), job) == null && !job.status().isEnded()) {
 				age = Collections.max(List.of(age, report.age(now)));
 			}
 		}
 		List<JobView> jobs = new ArrayList<>(all.values());
 		jobs.sort(Comparator.comparing(JobView::created).reversed());
-		jobs.removeAll(jobs.stream().filter((job) -> job.status().isEnded()).skip(HISTORY).toList());
+		jobs.removeAll(jobs.stream().filter((job) -> job.status().isEnded()).skip(MAX_ENDED_JOBS).toList());
 		return new GroupJobs(jobs, age, problem);
 	}
 
 	private static JobView abandoned(ReceivedReports.Dated<JobView> report) {
 		JobView job = report.value();
-		return job.status().isEnded() ? job : job.with(job.filter(), JobStatus.FAILED, report.written(), SILENT);
+		return job.status().isEnded() ? job
+				: job.with(job.filter(), JobStatus.FAILED, report.written(), ABANDONED_ERROR);
 	}
 
 	/**
@@ -63,7 +65,7 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 	 * because its instance has stopped reporting.
 	 */
 	public static boolean mayRun(JobView job) {
-		return !job.status().isEnded() || SILENT.equals(job.lastError());
+		return !job.status().isEnded() || ABANDONED_ERROR.equals(job.lastError());
 	}
 
 	public Optional<JobView> find(String id) {

@@ -23,7 +23,7 @@ public final class IdleInstanceCheck {
 	 * The queues that had idle instances at the last check. A finding needs two checks in
 	 * a row, because a single check may fall into a burst or a deployment.
 	 */
-	private Set<Queue> before = Set.of();
+	private Set<Queue> foundLastTime = Set.of();
 
 	public IdleInstanceCheck(Reports reports) {
 		this.reports = reports;
@@ -49,8 +49,9 @@ public final class IdleInstanceCheck {
 				found.put(queue, List.of(finding(queue, instances, partitions)));
 			}
 		}
-		this.before.forEach((queue) -> queue.findings().report("idle instances", found.getOrDefault(queue, List.of())));
-		this.before = found.keySet();
+		this.foundLastTime
+			.forEach((queue) -> queue.findings().report("idle instances", found.getOrDefault(queue, List.of())));
+		this.foundLastTime = found.keySet();
 	}
 
 	/**

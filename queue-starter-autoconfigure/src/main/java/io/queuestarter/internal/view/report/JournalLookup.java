@@ -46,28 +46,28 @@ public final class JournalLookup {
 	 * The search starts this long before the timestamp of the oldest record, in case the
 	 * clock of its producer was ahead.
 	 */
-	private static final Duration EARLY = Duration.ofMinutes(1);
+	private static final Duration PRODUCER_CLOCK_MARGIN = Duration.ofMinutes(1);
 
 	/**
 	 * For this long, only a success of every record ends the search. Afterwards, any
 	 * outcome is enough.
 	 */
-	private static final Duration FURTHER = Duration.ofSeconds(1);
+	private static final Duration SUCCESS_SEARCH_TIME = Duration.ofSeconds(1);
 
 	/**
 	 * Pages are parsed after this many records. A page is written again whenever it
 	 * grows, so only its last version among them needs parsing.
 	 */
-	private static final int CHUNK = 500;
+	private static final int RECORDS_PER_PARSE = 500;
 
-	private static final int MOST_UNPARSED = 50;
+	private static final int MAX_UNPARSED = 50;
 
 	private static final Set<RecordEvent.Kind> SUCCESSES = Set.of(RecordEvent.Kind.PROCESSED,
 			RecordEvent.Kind.ACKNOWLEDGED);
 
 	/** Events that are not the outcome of a record. */
-	private static final Set<RecordEvent.Kind> STEPS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.BATCH_FAILED,
-			RecordEvent.Kind.MERGE_BEGUN, RecordEvent.Kind.LATE);
+	private static final Set<RecordEvent.Kind> INTERMEDIATE_EVENTS = Set.of(RecordEvent.Kind.ATTEMPTED,
+			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.MERGE_BEGUN, RecordEvent.Kind.LATE);
 
 	private final Reporter reporter;
 
@@ -78,7 +78,7 @@ public final class JournalLookup {
 	/** The last version of each page that was read but not parsed, by its key. */
 	private final Map<ByteBuffer, byte[]> unparsed = new HashMap<>();
 
-	private Map<TopicPartition, LogSpan> read = Map.of();
+	private Map<TopicPartition, LogSpan> readSpans = Map.of();
 
 	private long scanned;
 
@@ -119,25 +119,28 @@ public final class JournalLookup {
 	}
 
 	private void read(LetterScanner scanner, String topic, Deadline deadline) {
-		TopicPartition rare = new TopicPartition(topic, ReportKey.Kind.JOB.partition);
-		TopicPartition usual = new TopicPartition(topic, ReportKey.Kind.SAMPLE.partition);
-		Map<TopicPartition, LogSpan> before = this.read;
-		this.read = scanner.spans(List.of(rare, usual), deadline.remaining());
-		scan(scanner, rare, unread(rare, before), deadline, () -> false);
-		LogSpan span = unread(usual, before);
-		Instant oldest = Instant.ofEpochMilli(Math.max(0,
-				this.events.keySet().stream().mapToLong(Origin::timestamp).min().orElse(0) - EARLY.toMillis()));
-		long likely = Math.max(span.start(), Math.min(span.end(),
-				scanner.offsetsFrom(List.of(usual), oldest, deadline.remaining()).getOrDefault(usual, span.end())));
-		Deadline further = deadline(FURTHER);
-		boolean isRead = scan(scanner, usual, new LogSpan(likely, span.end()), deadline,
-				() -> eachHas((event) -> SUCCESSES.contains(event.kind()) || (further.isOver() && isEnd(event))));
+		TopicPartition operatorPages = new TopicPartition(topic, ReportKey.Kind.JOB.partition);
+		TopicPartition ordinaryPages = new TopicPartition(topic, ReportKey.Kind.SAMPLE.partition);
+		Map<TopicPartition, LogSpan> before = this.readSpans;
+		this.readSpans = scanner.spans(List.of(operatorPages, ordinaryPages), deadline.remaining());
+		scan(scanner, operatorPages, unread(operatorPages, before), deadline, () -> false);
+		LogSpan span = unread(ordinaryPages, before);
+		Instant oldest = Instant
+			.ofEpochMilli(Math.max(0, this.events.keySet().stream().mapToLong(Origin::timestamp).min().orElse(0)
+					- PRODUCER_CLOCK_MARGIN.toMillis()));
+		long likelyStart = Math.max(span.start(),
+				Math.min(span.end(), scanner.offsetsFrom(List.of(ordinaryPages), oldest, deadline.remaining())
+					.getOrDefault(ordinaryPages, span.end())));
+		Deadline successSearch = deadline(SUCCESS_SEARCH_TIME);
+		boolean isRead = scan(scanner, ordinaryPages, new LogSpan(likelyStart, span.end()), deadline, () -> eachHas(
+				(event) -> SUCCESSES.contains(event.kind()) || (successSearch.isOver() && isOutcome(event))));
 		this.isCutShort |= !isRead && !eachHas((event) -> SUCCESSES.contains(event.kind()));
-		scan(scanner, usual, new LogSpan(span.start(), likely), deadline, () -> eachHas(JournalLookup::isEnd));
+		scan(scanner, ordinaryPages, new LogSpan(span.start(), likelyStart), deadline,
+				() -> eachHas(JournalLookup::isOutcome));
 	}
 
 	private LogSpan unread(TopicPartition partition, Map<TopicPartition, LogSpan> before) {
-		LogSpan span = Objects.requireNonNull(this.read.get(partition));
+		LogSpan span = Objects.requireNonNull(this.readSpans.get(partition));
 		LogSpan earlier = before.get(partition);
 		return (earlier != null) ? new LogSpan(earlier.end(), span.end()) : span;
 	}
@@ -150,8 +153,8 @@ public final class JournalLookup {
 		return this.events.values().stream().allMatch((found) -> found.stream().anyMatch(wanted));
 	}
 
-	private static boolean isEnd(RecordEvent event) {
-		return !STEPS.contains(event.kind());
+	private static boolean isOutcome(RecordEvent event) {
+		return !INTERMEDIATE_EVENTS.contains(event.kind());
 	}
 
 	/**
@@ -170,7 +173,7 @@ public final class JournalLookup {
 					if (record.key() != null && record.value() != null && isPage.test(record.key())) {
 						this.unparsed.put(ByteBuffer.wrap(record.key()), record.value());
 					}
-					if (++this.scanned % CHUNK != 0 && this.unparsed.size() < MOST_UNPARSED) {
+					if (++this.scanned % RECORDS_PER_PARSE != 0 && this.unparsed.size() < MAX_UNPARSED) {
 						return ScanDecision.NEXT;
 					}
 					parse();

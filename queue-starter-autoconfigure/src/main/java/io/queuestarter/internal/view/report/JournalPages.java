@@ -28,19 +28,19 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  */
 final class JournalPages {
 
-	private static final Duration LONGEST_OPEN = Duration.ofHours(1);
+	private static final Duration MAX_PAGE_AGE = Duration.ofHours(1);
 
 	/**
 	 * A page is full with this many offset ranges, about 4 KB. The first range of each
 	 * entry does not count.
 	 */
-	private static final int MOST_RANGES = 1_000;
+	private static final int MAX_RANGES = 1_000;
 
 	/**
 	 * A page is also full with this much text in its entries, which is far below a
 	 * broker's size limit.
 	 */
-	private static final int MOST_CHARACTERS = 300_000;
+	private static final int MAX_CHARACTERS = 300_000;
 
 	/**
 	 * Estimated length of an entry, without its topic name and the details of its event.
@@ -51,23 +51,23 @@ final class JournalPages {
 	 * Limit for all pages in memory; a character takes up to four bytes there. Beyond it,
 	 * the oldest pages are dropped, although they are not written yet.
 	 */
-	private static final int MOST_KEPT_CHARACTERS = 4_000_000;
+	private static final int MAX_KEPT_CHARACTERS = 4_000_000;
 
 	/** The oldest first; only the last one grows. */
 	@GuardedBy("this")
 	private final Deque<Draft> drafts = new ArrayDeque<>();
 
 	@GuardedBy("this")
-	private long count;
+	private long nextNumber;
 
 	synchronized void add(List<JournalBlock> blocks, Instant now) {
 		for (JournalBlock block : blocks) {
 			if (this.drafts.isEmpty() || this.drafts.getLast().isFull(now)) {
 				this.drafts.removeIf((draft) -> !draft.isUnwritten());
-				while (this.drafts.stream().mapToInt(Draft::size).sum() > MOST_KEPT_CHARACTERS) {
+				while (this.drafts.stream().mapToInt(Draft::size).sum() > MAX_KEPT_CHARACTERS) {
 					this.drafts.remove();
 				}
-				this.drafts.add(new Draft(this.count++, now));
+				this.drafts.add(new Draft(this.nextNumber++, now));
 			}
 			this.drafts.getLast().add(block);
 		}
@@ -83,10 +83,10 @@ final class JournalPages {
 	 */
 	synchronized Map<Long, JournalPage> unwritten() {
 		Map<Long, JournalPage> pages = new LinkedHashMap<>();
-		long open = this.count - 1;
+		long open = this.nextNumber - 1;
 		this.drafts.removeIf((draft) -> !draft.isUnwritten() && draft.number < open);
 		this.drafts.stream().filter(Draft::isUnwritten).forEach((draft) -> {
-			draft.sent = draft.changes;
+			draft.sentVersion = draft.version;
 			pages.put(draft.number, draft.page());
 		});
 		return pages;
@@ -96,7 +96,9 @@ final class JournalPages {
 	 * Notes that the broker has stored a page, as {@link #unwritten()} last returned it.
 	 */
 	synchronized void written(long number) {
-		this.drafts.stream().filter((draft) -> draft.number == number).forEach((draft) -> draft.written = draft.sent);
+		this.drafts.stream()
+			.filter((draft) -> draft.number == number)
+			.forEach((draft) -> draft.writtenVersion = draft.sentVersion);
 	}
 
 	synchronized List<JournalPage> inMemory() {
@@ -113,17 +115,17 @@ final class JournalPages {
 
 		private final Instant opened;
 
-		private final Map<Subject, Records> entries = new LinkedHashMap<>();
+		private final Map<EntryKey, Records> entries = new LinkedHashMap<>();
 
 		private int ranges;
 
 		private int characters;
 
-		private long changes;
+		private long version;
 
-		private long sent;
+		private long sentVersion;
 
-		private long written;
+		private long writtenVersion;
 
 		Draft(long number, Instant opened) {
 			this.number = number;
@@ -131,23 +133,23 @@ final class JournalPages {
 		}
 
 		void add(JournalBlock block) {
-			Subject subject = new Subject(block.event(), block.key().source(), block.key().topicId(),
+			EntryKey entryKey = new EntryKey(block.event(), block.key().source(), block.key().topicId(),
 					block.key().assignment());
-			Records before = this.entries.get(subject);
-			Records after = this.entries.merge(subject, new Records(block.offsets(), block.earliest(), block.latest()),
+			Records before = this.entries.get(entryKey);
+			Records after = this.entries.merge(entryKey, new Records(block.offsets(), block.earliest(), block.latest()),
 					Records::plus);
 			this.ranges += after.offsets().size() - ((before != null) ? before.offsets().size() : 1);
-			this.characters += (before != null) ? 0 : subject.characters();
-			this.changes++;
+			this.characters += (before != null) ? 0 : entryKey.characters();
+			this.version++;
 		}
 
 		boolean isFull(Instant now) {
-			return this.ranges > MOST_RANGES || this.characters > MOST_CHARACTERS
-					|| now.isAfter(this.opened.plus(LONGEST_OPEN));
+			return this.ranges > MAX_RANGES || this.characters > MAX_CHARACTERS
+					|| now.isAfter(this.opened.plus(MAX_PAGE_AGE));
 		}
 
 		boolean isUnwritten() {
-			return this.written != this.changes;
+			return this.writtenVersion != this.version;
 		}
 
 		int size() {
@@ -156,9 +158,9 @@ final class JournalPages {
 
 		JournalPage page() {
 			List<JournalPage.Entry> all = new ArrayList<>();
-			this.entries.forEach((subject, records) -> all
-				.add(new JournalPage.Entry(subject.event(), subject.source().toString(), records.earliest(),
-						records.latest(), JournalPage.Entry.textOf(records.offsets()), subject.topicId())));
+			this.entries.forEach((entryKey, records) -> all
+				.add(new JournalPage.Entry(entryKey.event(), entryKey.source().toString(), records.earliest(),
+						records.latest(), JournalPage.Entry.textOf(records.offsets()), entryKey.topicId())));
 			return new JournalPage(all);
 		}
 
@@ -168,7 +170,7 @@ final class JournalPages {
 	 * What the records of one entry have in common. {@code assignment} differs after the
 	 * topic was created again or truncated.
 	 */
-	private record Subject(RecordEvent event, TopicPartition source, String topicId, int assignment) {
+	private record EntryKey(RecordEvent event, TopicPartition source, String topicId, int assignment) {
 
 		int characters() {
 			return ENTRY_CHARACTERS + this.source.topic().length()

@@ -19,26 +19,26 @@ import org.jspecify.annotations.Nullable;
 public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullable String problem) {
 
 	/** Six steps of ten seconds are the last minute. */
-	private static final int RECENT = 6;
+	private static final int RECENT_STEPS = 6;
 
 	/**
 	 * A sample is complete above this share of the partitions. It is below 1 to allow for
 	 * rounding.
 	 */
-	private static final double WHOLE = 0.9999;
+	private static final double COMPLETE_SHARE = 0.9999;
 
 	/**
 	 * Leaves out samples that lack an instance, because their backlog is too low. They
 	 * are kept only if no sample is complete, or if there is a problem with the reports.
 	 */
 	static LastHour of(List<Sample> all, @Nullable String problem) {
-		List<Sample> whole = all.stream().filter((sample) -> sample.share() > WHOLE).toList();
-		if (whole.isEmpty()) {
+		List<Sample> complete = all.stream().filter((sample) -> sample.share() > COMPLETE_SHARE).toList();
+		if (complete.isEmpty()) {
 			return new LastHour(all, null, problem);
 		}
-		boolean isCurrent = whole.get(whole.size() - 1).equals(all.get(all.size() - 1));
-		return new LastHour((problem != null) ? all : whole,
-				isCurrent ? catchUp(whole.subList(Math.max(0, whole.size() - 1 - RECENT), whole.size())) : null,
+		boolean isCurrent = complete.get(complete.size() - 1).equals(all.get(all.size() - 1));
+		return new LastHour((problem != null) ? all : complete, isCurrent
+				? catchUp(complete.subList(Math.max(0, complete.size() - 1 - RECENT_STEPS), complete.size())) : null,
 				problem);
 	}
 

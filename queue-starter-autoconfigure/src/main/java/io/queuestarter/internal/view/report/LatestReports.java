@@ -13,23 +13,23 @@ import java.util.Map;
  */
 final class LatestReports<T> {
 
-	private static final int MOST_BYTES = 16 * 1024 * 1024;
+	private static final int MAX_BYTES = 16 * 1024 * 1024;
 
-	private final int most;
+	private final int maxReports;
 
 	private final Map<String, Sized<T>> reports = new LinkedHashMap<>();
 
 	private long bytes;
 
-	LatestReports(int most) {
-		this.most = most;
+	LatestReports(int maxReports) {
+		this.maxReports = maxReports;
 	}
 
 	void put(String name, T report, int size) {
 		remove(name);
 		this.reports.put(name, new Sized<>(report, size));
 		this.bytes += size;
-		while (this.reports.size() > this.most || this.bytes > MOST_BYTES) {
+		while (this.reports.size() > this.maxReports || this.bytes > MAX_BYTES) {
 			remove(this.reports.keySet().iterator().next());
 		}
 	}

@@ -32,9 +32,9 @@ final class NoticeReader {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(NoticeReader.class);
 
-	private static final Duration LIMIT = Duration.ofSeconds(5);
+	private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
-	private static final Duration POLL = Duration.ofMillis(20);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(20);
 
 	private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -62,7 +62,7 @@ final class NoticeReader {
 	 */
 	long read(TopicPartition partition, long from,
 			java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver) {
-		Deadline deadline = new Deadline(LIMIT, this.cluster.time()::nanoTime);
+		Deadline deadline = new Deadline(READ_TIMEOUT, this.cluster.time()::nanoTime);
 		this.lock.lock();
 		try {
 			this.usedNanos = this.cluster.time().nanoTime();
@@ -83,8 +83,8 @@ final class NoticeReader {
 	private long read(TopicPartition partition, long from,
 			java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver, Deadline deadline) {
 		// A fetch that waits at the end of the log would delay the next request.
-		Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer
-				: this.cluster.newConsumer(Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) POLL.toMillis()));
+		Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer : this.cluster
+			.newConsumer(Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) POLL_TIMEOUT.toMillis()));
 		this.consumer = reader;
 		long end = reader.endOffsets(List.of(partition), deadline.remaining()).getOrDefault(partition, -1L);
 		if (end <= from) {
@@ -95,7 +95,7 @@ final class NoticeReader {
 			if (deadline.isOver()) {
 				return -1;
 			}
-			reader.poll(POLL).forEach(receiver);
+			reader.poll(POLL_TIMEOUT).forEach(receiver);
 		}
 		return reader.position(partition, deadline.remaining());
 	}

@@ -36,7 +36,7 @@ import io.queuestarter.internal.view.report.PartitionStatus.Span;
  */
 final class PartitionStatuses {
 
-	private static final int MOST_PARTITIONS = 1000;
+	private static final int MAX_PARTITIONS = 1000;
 
 	private static final int RECORDS_PER_PARTITION = 10;
 
@@ -44,13 +44,13 @@ final class PartitionStatuses {
 
 	private static final int GAPS_PER_PARTITION = 16;
 
-	private static final int FRAMES = 40;
+	private static final int MAX_STACK_FRAMES = 40;
 
 	/**
 	 * Only a handler that has run this long gets a stack trace. Taking one stops the
 	 * thread for a moment, and says little about a quick handler.
 	 */
-	private static final Duration SLOW = Duration.ofSeconds(1);
+	private static final Duration SLOW_HANDLER = Duration.ofSeconds(1);
 
 	private final Queue queue;
 
@@ -87,7 +87,7 @@ final class PartitionStatuses {
 			.sorted(Comparator.comparing((PartitionView each) -> each.stuckFor(this.now)).reversed())
 			.toList()) {
 			OpenRecords records = this.ledgers.get(view.partition());
-			if (records != null && all.size() < MOST_PARTITIONS) {
+			if (records != null && all.size() < MAX_PARTITIONS) {
 				all.add(describe(view, records));
 			}
 		}
@@ -114,33 +114,34 @@ final class PartitionStatuses {
 					.map((cell) -> Integer.toString(List.of(OpenRecords.Cell.values()).indexOf(cell)))
 					.collect(Collectors.joining());
 		List<Span> spans = new ArrayList<>();
-		long known = Math.min(next, list(open, spans));
+		long listedTo = Math.min(next, collectSpans(open, spans));
 		int listed = Math.min(spans.size(), Math.min(SPANS_PER_PARTITION, this.spansLeft));
 		this.spansLeft -= listed;
 		for (Span unlisted : spans.subList(listed, spans.size())) {
-			known = Math.min(known, unlisted.first());
+			listedTo = Math.min(listedTo, unlisted.first());
 		}
 		OffsetRanges unread = view.old().unread();
 		List<Gap> gaps = IntStream.range(0, hasDetail ? Math.min(unread.size(), GAPS_PER_PARTITION) : 0)
 			.mapToObj((gap) -> new Gap(unread.first(gap), unread.last(gap)))
 			.toList();
-		known = open.hasJumped() ? view.watermark() : unread.isEmpty() ? known : Math.min(known, unread.first(0));
+		listedTo = open.hasJumped() ? view.watermark()
+				: unread.isEmpty() ? listedTo : Math.min(listedTo, unread.first(0));
 		return new PartitionStatus(partition.toString(), sourceOf(partition), view.scheduled(), view.held(),
 				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(), view.settled(),
 				view.stuckFor(this.now), view.delayedUntil(), cells, records, List.copyOf(spans.subList(0, listed)),
-				Math.min(known, open.firstUnacknowledged()), gaps);
+				Math.min(listedTo, open.firstUnacknowledged()), gaps);
 	}
 
 	private String sourceOf(TopicPartition partition) {
-		TopicPartition unplaced = new TopicPartition(this.queue.topics().role(partition.topic()).source(),
+		TopicPartition fallback = new TopicPartition(this.queue.topics().role(partition.topic()).source(),
 				partition.partition());
-		return this.queue.topics().sidePartitions().getOrDefault(partition, unplaced).toString();
+		return this.queue.topics().sidePartitions().getOrDefault(partition, fallback).toString();
 	}
 
 	private RecordDetail describe(OpenRecord open) {
-		boolean isSlow = open.running() != null && open.running().compareTo(SLOW) >= 0 && this.stacksLeft > 0;
+		boolean isSlow = open.running() != null && open.running().compareTo(SLOW_HANDLER) >= 0 && this.stacksLeft > 0;
 		this.stacksLeft -= isSlow ? 1 : 0;
-		return RecordDetail.of(open, isSlow ? FRAMES : 0);
+		return RecordDetail.of(open, isSlow ? MAX_STACK_FRAMES : 0);
 	}
 
 	/**
@@ -148,21 +149,21 @@ final class PartitionStatuses {
 	 * @return the first offset that is missing from the spans, because there are too many
 	 * or a rebalance has released its record; otherwise {@code Long.MAX_VALUE}
 	 */
-	private long list(OpenRecords open, List<Span> spans) {
-		AtomicLong taken = new AtomicLong(Long.MAX_VALUE);
+	private long collectSpans(OpenRecords open, List<Span> spans) {
+		AtomicLong firstMissing = new AtomicLong(Long.MAX_VALUE);
 		open.forEach((delivery) -> {
 			WaitReason reason = delivery.waitsFor();
 			if (reason != null) {
 				this.waiting.merge(reason, 1, Integer::sum);
 			}
 			if (delivery.state() == DeliveryState.RELEASED || spans.size() > SPANS_PER_PARTITION) {
-				taken.accumulateAndGet(delivery.offset(), Math::min);
+				firstMissing.accumulateAndGet(delivery.offset(), Math::min);
 			}
 			else {
 				add(spans, new Span(delivery.offset(), delivery.offset(), reason, until(delivery)));
 			}
 		});
-		return taken.get();
+		return firstMissing.get();
 	}
 
 	private static void add(List<Span> spans, Span next) {

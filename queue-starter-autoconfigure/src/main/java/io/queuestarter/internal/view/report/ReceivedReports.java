@@ -28,32 +28,32 @@ final class ReceivedReports {
 	 * An older status is dropped. By then the group has given the partitions of a dead
 	 * instance to others.
 	 */
-	private static final Duration FORGET = Duration.ofMinutes(1);
+	private static final Duration MAX_STATUS_AGE = Duration.ofMinutes(1);
 
 	/**
 	 * Time in which all instances write their sample for a step. It is also how far the
 	 * time of a status may lie in the future.
 	 */
-	private static final Duration LATE = Duration.ofSeconds(5);
+	private static final Duration WRITE_DELAY = Duration.ofSeconds(5);
 
-	private static final int MOST_JOBS = 200;
+	private static final int MAX_JOBS = 200;
 
-	private static final int MOST_INSTANCES = 1_000;
+	private static final int MAX_INSTANCES = 1_000;
 
 	/**
 	 * Enough for an hour with 250 instances. With more instances, the history is shorter.
 	 */
-	private static final int MOST_SAMPLES = 90_000;
+	private static final int MAX_SAMPLES = 90_000;
 
 	/** By how much the clock of another instance may be ahead. */
-	private static final Duration EARLY = Duration.ofMinutes(5);
+	private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
 
 	@GuardedBy("this")
 	private int sampleCount;
 
 	/** By run. */
 	@GuardedBy("this")
-	private final LatestReports<Dated<Status>> statuses = new LatestReports<>(MOST_INSTANCES);
+	private final LatestReports<Dated<Status>> statuses = new LatestReports<>(MAX_INSTANCES);
 
 	/** By time and run. */
 	@GuardedBy("this")
@@ -61,7 +61,7 @@ final class ReceivedReports {
 
 	/** By id. */
 	@GuardedBy("this")
-	private final LatestReports<Dated<JobView>> jobs = new LatestReports<>(MOST_JOBS);
+	private final LatestReports<Dated<JobView>> jobs = new LatestReports<>(MAX_JOBS);
 
 	private final TimeSource time;
 
@@ -96,14 +96,14 @@ final class ReceivedReports {
 	synchronized void add(String run, Sample sample) {
 		Instant now = this.time.brokerNow();
 		Instant first = now.minus(Sample.HISTORY);
-		if (!sample.isAtStep() || sample.time().isAfter(now.plus(EARLY))) {
+		if (!sample.isAtStep() || sample.time().isAfter(now.plus(MAX_CLOCK_SKEW))) {
 			return;
 		}
 		Map<String, Sample> byRun = this.samples.computeIfAbsent(sample.time(), (time) -> new HashMap<>());
-		if (byRun.size() < MOST_INSTANCES && byRun.put(run, sample) == null) {
+		if (byRun.size() < MAX_INSTANCES && byRun.put(run, sample) == null) {
 			this.sampleCount++;
 		}
-		while (this.sampleCount > MOST_SAMPLES || !this.samples.headMap(first).isEmpty()) {
+		while (this.sampleCount > MAX_SAMPLES || !this.samples.headMap(first).isEmpty()) {
 			this.sampleCount -= this.samples.pollFirstEntry().getValue().size();
 		}
 	}
@@ -112,7 +112,7 @@ final class ReceivedReports {
 	synchronized List<Report> reports() {
 		Instant now = this.time.brokerNow();
 		this.statuses.all().forEach((run, status) -> {
-			if (status.age(now).compareTo(FORGET) > 0 || status.written().isAfter(now.plus(LATE))) {
+			if (status.age(now).compareTo(MAX_STATUS_AGE) > 0 || status.written().isAfter(now.plus(WRITE_DELAY))) {
 				this.statuses.remove(run);
 			}
 		});
@@ -129,7 +129,7 @@ final class ReceivedReports {
 	 * are left out, because samples of others may still arrive
 	 */
 	synchronized List<Sample> history(boolean isAlone) {
-		return this.samples.headMap(this.time.brokerNow().minus(isAlone ? Duration.ZERO : LATE))
+		return this.samples.headMap(this.time.brokerNow().minus(isAlone ? Duration.ZERO : WRITE_DELAY))
 			.values()
 			.stream()
 			.flatMap((byRun) -> byRun.values().stream().reduce(Sample::plus).stream())

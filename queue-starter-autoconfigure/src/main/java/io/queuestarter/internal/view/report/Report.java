@@ -15,14 +15,14 @@ public record Report(String run, Duration age, Status status) {
 	 * From this age, the instance counts as silent. Even an idle instance reports every
 	 * four seconds, so two reports are missing by then.
 	 */
-	static final Duration SILENCE = Duration.ofSeconds(10);
+	static final Duration SILENT_AFTER = Duration.ofSeconds(10);
 
 	/**
 	 * Whether the instance still reports.
 	 * @return {@code false} if it may have died
 	 */
 	public boolean isFresh() {
-		return this.age.compareTo(SILENCE) < 0;
+		return this.age.compareTo(SILENT_AFTER) < 0;
 	}
 
 }

@@ -57,7 +57,7 @@ final class ReportChannel {
 	private final Map<String, ReportTopic> topics = new ConcurrentHashMap<>();
 
 	/** The reporters, by group and id of their queue. */
-	private final Map<List<String>, Reporter> known = new ConcurrentHashMap<>();
+	private final Map<List<String>, Reporter> reportersByQueue = new ConcurrentHashMap<>();
 
 	/**
 	 * Number of writes in flight, by topic. While there are any, no new reports are made
@@ -76,14 +76,14 @@ final class ReportChannel {
 
 	private final TimeSource time;
 
-	private final BrokerClock brokers;
+	private final BrokerClock brokerClock;
 
 	/** Confined to the writer. */
 	private final ClockWatch clock;
 
 	ReportChannel(KafkaCluster cluster, Supplier<List<Reporter>> reporters) {
 		this.time = cluster.time();
-		this.brokers = cluster.clock();
+		this.brokerClock = cluster.clock();
 		this.clock = new ClockWatch(this.time);
 
 		this.reporters = reporters;
@@ -115,7 +115,7 @@ final class ReportChannel {
 		List<Reporter> all = this.reporters.get();
 		try {
 			for (Reporter reporter : all) {
-				know(reporter);
+				register(reporter);
 				ReportTopic topic = topicOf(reporter);
 				if (topic != null) {
 					topic.checkIfDue(reporter.queue());
@@ -128,7 +128,7 @@ final class ReportChannel {
 		Instant now = this.time.now();
 		List<JobView> current = jobs.get();
 		List<Reporter> due = all.stream()
-			.filter((reporter) -> isFree(usableTopicOf(reporter)) && reporter.isDue(now, current))
+			.filter((reporter) -> isReadyToWrite(usableTopicOf(reporter)) && reporter.isDue(now, current))
 			.toList();
 		read(due.stream().filter((reporter) -> reporter.queue().rates().isDivided()).toList(), Kind.STATUS);
 		List<Runnable> sends = new ArrayList<>();
@@ -144,12 +144,12 @@ final class ReportChannel {
 		sends.forEach(Runnable::run);
 	}
 
-	private boolean isFree(@Nullable ReportTopic topic) {
+	private boolean isReadyToWrite(@Nullable ReportTopic topic) {
 		return topic != null && unanswered(topic).get() == 0;
 	}
 
-	private void know(Reporter reporter) {
-		this.known.put(List.of(reporter.queue().group(), reporter.queue().id()), reporter);
+	private void register(Reporter reporter) {
+		this.reportersByQueue.put(List.of(reporter.queue().group(), reporter.queue().id()), reporter);
 	}
 
 	private AtomicInteger unanswered(ReportTopic topic) {
@@ -205,14 +205,14 @@ final class ReportChannel {
 			@Nullable RecordMetadata written, @Nullable Exception error) {
 		if (written != null) {
 			if (written.partition() == Kind.STATUS.partition) {
-				this.brokers.observe(topic.name(), sentNanos, written.timestamp());
+				this.brokerClock.observe(topic.name(), sentNanos, written.timestamp());
 			}
-			topic.written(sentNanos, written.timestamp());
+			topic.measureSkew(sentNanos, written.timestamp());
 			reporter.written(key);
 			reporter.queue().rates().reported();
 			// A topic that was created again has lost the reports on ended jobs.
-			if (written.partition() == Kind.STATUS.partition && topic.beganAgain(written.offset())) {
-				this.known.values().forEach(Reporter::failed);
+			if (written.partition() == Kind.STATUS.partition && topic.wasRecreated(written.offset())) {
+				this.reportersByQueue.values().forEach(Reporter::failed);
 			}
 			this.failing.remove(topic.name());
 		}
@@ -237,7 +237,7 @@ final class ReportChannel {
 	 * @return why the reports may be incomplete, or null
 	 */
 	@Nullable String read(List<Reporter> wanted, Kind kind) {
-		wanted.forEach(this::know);
+		wanted.forEach(this::register);
 		Set<ReportTopic> usable = wanted.stream()
 			.map(this::usableTopicOf)
 			.filter(Objects::nonNull)
@@ -260,7 +260,7 @@ final class ReportChannel {
 			return "Reports are off, because 'reports.topic' is 'none'.";
 		}
 		boolean isUnreadable = this.unreadable.getOrDefault(topic.name(), Instant.MIN)
-			.isAfter(this.time.brokerNow().minus(Report.SILENCE));
+			.isAfter(this.time.brokerNow().minus(Report.SILENT_AFTER));
 		return (topic.problem() == null && isUnreadable)
 				? "Topic '" + topic.name()
 						+ "' has reports that this version cannot read. Ask an instance of the newest version."
@@ -271,9 +271,9 @@ final class ReportChannel {
 		Instant written = topic.toOwnClock(record.timestamp());
 		try {
 			ReportKey key = ReportKey.of(record.key());
-			Reporter reporter = this.known.get(List.of(key.group(), key.queue()));
+			Reporter reporter = this.reportersByQueue.get(List.of(key.group(), key.queue()));
 			if (reporter != null && !key.run().equals(reporter.statusKey().run())) {
-				reporter.board().add(key, record.value(), written);
+				reporter.receivedReports().add(key, record.value(), written);
 			}
 		}
 		catch (IllegalArgumentException ex) {
@@ -293,7 +293,7 @@ final class ReportChannel {
 
 	/** Writes the last reports of a queue, and deletes its status. */
 	void leave(Reporter reporter, List<JobView> jobs) {
-		this.known.values().remove(reporter);
+		this.reportersByQueue.values().remove(reporter);
 		if (usableTopicOf(reporter) != null) {
 			reporter.take(jobs)
 				.forEach((key, report) -> send(reporter, key,

@@ -34,7 +34,7 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 
 	private static final int FIELDS = 6;
 
-	private static final int LONGEST_RUN = 64;
+	private static final int MAX_RUN_LENGTH = 64;
 
 	/**
 	 * Takes the place of the queue id in the key of a {@link JournalPage}, which lists
@@ -77,7 +77,7 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 			.of(new String((bytes != null) ? bytes : new byte[0], StandardCharsets.UTF_8).split(" ", -1))
 			.map((field) -> URLDecoder.decode(field, StandardCharsets.UTF_8))
 			.toList();
-		if (fields.size() != FIELDS || !fields.get(0).equals(VERSION) || fields.get(4).length() > LONGEST_RUN) {
+		if (fields.size() != FIELDS || !fields.get(0).equals(VERSION) || fields.get(4).length() > MAX_RUN_LENGTH) {
 			throw new IllegalArgumentException("Not a key of version " + VERSION);
 		}
 		return new ReportKey(Kind.valueOf(fields.get(1)), fields.get(2), fields.get(3), fields.get(4), fields.get(5));
@@ -103,11 +103,11 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 		final int partition;
 
 		/** Age from which a report is of no use. */
-		final Duration life;
+		final Duration maxAge;
 
-		Kind(int partition, Duration life) {
+		Kind(int partition, Duration maxAge) {
 			this.partition = partition;
-			this.life = life;
+			this.maxAge = maxAge;
 		}
 
 	}

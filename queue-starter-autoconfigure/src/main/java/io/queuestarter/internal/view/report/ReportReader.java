@@ -37,15 +37,15 @@ import io.queuestarter.internal.view.report.ReportKey.Kind;
  */
 final class ReportReader implements AutoCloseable {
 
-	private static final Duration LIMIT = Duration.ofSeconds(2);
+	private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);
 
-	private static final Duration POLL = Duration.ofMillis(50);
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
 	/**
 	 * A partition that was read this recently is not read again, so that close requests
 	 * share one read.
 	 */
-	private static final Duration VALID = Duration.ofMillis(200);
+	private static final Duration MIN_READ_INTERVAL = Duration.ofMillis(200);
 
 	private final ReentrantLock lock = new ReentrantLock();
 
@@ -58,7 +58,7 @@ final class ReportReader implements AutoCloseable {
 
 	/** When each partition was last read, or its position was set. */
 	@GuardedBy("lock")
-	private final Map<TopicPartition, Instant> read = new HashMap<>();
+	private final Map<TopicPartition, Instant> lastRead = new HashMap<>();
 
 	/**
 	 * The cluster's generation at the last read. If it changes, the cluster's clients
@@ -80,29 +80,29 @@ final class ReportReader implements AutoCloseable {
 	 * @return why the reports may be incomplete, or null
 	 */
 	@Nullable String read(Collection<ReportTopic> topics, Kind kind) {
-		Deadline deadline = new Deadline(LIMIT, this.cluster.time()::nanoTime);
+		Deadline deadline = new Deadline(READ_TIMEOUT, this.cluster.time()::nanoTime);
 		try {
-			if (!this.lock.tryLock(LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
-				return slow();
+			if (!this.lock.tryLock(READ_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+				return timeoutMessage();
 			}
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-			return slow();
+			return timeoutMessage();
 		}
 		try {
 			if (this.generation != this.cluster.generation()) {
 				this.generation = this.cluster.generation();
 				disconnect();
 			}
-			return (this.isClosed || read(topics, kind, deadline)) ? null : slow();
+			return (this.isClosed || read(topics, kind, deadline)) ? null : timeoutMessage();
 		}
 		catch (TimeoutException ex) {
-			topics.forEach(ReportTopic::doubt);
-			return slow();
+			topics.forEach(ReportTopic::requestCheck);
+			return timeoutMessage();
 		}
 		catch (KafkaException ex) {
-			topics.forEach(ReportTopic::doubt);
+			topics.forEach(ReportTopic::requestCheck);
 			disconnect();
 			return "The reports of other instances could not be read: " + ex;
 		}
@@ -111,8 +111,8 @@ final class ReportReader implements AutoCloseable {
 		}
 	}
 
-	private static String slow() {
-		return "The reports of other instances could not be read within " + LIMIT.toSeconds() + " seconds.";
+	private static String timeoutMessage() {
+		return "The reports of other instances could not be read within " + READ_TIMEOUT.toSeconds() + " seconds.";
 	}
 
 	/** Reads up to the current end offsets. Returns false if the deadline came first. */
@@ -120,11 +120,11 @@ final class ReportReader implements AutoCloseable {
 	private boolean read(Collection<ReportTopic> topics, Kind kind, Deadline deadline) {
 		Instant now = this.cluster.time().brokerNow();
 		// The clock may have been set back.
-		this.read.values().removeIf(now.plus(LIMIT)::isBefore);
+		this.lastRead.values().removeIf(now.plus(READ_TIMEOUT)::isBefore);
 		Map<TopicPartition, ReportTopic> wanted = new HashMap<>();
 		for (ReportTopic topic : topics) {
 			TopicPartition partition = new TopicPartition(topic.name(), kind.partition);
-			if (!isReadAfter(partition, now.minus(VALID))) {
+			if (!isReadAfter(partition, now.minus(MIN_READ_INTERVAL))) {
 				wanted.put(partition, topic);
 			}
 		}
@@ -133,11 +133,11 @@ final class ReportReader implements AutoCloseable {
 		}
 		Consumer<byte[], byte[]> reader = assign(wanted.keySet());
 		Map<TopicPartition, Long> ends = reader.endOffsets(wanted.keySet(), deadline.remaining());
-		skipOld(reader, wanted, ends, now.minus(kind.life), deadline);
+		skipOld(reader, wanted, ends, now.minus(kind.maxAge), deadline);
 		while (!deadline.isOver()) {
 			for (TopicPartition partition : List.copyOf(wanted.keySet())) {
 				boolean isDone = reader.position(partition, deadline.remaining()) >= ends.getOrDefault(partition, 0L);
-				this.read.put(partition, isDone ? now : now.minus(VALID));
+				this.lastRead.put(partition, isDone ? now : now.minus(MIN_READ_INTERVAL));
 				if (isDone) {
 					wanted.remove(partition);
 				}
@@ -147,7 +147,7 @@ final class ReportReader implements AutoCloseable {
 			}
 			reader.pause(reader.assignment());
 			reader.resume(wanted.keySet());
-			for (ConsumerRecord<byte[], byte[]> record : latest(reader.poll(POLL))) {
+			for (ConsumerRecord<byte[], byte[]> record : latest(reader.poll(POLL_TIMEOUT))) {
 				this.receiver.accept(
 						Objects.requireNonNull(wanted.get(new TopicPartition(record.topic(), record.partition()))),
 						record);
@@ -158,7 +158,7 @@ final class ReportReader implements AutoCloseable {
 
 	@GuardedBy("lock")
 	private boolean isReadAfter(TopicPartition partition, Instant time) {
-		return this.read.getOrDefault(partition, Instant.MIN).isAfter(time);
+		return this.lastRead.getOrDefault(partition, Instant.MIN).isAfter(time);
 	}
 
 	/**
@@ -219,7 +219,7 @@ final class ReportReader implements AutoCloseable {
 	private void disconnect() {
 		Consumer<byte[], byte[]> reader = this.consumer;
 		this.consumer = null;
-		this.read.clear();
+		this.lastRead.clear();
 		if (reader != null) {
 			reader.close(Duration.ZERO);
 		}

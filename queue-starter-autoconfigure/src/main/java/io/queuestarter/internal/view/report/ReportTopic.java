@@ -35,7 +35,7 @@ final class ReportTopic {
 
 	private static final int PARTITIONS = 3;
 
-	private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+	private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	private static final String COMPACT = TopicConfig.CLEANUP_POLICY_COMPACT;
 
@@ -60,7 +60,7 @@ final class ReportTopic {
 	/**
 	 * Volatile; set until a check finds the topic usable, and again when a request fails.
 	 */
-	private volatile boolean isDoubted = true;
+	private volatile boolean needsCheck = true;
 
 	/**
 	 * Volatile; how far the topic's timestamps are ahead of
@@ -73,13 +73,13 @@ final class ReportTopic {
 
 	private long checkedNanos;
 
-	private boolean isLogged;
+	private boolean isProblemLogged;
 
 	private final TimeSource time;
 
 	ReportTopic(String name, TimeSource time) {
 		this.time = time;
-		this.checkedNanos = this.time.nanoTime() - CHECK_NANOS;
+		this.checkedNanos = this.time.nanoTime() - CHECK_INTERVAL_NANOS;
 		this.name = name;
 		this.problem = "Topic '" + name + "' is not checked yet.";
 	}
@@ -92,14 +92,14 @@ final class ReportTopic {
 		return this.problem;
 	}
 
-	void doubt() {
-		this.isDoubted = true;
+	void requestCheck() {
+		this.needsCheck = true;
 	}
 
 	/** Stops the use of the topic until the next check. */
 	void fail(String why) {
 		this.problem = why;
-		doubt();
+		requestCheck();
 	}
 
 	/**
@@ -107,7 +107,7 @@ final class ReportTopic {
 	 * zero if the timestamp lies between sending and now, and otherwise its distance from
 	 * that interval.
 	 */
-	void written(long sentNanos, long timestamp) {
+	void measureSkew(long sentNanos, long timestamp) {
 		long now = this.time.brokerNow().toEpochMilli();
 		long sent = now - TimeUnit.NANOSECONDS.toMillis(this.time.nanoTime() - sentNanos) - 1;
 		this.skew = Duration.ofMillis(timestamp - Math.max(sent, Math.min(now, timestamp)));
@@ -117,7 +117,7 @@ final class ReportTopic {
 	 * Notes the offset of a written status. Returns whether it is below that of the
 	 * previous status, which means that the topic was created again.
 	 */
-	boolean beganAgain(long written) {
+	boolean wasRecreated(long written) {
 		return this.offset.getAndSet(written) > written;
 	}
 
@@ -136,31 +136,33 @@ final class ReportTopic {
 	 * @throws ClusterException if the broker does not answer
 	 */
 	void checkIfDue(Queue queue) {
-		if (!this.isDoubted || this.time.nanoTime() - this.checkedNanos < CHECK_NANOS
+		if (!this.needsCheck || this.time.nanoTime() - this.checkedNanos < CHECK_INTERVAL_NANOS
 				|| queue.topics().sources().isEmpty()) {
 			return;
 		}
 		this.checkedNanos = this.time.nanoTime();
 		try {
-			found(examine(queue, queue.cluster()));
+			setCheckResult(examine(queue, queue.cluster()));
 		}
 		catch (ClusterException ex) {
 			if (ex.isUnanswered()) {
 				throw ex;
 			}
-			found(ex.isDenied()
-					? lacks(queue.cluster(), List.of(AclOperation.CREATE, AclOperation.READ, AclOperation.WRITE))
-					: ex.getMessage());
+			setCheckResult(
+					ex.isDenied()
+							? missingPermissionsText(queue.cluster(),
+									List.of(AclOperation.CREATE, AclOperation.READ, AclOperation.WRITE))
+							: ex.getMessage());
 		}
 	}
 
-	private void found(@Nullable String current) {
+	private void setCheckResult(@Nullable String current) {
 		this.problem = current;
-		this.isDoubted = current != null;
+		this.needsCheck = current != null;
 		// Logs only when the topic becomes unusable, or usable again.
-		if (this.isLogged == (current == null)) {
-			this.isLogged = !this.isLogged;
-			LOGGER.info(this.isLogged
+		if (this.isProblemLogged == (current == null)) {
+			this.isProblemLogged = !this.isProblemLogged;
+			LOGGER.info(this.isProblemLogged
 					? "Endpoints and page show only this instance; records are processed as usual. " + current
 					: "Topic '" + this.name + "' can be used; endpoints and page show all instances");
 		}
@@ -204,13 +206,13 @@ final class ReportTopic {
 			missing.add(AclOperation.CREATE);
 		}
 		if (!missing.isEmpty()) {
-			return lacks(cluster, missing);
+			return missingPermissionsText(cluster, missing);
 		}
 		return (topic.partitions().size() >= PARTITIONS) ? null : "Topic '" + this.name + "' needs " + PARTITIONS
 				+ " partitions. Add them:\n" + cluster.scripts().addPartitions(this.name, PARTITIONS);
 	}
 
-	private String lacks(KafkaCluster cluster, List<AclOperation> operations) {
+	private String missingPermissionsText(KafkaCluster cluster, List<AclOperation> operations) {
 		return "Permissions for topic '" + this.name
 				+ "' are missing. Set PRINCIPAL to this application's user, and run:\n"
 				+ cluster.scripts().grant(ResourceType.TOPIC, this.name, operations);

@@ -51,7 +51,7 @@ record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> ch
 				|| this.channel.get().problem(own) != null) {
 			return false;
 		}
-		List<Status> others = own.board()
+		List<Status> others = own.receivedReports()
 			.reports()
 			.stream()
 			.filter(Report::isFresh)

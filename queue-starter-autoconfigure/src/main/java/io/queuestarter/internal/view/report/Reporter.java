@@ -50,7 +50,7 @@ final class Reporter {
 
 	private final Instance instance;
 
-	private final ReceivedReports board;
+	private final ReceivedReports receivedReports;
 
 	private final Sampler sampler;
 
@@ -70,30 +70,30 @@ final class Reporter {
 	private final Map<Kind, JournalPages> pages = new EnumMap<>(
 			Map.of(Kind.SAMPLE, new JournalPages(), Kind.JOB, new JournalPages()));
 
-	private final AtomicReference<@Nullable Sample> unwritten = new AtomicReference<>();
+	private final AtomicReference<@Nullable Sample> unwrittenSample = new AtomicReference<>();
 
 	private final AtomicBoolean isUrgent = new AtomicBoolean();
 
 	/** Ids of ended jobs whose last report is written, or is on its way. */
-	private final Set<String> ended = ConcurrentHashMap.newKeySet();
+	private final Set<String> reportedEndedJobs = ConcurrentHashMap.newKeySet();
 
 	/** Volatile; the result of the last {@link #exchangeRates()}. */
 	private volatile Map<String, RateShare.Use> rates = Map.of();
 
 	/** Confined to the writer; the epoch second of the last report. */
-	private long written;
+	private long lastReportSecond;
 
 	/**
 	 * Confined to the writer; a hash of the queue's state and its assigned partitions.
 	 */
-	private int outline;
+	private int stateHash;
 
 	Reporter(Queue queue, Instance instance) {
 		this.queue = queue;
 
 		this.instance = instance;
 		this.pageWriter = queue.randomness().newId();
-		this.board = new ReceivedReports(queue.time());
+		this.receivedReports = new ReceivedReports(queue.time());
 		this.sampler = new Sampler(queue);
 		this.outcomes = new OutcomeWatch(queue, instance.deadLetters());
 	}
@@ -106,8 +106,8 @@ final class Reporter {
 		return this.outcomes.recent().counts();
 	}
 
-	ReceivedReports board() {
-		return this.board;
+	ReceivedReports receivedReports() {
+		return this.receivedReports;
 	}
 
 	/** Name of the report topic, or null for none. */
@@ -116,7 +116,7 @@ final class Reporter {
 	}
 
 	/** Moves the latest events from the queue's journal to the pages. */
-	private synchronized void collect() {
+	private synchronized void collectJournal() {
 		List<JournalBlock> blocks = this.queue.journal().take();
 		this.outcomes.add(blocks);
 		blocks.stream()
@@ -127,7 +127,7 @@ final class Reporter {
 	}
 
 	List<JournalPage> pagesInMemory() {
-		collect();
+		collectJournal();
 		return this.pages.values().stream().flatMap((some) -> some.inMemory().stream()).toList();
 	}
 
@@ -139,17 +139,17 @@ final class Reporter {
 	}
 
 	void sampleIfDue(Instant now) {
-		collect();
+		collectJournal();
 		this.outcomes.refresh();
 		Sample sample = this.sampler.sampleIfDue(now);
 		if (sample != null) {
-			this.board.add(this.instance.run(), sample);
-			this.unwritten.set(sample);
+			this.receivedReports.add(this.instance.run(), sample);
+			this.unwrittenSample.set(sample);
 		}
 	}
 
 	/** Makes the next report due at once. */
-	void hurry() {
+	void requestReport() {
 		this.isUrgent.set(true);
 	}
 
@@ -162,21 +162,21 @@ final class Reporter {
 	boolean isDue(Instant now, List<JobView> jobs) {
 		int current = Objects.hash(this.queue.state(),
 				this.queue.partitions().stream().map(PartitionView::partition).toList());
-		boolean isLively = !unwritten(jobs).isEmpty()
+		boolean changesQuickly = !jobsToReport(jobs).isEmpty()
 				|| this.rates.values().stream().anyMatch((use) -> use.lack() > 0 || !use.loans().isEmpty());
-		collect();
+		collectJournal();
 		boolean isIdle = this.queue.isIdle() && this.pages.values().stream().noneMatch(JournalPages::hasUnwritten);
-		long seconds = isLively ? 1 : isIdle ? 4 : 2;
-		boolean isDue = this.isUrgent.getAndSet(false) || current != this.outline
-				|| now.getEpochSecond() / seconds != this.written / seconds;
-		this.outline = current;
-		this.written = isDue ? now.getEpochSecond() : this.written;
+		long seconds = changesQuickly ? 1 : isIdle ? 4 : 2;
+		boolean isDue = this.isUrgent.getAndSet(false) || current != this.stateHash
+				|| now.getEpochSecond() / seconds != this.lastReportSecond / seconds;
+		this.stateHash = current;
+		this.lastReportSecond = isDue ? now.getEpochSecond() : this.lastReportSecond;
 		return isDue;
 	}
 
-	private List<JobView> unwritten(List<JobView> jobs) {
+	private List<JobView> jobsToReport(List<JobView> jobs) {
 		return jobs.stream()
-			.filter((job) -> job.queue().equals(this.queue.id()) && !this.ended.contains(job.id()))
+			.filter((job) -> job.queue().equals(this.queue.id()) && !this.reportedEndedJobs.contains(job.id()))
 			.toList();
 	}
 
@@ -185,7 +185,7 @@ final class Reporter {
 	 * from them. Call it after their reports were read.
 	 */
 	void exchangeRates() {
-		List<Report> others = this.board.reports().stream().filter(Report::isFresh).toList();
+		List<Report> others = this.receivedReports.reports().stream().filter(Report::isFresh).toList();
 		this.rates = this.queue.rates()
 			.exchange(this.instance.run(),
 					(lane) -> others.stream()
@@ -198,19 +198,19 @@ final class Reporter {
 	Map<ReportKey, Record> take(List<JobView> jobs) {
 		Map<ReportKey, Record> reports = new LinkedHashMap<>();
 		reports.put(statusKey(), status());
-		collect();
+		collectJournal();
 		this.pages.forEach((kind, some) -> some.unwritten()
 			.forEach((number, page) -> reports.put(ReportKey.ofPage(kind, this.queue.group(), this.pageWriter, number),
 					page)));
-		Sample sample = this.unwritten.getAndSet(null);
+		Sample sample = this.unwrittenSample.getAndSet(null);
 		if (sample != null) {
-			reports.put(key(Kind.SAMPLE, this.instance.run(), Long.toString(sample.slot())), sample);
+			reports.put(key(Kind.SAMPLE, this.instance.run(), Long.toString(sample.indexInHour())), sample);
 		}
-		this.ended.retainAll(jobs.stream().map(JobView::id).collect(Collectors.toSet()));
-		for (JobView job : unwritten(jobs)) {
+		this.reportedEndedJobs.retainAll(jobs.stream().map(JobView::id).collect(Collectors.toSet()));
+		for (JobView job : jobsToReport(jobs)) {
 			reports.put(key(Kind.JOB, "", job.id()), job.withContent((condition, text) -> JobView.HIDDEN));
 			if (job.status().isEnded()) {
-				this.ended.add(job.id());
+				this.reportedEndedJobs.add(job.id());
 			}
 		}
 		return reports;
@@ -218,7 +218,7 @@ final class Reporter {
 
 	/** Notes that reports may have been lost, so that ended jobs are reported again. */
 	void failed() {
-		this.ended.clear();
+		this.reportedEndedJobs.clear();
 	}
 
 	ReportKey statusKey() {
@@ -234,7 +234,8 @@ final class Reporter {
 	 */
 	List<Report> reports() {
 		return Stream
-			.concat(Stream.of(new Report(this.instance.run(), Duration.ZERO, status())), this.board.reports().stream())
+			.concat(Stream.of(new Report(this.instance.run(), Duration.ZERO, status())),
+					this.receivedReports.reports().stream())
 			.toList();
 	}
 

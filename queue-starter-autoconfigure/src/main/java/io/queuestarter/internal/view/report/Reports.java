@@ -50,15 +50,15 @@ public final class Reports implements AutoCloseable {
 	private static final Logger LOGGER = LoggerFactory.getLogger(Reports.class);
 
 	/** Longer than an idle instance needs to find a command and to report on it. */
-	private static final Duration ANSWER = Duration.ofSeconds(10);
+	private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(10);
 
-	private static final Duration ANSWER_PAUSE = Duration.ofMillis(200);
+	private static final Duration AWAIT_INTERVAL = Duration.ofMillis(200);
 
 	/**
 	 * After this time without a report on an active job, its instance counts as silent.
 	 * Such a job is reported every second.
 	 */
-	private static final Duration SILENT_JOB = Duration.ofSeconds(4);
+	private static final Duration JOB_SILENT_AFTER = Duration.ofSeconds(4);
 
 	private final Queues queues;
 
@@ -93,7 +93,7 @@ public final class Reports implements AutoCloseable {
 	public void start() {
 		this.queues.forEach((queue) -> {
 			QueueControl.of(queue).commands().oneTimeCommands().setJobHandler(new JobCommands(this.jobs)::carryOut);
-			QueueControl.of(queue).commands().onChange(() -> hurry(queue));
+			QueueControl.of(queue).commands().onChange(() -> reportNow(queue));
 		});
 		this.queues.onRemoval(this::removed);
 	}
@@ -211,8 +211,8 @@ public final class Reports implements AutoCloseable {
 	}
 
 	/** Writes the next report of a queue now. Never blocks. */
-	public void hurry(Queue queue) {
-		reporter(queue).hurry();
+	public void reportNow(Queue queue) {
+		reporter(queue).requestReport();
 		link(queue.cluster()).writer().wake();
 	}
 
@@ -233,11 +233,11 @@ public final class Reports implements AutoCloseable {
 	 * read.
 	 */
 	public Group await(Queue queue, Predicate<Group> isReported) {
-		Deadline deadline = new Deadline(ANSWER, this.time::nanoTime);
+		Deadline deadline = new Deadline(AWAIT_TIMEOUT, this.time::nanoTime);
 		Group group = of(queue);
 		while (!isReported.test(group) && group.problem() == null && !deadline.isOver()
 				&& !Thread.currentThread().isInterrupted()) {
-			this.time.sleep(ANSWER_PAUSE);
+			this.time.sleep(AWAIT_INTERVAL);
 			group = of(queue);
 		}
 		return group;
@@ -246,8 +246,8 @@ public final class Reports implements AutoCloseable {
 	/** Reads the last hour of a queue, summed over all instances. */
 	public LastHour history(Queue queue) {
 		String problem = read(List.of(queue), Kind.SAMPLE).get(queue);
-		ReceivedReports board = reporter(queue).board();
-		return LastHour.of(board.history(board.reports().isEmpty()), problem);
+		ReceivedReports receivedReports = reporter(queue).receivedReports();
+		return LastHour.of(receivedReports.history(receivedReports.reports().isEmpty()), problem);
 	}
 
 	/**
@@ -258,7 +258,7 @@ public final class Reports implements AutoCloseable {
 		List<Queue> all = this.queues.all().stream().filter((queue) -> queue.topics().writesDeadLetters()).toList();
 		String problem = read(all, Kind.JOB).values().stream().findFirst().orElse(null);
 		return GroupJobs.of(this.jobs.all(),
-				all.stream().flatMap((queue) -> reporter(queue).board().jobs().stream()).toList(), problem,
+				all.stream().flatMap((queue) -> reporter(queue).receivedReports().jobs().stream()).toList(), problem,
 				this.time.now());
 	}
 
@@ -275,10 +275,10 @@ public final class Reports implements AutoCloseable {
 	public List<JobView> silentMerges(Queue queue) {
 		read(List.of(queue), Kind.JOB);
 		Instant now = this.time.now();
-		return reporter(queue).board()
+		return reporter(queue).receivedReports()
 			.jobs()
 			.stream()
-			.filter((report) -> report.age(now).compareTo(SILENT_JOB) > 0)
+			.filter((report) -> report.age(now).compareTo(JOB_SILENT_AFTER) > 0)
 			.map(ReceivedReports.Dated::value)
 			.filter((job) -> job.target() != null && !job.status().isEnded() && this.jobs.find(job.id()).isEmpty())
 			.toList();

@@ -39,7 +39,7 @@ public record Sample(Instant time, double processed, double failed, double deadL
 	 * The number of this sample within its hour, from 0 to 359. It is part of the record
 	 * key, so compaction keeps one hour of samples.
 	 */
-	long slot() {
+	long indexInHour() {
 		return this.time.getEpochSecond() % HISTORY.toSeconds() / STEP.toSeconds();
 	}
 

@@ -23,7 +23,7 @@ public record TenantStatus(String id, String lane, int inFlight) {
 	 * Each instance reports more tenants than the web page shows, so that the sums over
 	 * all instances are nearly complete.
 	 */
-	private static final int REPORTED = 10;
+	private static final int MAX_REPORTED = 10;
 
 	private static final int ID_LENGTH = 8;
 
@@ -35,10 +35,10 @@ public record TenantStatus(String id, String lane, int inFlight) {
 				.tenants()
 				.stream()
 				.sorted(Comparator.comparingInt(TenantLoad::inFlight).thenComparingDouble(TenantLoad::slots).reversed())
-				.limit(REPORTED)
+				.limit(MAX_REPORTED)
 				.map((load) -> new TenantStatus(idOf(queue, load.name()), lane.lane(), load.inFlight())))
 			.sorted(Comparator.comparingInt(TenantStatus::inFlight).reversed())
-			.limit(REPORTED)
+			.limit(MAX_REPORTED)
 			.toList();
 	}
 

@@ -60,7 +60,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
 		Optional<Verdict> state = Stream
-			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), held(group),
+			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), stuckPartition(group),
 					unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
@@ -145,7 +145,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		return pauses.isEmpty() ? Stream.empty() : Stream.of(new Verdict(Level.WAITING, sentence(text), null));
 	}
 
-	private static Stream<Verdict> held(Group group) {
+	private static Stream<Verdict> stuckPartition(Group group) {
 		return group.partitions()
 			.values()
 			.stream()
@@ -157,7 +157,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.map((partition) -> new Verdict((partition.stuck().compareTo(STUCK) >= 0) ? Level.BAD : Level.WAITING,
 					(partition.records().isEmpty() ? "Nothing was fetched from "
 							: "Offset " + partition.records().get(0).offset() + " has held ") + partition.name()
-							+ " for " + words(partition.stuck()) + ".",
+							+ " for " + formatDuration(partition.stuck()) + ".",
 					partition.name()));
 	}
 
@@ -200,7 +200,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		return StringUtils.capitalize(text) + (text.endsWith(".") ? "" : ".");
 	}
 
-	private static String words(Duration time) {
+	private static String formatDuration(Duration time) {
 		return (time.toMinutes() < 2) ? time.toSeconds() + " s"
 				: (time.toHours() < 2) ? time.toMinutes() + " min" : time.toHours() + " h";
 	}

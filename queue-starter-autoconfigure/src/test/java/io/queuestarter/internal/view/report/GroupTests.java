@@ -72,7 +72,7 @@ class GroupTests {
 				.startsWith("Offset 0 has held " + name + " for 1"));
 		Answer detail = this.other.get(QUEUE);
 		assertThat(detail.at("/summary/headAge")).as("of this instance, as before").isEqualTo("PT0S");
-		assertThat(Duration.parse(detail.at("/summary/all/age"))).isLessThan(Report.SILENCE);
+		assertThat(Duration.parse(detail.at("/summary/all/age"))).isLessThan(Report.SILENT_AFTER);
 		assertThat(detail.at("/all/partitions/" + this.partition + "/progress/unfinished")).isEqualTo("1");
 		assertThat(detail.at("/all/partitions/" + (1 - this.partition) + "/progress/unfinished")).isEqualTo("0");
 		assertThat(this.other.get(QUEUE + "/" + name).body()).contains("Checkout.charge", "\"RUNNING\",\"FINISHED\"");
