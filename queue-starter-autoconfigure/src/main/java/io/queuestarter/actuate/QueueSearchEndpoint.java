@@ -190,14 +190,14 @@ public class QueueSearchEndpoint {
 			@Nullable DecodedContent decoded, boolean fromOtherTopic) {
 
 		static FoundRecord of(Hit hit, ContentView contents, RecordOutcome outcome, SearchProgress progress) {
-			RecordStatus status = hit.fate();
+			RecordStatus status = hit.status();
 			Hit.Excerpts excerpts = hit.excerpts().get();
 			// The search could not read some records, and one of them may be a copy of
 			// this record. So it can only say that the record is settled, not that it
 			// was processed.
 			boolean isInDoubt = status.state() == RecordStatus.State.PROCESSED && progress.hasUnreadable()
 					&& outcome.kind() == RecordOutcome.Kind.UNKNOWN;
-			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
+			return new FoundRecord(hit.position(), hit.foundAt(), contents.shown() ? hit.id() : null, hit.timestamp(),
 					isInDoubt ? RecordStatus.State.SETTLED : status.state(), status.waitsFor(), status.until(),
 					status.instance(), status.error(), excerpts.key(), excerpts.payload(), outcome, excerpts.decoded(),
 					hit.isFromOtherTopic());

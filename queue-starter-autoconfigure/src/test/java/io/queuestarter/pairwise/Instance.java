@@ -212,7 +212,8 @@ final class Instance {
 	/** What the search says about a record. */
 	RecordOutcome outcomeOf(Trip trip) {
 		Hit hit = search(new Query(LetterFilter.NONE, trip.source() + "@" + trip.offset, false, false)).get(0);
-		return outcomes(Map.of(hit.origin(), hit.fate().state())).getOrDefault(hit.origin(), RecordOutcome.UNFINISHED);
+		return outcomes(Map.of(hit.origin(), hit.status().state())).getOrDefault(hit.origin(),
+				RecordOutcome.UNFINISHED);
 	}
 
 	Map<Origin, RecordOutcome> outcomes(Map<Origin, RecordStatus.State> states) {

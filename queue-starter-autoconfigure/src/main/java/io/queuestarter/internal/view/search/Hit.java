@@ -17,16 +17,16 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * A record that a search has found, in its source topic or as a copy in another topic.
  *
- * @param place position at which the record or its copy was found, such as {@code
+ * @param foundAt position at which the record or its copy was found, such as {@code
  * trips-dlq-0@7}
  * @param origin position of the record in its source topic
  * @param isFromOtherTopic whether the origin is in a deleted topic with the same name, or
  * in a topic of another cluster
  * @param id the record's id as its handler sees it
- * @param fate what has become of the record
+ * @param status what has become of the record
  * @param excerpts provides what is shown of its content
  */
-public record Hit(String place, Origin origin, boolean isFromOtherTopic, String id, RecordStatus fate,
+public record Hit(String foundAt, Origin origin, boolean isFromOtherTopic, String id, RecordStatus status,
 		Supplier<Excerpts> excerpts) {
 
 	/**
@@ -34,21 +34,21 @@ public record Hit(String place, Origin origin, boolean isFromOtherTopic, String 
 	 * above this size they are created at once, so that the hit does not keep the record
 	 * in memory.
 	 */
-	private static final int KEPT_BYTES = 16 * 1024;
+	private static final int MAX_KEPT_BYTES = 16 * 1024;
 
 	/**
 	 * Describes a record or its copy.
 	 * @param topicId short id that its source topic has now
 	 */
-	static Hit of(ConsumerRecord<byte[], byte[]> record, TopicRole role, String topicId, Queue queue, RecordStatus fate,
-			Function<ConsumerRecord<byte[], byte[]>, Excerpts> view) {
+	static Hit of(ConsumerRecord<byte[], byte[]> record, TopicRole role, String topicId, Queue queue,
+			RecordStatus status, Function<ConsumerRecord<byte[], byte[]>, Excerpts> toExcerpts) {
 
-		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
-				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
+		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > MAX_KEPT_BYTES)
+				? SingletonSupplier.of(toExcerpts.apply(record))::obtain : () -> toExcerpts.apply(record);
 		Origin origin = Objects.requireNonNullElseGet(role.copiedFrom(record),
 				() -> Origin.at(record).withTopicId(topicId));
 		return new Hit(positionOf(record), origin, origin.isFromOtherTopicThan(topicId), idOf(record, role, queue),
-				fate, excerpts);
+				status, excerpts);
 	}
 
 	/** Its origin, such as {@code trips-0@1042}. */

@@ -71,12 +71,12 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 	 * isRetrying}, which depends on the record's status.
 	 */
 	boolean matches(DeadLetter record, TopicRole role, Queue queue) {
-		return this.content.matches(record) && (!this.isScheduled || isEarly(role.original(record.record()), queue))
+		return this.content.matches(record) && (!this.isScheduled || isNotDue(role.original(record.record()), queue))
 				&& (this.id == null || this.id.equalsIgnoreCase(hasIdentity() ? Hit.idOf(record.record(), role, queue)
 						: Hit.positionOf(role.original(record.record()))));
 	}
 
-	private static boolean isEarly(ConsumerRecord<?, ?> original, Queue queue) {
+	private static boolean isNotDue(ConsumerRecord<?, ?> original, Queue queue) {
 		Duration delay = queue.settings().properties().delay();
 		return Schedule.millisUntilDue(original, queue.time()) > 0 || (!delay.isZero()
 				&& Instant.ofEpochMilli(original.timestamp()).plus(delay).isAfter(queue.time().now()));

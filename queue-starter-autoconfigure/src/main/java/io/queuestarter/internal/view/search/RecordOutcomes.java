@@ -40,7 +40,7 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 	 * A record can be committed before its page is written, which takes up to two
 	 * seconds.
 	 */
-	private static final Duration NEXT_PAGE = Duration.ofMillis(2_500);
+	private static final Duration MAX_PAGE_DELAY = Duration.ofMillis(2_500);
 
 	private static final Duration PAUSE = Duration.ofMillis(500);
 
@@ -48,7 +48,7 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 	private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
 
 	public Map<Origin, RecordOutcome> of(Queue queue, List<Hit> hits) {
-		return of(queue, hits.stream().collect(Collectors.toMap(Hit::origin, (hit) -> hit.fate().state())));
+		return of(queue, hits.stream().collect(Collectors.toMap(Hit::origin, (hit) -> hit.status().state())));
 	}
 
 	/**
@@ -61,9 +61,9 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 		Map<Origin, RecordOutcome> outcomes = new HashMap<>();
 		JournalLookup journal = this.reports.journal(queue, settled.keySet());
 		SingletonSupplier<List<JobView>> silent = SingletonSupplier.of(() -> this.reports.silentMerges(queue));
-		Deadline written = new Deadline(NEXT_PAGE, queue.time()::nanoTime);
-		for (long pauses = NEXT_PAGE.dividedBy(PAUSE); !settled.isEmpty(); pauses--) {
-			boolean isLast = pauses == 0 || written.isOver();
+		Deadline deadline = new Deadline(MAX_PAGE_DELAY, queue.time()::nanoTime);
+		for (long pauses = MAX_PAGE_DELAY.dividedBy(PAUSE); !settled.isEmpty(); pauses--) {
+			boolean isLast = pauses == 0 || deadline.isOver();
 			this.browser.lend(LetterSource.of(queue), (scanner, letters) -> {
 				journal.read(scanner, this.browser.settings().timeout());
 				return journal;

@@ -58,11 +58,11 @@ import io.queuestarter.internal.view.search.RecordStatus.State;
  */
 public final class RecordSearch {
 
-	private static final int MOST_RECORDS = 100_000;
+	private static final int MAX_RECORDS = 100_000;
 
-	private static final int MOST_HITS = 50;
+	private static final int MAX_HITS = 50;
 
-	private static final Duration SCAN = Duration.ofSeconds(2);
+	private static final Duration SCAN_TIME = Duration.ofSeconds(2);
 
 	private final Queue queue;
 
@@ -72,7 +72,7 @@ public final class RecordSearch {
 
 	private final RecordStatusResolver statuses;
 
-	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view;
+	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> toExcerpts;
 
 	/** The latest hits, or those that are due first, by {@link Hit#name()}. */
 	private final Map<String, Hit> hits = new HashMap<>();
@@ -88,14 +88,14 @@ public final class RecordSearch {
 	private long matched;
 
 	private RecordSearch(Queue queue, Query query, SearchCursor cursor, RecordStatusResolver statuses,
-			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
-		this.view = view;
+			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> toExcerpts) {
+		this.toExcerpts = toExcerpts;
 		this.queue = queue;
 		this.query = query;
 		this.cursor = cursor;
 		this.statuses = statuses;
 		this.order = query.isForWaiting()
-				? Comparator.comparing((Hit hit) -> Objects.requireNonNullElse(hit.fate().until(), Instant.MIN))
+				? Comparator.comparing((Hit hit) -> Objects.requireNonNullElse(hit.status().until(), Instant.MIN))
 				: Comparator.comparing(Hit::timestamp).reversed();
 	}
 
@@ -106,14 +106,14 @@ public final class RecordSearch {
 	 * @param browser provides the consumer
 	 * @param reader decodes content for the query and the excerpts; this method sets
 	 * which records it must not decode
-	 * @param view shortens the content of a record
+	 * @param toExcerpts shortens the content of a record
 	 */
 	public static Step step(Queue queue, Query query, @Nullable String from, Reports reports, DeadLetterBrowser browser,
-			ContentReader reader, Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
-		SearchCursor cursor = (from != null) ? SearchCursor.of(from, query) : new SearchCursor(query, MOST_RECORDS / 4);
+			ContentReader reader, Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> toExcerpts) {
+		SearchCursor cursor = (from != null) ? SearchCursor.of(from, query) : new SearchCursor(query, MAX_RECORDS / 4);
 		RecordStatusResolver statuses = new RecordStatusResolver(queue, reports.of(queue),
 				queue.cluster().groups().commits(queue.group()));
-		RecordSearch search = new RecordSearch(queue, query, cursor, statuses, view);
+		RecordSearch search = new RecordSearch(queue, query, cursor, statuses, toExcerpts);
 		reader.leaveOut(search::isDangerous);
 		return browser.lend(LetterSource.of(queue),
 				(scanner, letters) -> search.run(scanner, letters, browser.settings().timeout()));
@@ -127,7 +127,7 @@ public final class RecordSearch {
 		// transaction is open.
 		Map<TopicPartition, Long> written = this.queue.cluster()
 			.topics()
-			.withTimeout(SCAN)
+			.withTimeout(SCAN_TIME)
 			.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
 		Map<TopicPartition, LogSpan> readable = scanner.spans(partitions, timeout);
 		readable.forEach((partition, log) -> {
@@ -143,14 +143,14 @@ public final class RecordSearch {
 			this.gaps.add(
 					"Records that wait in memory may be missing: a partition has no report, or more of them than a report lists.");
 		}
-		Map<TopicPartition, LetterLog> dead = deadLetters(letters);
-		dead.forEach((partition, log) -> copies.put(partition, log.span()));
-		long left = scanCopies(scanner, copies, dead);
+		Map<TopicPartition, LetterLog> letterLogs = deadLetters(letters);
+		letterLogs.forEach((partition, log) -> copies.put(partition, log.span()));
+		long left = scanCopies(scanner, copies, letterLogs);
 		if (left == 0) {
 			scanSources(scanner, sources);
 		}
 		for (Map.Entry<TopicPartition, LogSpan> source : sources.entrySet()) {
-			left += highest(source.getKey(), source.getValue()) - source.getValue().start();
+			left += unsearchedEnd(source.getKey(), source.getValue()) - source.getValue().start();
 		}
 		if (!this.query.isRetrying() && readable.entrySet()
 			.stream()
@@ -192,7 +192,7 @@ public final class RecordSearch {
 	 * offsets that are left.
 	 */
 	private long scanCopies(LetterScanner scanner, Map<TopicPartition, LogSpan> spans,
-			Map<TopicPartition, LetterLog> dead) {
+			Map<TopicPartition, LetterLog> letterLogs) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		spans.forEach((partition, span) -> {
@@ -201,8 +201,8 @@ public final class RecordSearch {
 			ends.put(partition, span.end());
 		});
 		LetterSource letters = LetterSource.of(this.queue);
-		Scan scan = scanner.scan(starts, ends, MOST_RECORDS, SCAN, (record) -> {
-			LetterLog log = dead.get(record.partition());
+		Scan scan = scanner.scan(starts, ends, MAX_RECORDS, SCAN_TIME, (record) -> {
+			LetterLog log = letterLogs.get(record.partition());
 			if (log == null) {
 				visit(record);
 			}
@@ -221,7 +221,7 @@ public final class RecordSearch {
 	}
 
 	/** The end of the offsets in a source partition that are not searched yet. */
-	private long highest(TopicPartition partition, LogSpan span) {
+	private long unsearchedEnd(TopicPartition partition, LogSpan span) {
 		return Math.max(span.start(), Math.min(span.end(), this.cursor.positions.getOrDefault(partition, span.end())));
 	}
 
@@ -235,15 +235,15 @@ public final class RecordSearch {
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		long open = spans.entrySet()
 			.stream()
-			.filter((span) -> highest(span.getKey(), span.getValue()) > span.getValue().start())
+			.filter((span) -> unsearchedEnd(span.getKey(), span.getValue()) > span.getValue().start())
 			.count();
-		long window = Math.max(1, Math.min(this.cursor.window, MOST_RECORDS) / Math.max(1, open));
+		long window = Math.max(1, Math.min(this.cursor.window, MAX_RECORDS) / Math.max(1, open));
 		spans.forEach((partition, span) -> {
-			ends.put(partition, highest(partition, span));
-			starts.put(partition, Math.max(span.start(), highest(partition, span) - window));
+			ends.put(partition, unsearchedEnd(partition, span));
+			starts.put(partition, Math.max(span.start(), unsearchedEnd(partition, span) - window));
 		});
-		Deadline half = new Deadline(SCAN.dividedBy(2), this.queue.time()::nanoTime);
-		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, SCAN, (record) -> {
+		Deadline half = new Deadline(SCAN_TIME.dividedBy(2), this.queue.time()::nanoTime);
+		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, SCAN_TIME, (record) -> {
 			visit(record);
 			return ScanDecision.NEXT;
 		});
@@ -253,7 +253,7 @@ public final class RecordSearch {
 			this.cursor.scanned += end - lowest;
 		});
 		this.cursor.window = (int) ((scan.stoppedBy() == StoppedBy.END)
-				? Math.min(MOST_RECORDS, (half.isOver() ? 1L : 2L) * this.cursor.window)
+				? Math.min(MAX_RECORDS, (half.isOver() ? 1L : 2L) * this.cursor.window)
 				: Math.max(1, scan.scanned() / 2));
 	}
 
@@ -262,25 +262,25 @@ public final class RecordSearch {
 		if (!this.query.matches(record, role, this.queue) || this.queue.topics().isOfNeighbour(record.record())) {
 			return;
 		}
-		RecordStatus fate = this.statuses.of(record.partition(), record.record());
+		RecordStatus status = this.statuses.of(record.partition(), record.record());
 		boolean isSource = this.queue.topics().consumes(record.partition().topic());
-		if (fate != null && this.query.isRetrying() && !isRetrying(fate, role.retryState(record.record()))) {
+		if (status != null && this.query.isRetrying() && !isRetrying(status, role.retryState(record.record()))) {
 			return;
 		}
-		if (fate != null) {
-			add(hit(record, role, fate), !isSource);
+		if (status != null) {
+			add(hit(record, role, status), !isSource);
 		}
 		else if (isSource && !this.query.isForWaiting()
 				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
-			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES
-					&& !this.cursor.copies.contains(stubOf(record.record()));
+			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MAX_COPIES
+					&& !this.cursor.copies.contains(possibleCopyHash(record.record()));
 			add(hit(record, role, RecordStatus.of(isSure ? State.PROCESSED : State.SETTLED)), false);
 		}
 	}
 
-	private static boolean isRetrying(RecordStatus fate, @Nullable RetryState stored) {
-		return fate.waitsFor() == WaitReason.RETRY || fate.waitsFor() == WaitReason.RETRY_AFTER
-				|| fate.waitsFor() == WaitReason.OUTAGE || (stored != null && fate.state() != State.RUNNING);
+	private static boolean isRetrying(RecordStatus status, @Nullable RetryState stored) {
+		return status.waitsFor() == WaitReason.RETRY || status.waitsFor() == WaitReason.RETRY_AFTER
+				|| status.waitsFor() == WaitReason.OUTAGE || (stored != null && status.state() != State.RUNNING);
 	}
 
 	private void visitLetter(DeadLetter letter, boolean isResolved) {
@@ -293,8 +293,8 @@ public final class RecordSearch {
 			add(hit(letter, role, new RecordStatus(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null,
 					letter.kind())), true);
 		}
-		else if (DeadLetterHeaders.isStub(letter.record()) && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
-			this.cursor.copies.add(stubOf(role.original(letter.record())));
+		else if (DeadLetterHeaders.isStub(letter.record()) && this.cursor.copies.size() < SearchCursor.MAX_COPIES) {
+			this.cursor.copies.add(possibleCopyHash(role.original(letter.record())));
 		}
 	}
 
@@ -304,7 +304,7 @@ public final class RecordSearch {
 	 * example, a stub (a dead letter without its payload) may fail a query that its
 	 * original matches. The hash is inverted to differ from the entry of a found copy.
 	 */
-	private static int stubOf(ConsumerRecord<?, ?> original) {
+	private static int possibleCopyHash(ConsumerRecord<?, ?> original) {
 		return ~Hit.positionOf(original).hashCode();
 	}
 
@@ -323,11 +323,12 @@ public final class RecordSearch {
 
 	private Hit hit(DeadLetter found, TopicRole role, RecordStatus status) {
 		ConsumerRecord<byte[], byte[]> record = found.record();
-		Hit hit = Hit.of(record, role, this.topicIds.getOrDefault(role.source(), ""), this.queue, status, this.view);
+		Hit hit = Hit.of(record, role, this.topicIds.getOrDefault(role.source(), ""), this.queue, status,
+				this.toExcerpts);
 		// If the source topic is a mirror, it may have this copy's original at the same
 		// position.
-		if (hit.isFromOtherTopic() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
-			this.cursor.copies.add(stubOf(role.original(record)));
+		if (hit.isFromOtherTopic() && this.cursor.copies.size() < SearchCursor.MAX_COPIES) {
+			this.cursor.copies.add(possibleCopyHash(role.original(record)));
 		}
 		return hit;
 	}
@@ -338,14 +339,14 @@ public final class RecordSearch {
 		if (!isCopy && this.cursor.copies.contains(position)) {
 			return;
 		}
-		if (isCopy && !this.query.isForWaiting() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
+		if (isCopy && !this.query.isForWaiting() && this.cursor.copies.size() < SearchCursor.MAX_COPIES) {
 			this.cursor.copies.add(position);
 		}
 		this.matched += this.hits.containsKey(name) ? 0 : 1;
 		// A resolved letter never replaces another hit, because a merged record that is
 		// not finished has a later copy.
-		this.hits.merge(name, hit, (first, later) -> (later.fate().state() == State.RESOLVED) ? first : later);
-		if (this.hits.size() > MOST_HITS) {
+		this.hits.merge(name, hit, (first, later) -> (later.status().state() == State.RESOLVED) ? first : later);
+		if (this.hits.size() > MAX_HITS) {
 			this.hits.remove(Collections.max(this.hits.values(), this.order).name());
 		}
 	}

@@ -78,7 +78,7 @@ final class RecordStatusResolver {
 		}
 		Group.Owned owner = this.owned.get(partition.toString());
 		if (owner == null) {
-			return unpolled(record, State.UNFINISHED, null);
+			return statusOfUnlisted(record, State.UNFINISHED, null);
 		}
 		PartitionStatus status = owner.status();
 		String instance = this.group.nameOf(owner.report());
@@ -96,7 +96,7 @@ final class RecordStatusResolver {
 			}
 		}
 		return (offset < status.listedTo()) ? null
-				: unpolled(record, status.isPolled(offset) ? State.UNFINISHED : State.NOT_READ, instance);
+				: statusOfUnlisted(record, status.isPolled(offset) ? State.UNFINISHED : State.NOT_READ, instance);
 	}
 
 	private boolean isCommitted(TopicPartition partition, long offset) {
@@ -111,7 +111,8 @@ final class RecordStatusResolver {
 	 * The status of a record that no report lists. If the record is not due, it is known
 	 * to wait for that time.
 	 */
-	private RecordStatus unpolled(ConsumerRecord<byte[], byte[]> record, State otherwise, @Nullable String instance) {
+	private RecordStatus statusOfUnlisted(ConsumerRecord<byte[], byte[]> record, State otherwise,
+			@Nullable String instance) {
 		Instant due = due(record);
 		if (due == null) {
 			return new RecordStatus(otherwise, null, null, instance, null);

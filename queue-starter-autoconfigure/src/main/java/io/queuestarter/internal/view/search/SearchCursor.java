@@ -31,11 +31,11 @@ import io.queuestarter.internal.control.browse.InvalidParameterException;
 final class SearchCursor {
 
 	/** Keeps the text short enough for a URL. */
-	static final int MOST_COPIES = 200;
+	static final int MAX_COPIES = 200;
 
-	private static final int MOST_DANGEROUS = 200;
+	private static final int MAX_DANGEROUS = 200;
 
-	private static final int MOST_PARTITIONS = 10_000;
+	private static final int MAX_PARTITIONS = 10_000;
 
 	/**
 	 * For a source partition, the lowest offset searched so far; for other partitions,
@@ -75,21 +75,21 @@ final class SearchCursor {
 			SearchCursor cursor = new SearchCursor(query, in.readInt());
 			Assert.isTrue(in.readInt() == cursor.query && cursor.window > 0, "Another query");
 			cursor.scanned = in.readLong();
-			for (int left = Math.min(in.readInt(), MOST_COPIES); left > 0; left--) {
+			for (int left = Math.min(in.readInt(), MAX_COPIES); left > 0; left--) {
 				cursor.copies.add(in.readInt());
 			}
-			for (int left = Math.min(in.readInt(), MOST_PARTITIONS); left > 0; left--) {
+			for (int left = Math.min(in.readInt(), MAX_PARTITIONS); left > 0; left--) {
 				String topic = in.readUTF();
 				Assert.isTrue(topic.length() <= TopicState.MAX_NAME_LENGTH, "No topic");
 				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
 			}
 			// Without dangerous records the text ends here, as earlier versions expect.
-			for (int left = (cursor.positions.size() < MOST_PARTITIONS) ? Math.min(in.read(), MOST_DANGEROUS)
+			for (int left = (cursor.positions.size() < MAX_PARTITIONS) ? Math.min(in.read(), MAX_DANGEROUS)
 					: 0; left > 0; left--) {
 				cursor.dangerous.add(in.readInt());
 			}
 			// Reading to the end also makes the stream verify its checksum.
-			Assert.isTrue(cursor.positions.size() == MOST_PARTITIONS || in.read() < 0, "Too long");
+			Assert.isTrue(cursor.positions.size() == MAX_PARTITIONS || in.read() < 0, "Too long");
 			return cursor;
 		}
 		catch (IOException | IllegalArgumentException ex) {
@@ -103,7 +103,7 @@ final class SearchCursor {
 	 * crashes, because one outage can cause thousands of timeouts.
 	 */
 	void addDangerous(String position, boolean hasCrashed) {
-		if (this.dangerous.size() < (hasCrashed ? MOST_DANGEROUS : MOST_DANGEROUS / 2)) {
+		if (this.dangerous.size() < (hasCrashed ? MAX_DANGEROUS : MAX_DANGEROUS / 2)) {
 			this.dangerous.add(position.hashCode());
 		}
 	}
