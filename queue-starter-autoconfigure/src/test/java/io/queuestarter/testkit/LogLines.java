@@ -63,7 +63,7 @@ public final class LogLines implements AutoCloseable {
 	 */
 	private static boolean isLate() {
 		List<StackTraceElement> stack = List.of(Thread.currentThread().getStackTrace());
-		return stack.stream().anyMatch((frame) -> frame.getMethodName().equals("tellLast"))
+		return stack.stream().anyMatch((frame) -> frame.getMethodName().equals("logLastSuppressed"))
 				&& stack.stream().noneMatch((frame) -> frame.getClassName().startsWith("org.junit."));
 	}
 
