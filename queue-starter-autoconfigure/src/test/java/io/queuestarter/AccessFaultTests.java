@@ -111,12 +111,13 @@ class AccessFaultTests {
 			assertThat(retries(output)).as("log lines about it").isLessThanOrEqualTo(limit);
 			assertThat(queue.state()).isEqualTo(QueueState.RUNNING);
 			assertThat(app.bean(Handlers.class).count(guarded)).isEqualTo(10);
-			assertThat(app.queue("open").pollProblem()).isNull();
+			assertThat(app.queue("open").figures().pollProblem()).isNull();
 
 			cluster.ask((admin) -> admin.deleteAcls(denied.stream().map(AclBinding::toFilter).toList()).all());
 
 			awaitHandled(app, guarded, 20);
-			QueueApp.eventually().until(() -> queue.pollProblem() == null && queue.commitProblem() == null);
+			QueueApp.eventually()
+				.until(() -> queue.figures().pollProblem() == null && queue.figures().commitProblem() == null);
 			assertThat(details(app, "guarded")).doesNotContainKey("pollProblem");
 			assertThat(app.bean(Handlers.class).runs.values()).containsOnly(1);
 		}
@@ -144,7 +145,7 @@ class AccessFaultTests {
 
 			awaitHandled(app, open, 20);
 			awaitHandled(app, guarded, 20);
-			QueueApp.eventually().until(() -> app.queue("guarded").pollProblem() == null);
+			QueueApp.eventually().until(() -> app.queue("guarded").figures().pollProblem() == null);
 			assertThat(app.queue("open").state()).isEqualTo(QueueState.RUNNING);
 			assertThat(app.bean(Handlers.class).runs.values()).containsOnly(1);
 		}
@@ -174,7 +175,7 @@ class AccessFaultTests {
 
 			Queue queue = app.queue("guarded");
 			QueueApp.eventually()
-				.until(() -> queue.deadLetters().waiting() == 5 && queue.deadLetters().problem() != null);
+				.until(() -> queue.copyWriter().counts().waiting() == 5 && queue.copyWriter().problem() != null);
 
 			Passwords.isRight = true;
 
@@ -182,7 +183,7 @@ class AccessFaultTests {
 				.pollInterval(Duration.ofMillis(200))
 				.until(() -> cluster.committed(guarded, guarded) == 6);
 			assertThat(cluster.records(guarded + "-dlq")).isEqualTo(5);
-			assertThat(queue.deadLetters().problem()).isNull();
+			assertThat(queue.copyWriter().problem()).isNull();
 		}
 		finally {
 			Passwords.isRight = true;

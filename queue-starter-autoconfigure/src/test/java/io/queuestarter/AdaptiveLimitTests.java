@@ -28,12 +28,12 @@ class AdaptiveLimitTests {
 			.start()) {
 			QueueApp.eventually().until(() -> isLimited(app, LimitReason.THROUGHPUT));
 			QueueApp.eventually().until(() -> isLimited(app, LimitReason.MAX_IN_FLIGHT));
-			assertThat(app.queue("adaptive").inFlight()).isGreaterThan(20);
+			assertThat(app.queue("adaptive").figures().inFlight()).isGreaterThan(20);
 		}
 	}
 
 	private static boolean isLimited(QueueApp app, LimitReason reason) {
-		return app.queue("adaptive").limitReason() == reason;
+		return app.queue("adaptive").figures().limitReason() == reason;
 	}
 
 	static class Handler {

@@ -96,9 +96,9 @@ class BatchHandlerTests {
 			.with("kafka-queue.listeners.batch.batch.linger", "1m")
 			.start()) {
 			Payloads handler = app.bean(Payloads.class);
-			QueueApp.eventually().until(() -> app.queue("batch").inFlight() == 1);
+			QueueApp.eventually().until(() -> app.queue("batch").figures().inFlight() == 1);
 			Broker.send(topic, null, "b");
-			QueueApp.eventually().until(() -> app.queue("batch").inFlight() == 2);
+			QueueApp.eventually().until(() -> app.queue("batch").figures().inFlight() == 2);
 			assertThat(handler.batches).isEmpty();
 			Broker.send(topic, null, "c");
 			QueueApp.eventually().until(() -> handler.batches.size() == 1);
@@ -121,7 +121,7 @@ class BatchHandlerTests {
 
 		try (QueueApp app = app(Payloads.class, topic).with("kafka-queue.listeners.batch.batch.linger", "1m").start()) {
 			Payloads handler = app.bean(Payloads.class);
-			QueueApp.eventually().until(() -> app.queue("batch").inFlight() == 1);
+			QueueApp.eventually().until(() -> app.queue("batch").figures().inFlight() == 1);
 
 			long begun = System.nanoTime();
 			app.close();
@@ -214,7 +214,7 @@ class BatchHandlerTests {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 60);
 
 			assertThat(app.bean(FailingWhole.class).batches.get(0)).hasSize(60);
-			assertThat(app.queue("batch").circuitStates()).noneMatch(CircuitState::paused);
+			assertThat(app.queue("batch").figures().circuitStates()).noneMatch(CircuitState::paused);
 		}
 	}
 
@@ -328,13 +328,13 @@ class BatchHandlerTests {
 		try (QueueApp app = app(Acknowledging.class, topic).start()) {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 2);
 			Acknowledging handler = app.bean(Acknowledging.class);
-			assertThat(app.queue("batch").inFlight()).isOne();
+			assertThat(app.queue("batch").figures().inFlight()).isOne();
 			assertThat(handler.batches).containsExactly(List.of("a", "b", "c"));
 
 			handler.acknowledgments.remove().acknowledge();
 
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 3);
-			assertThat(app.queue("batch").inFlight()).isZero();
+			assertThat(app.queue("batch").figures().inFlight()).isZero();
 			assertThat(handler.batches).hasSize(1);
 		}
 	}
@@ -361,7 +361,7 @@ class BatchHandlerTests {
 		try (QueueApp app = app(Later.class, topic).start()) {
 			Later handler = app.bean(Later.class);
 			QueueApp.eventually().until(() -> handler.results.size() == 1);
-			assertThat(app.queue("batch").inFlight()).isEqualTo(3);
+			assertThat(app.queue("batch").figures().inFlight()).isEqualTo(3);
 			assertThat(app.queue("batch").outcomes().acknowledgedCount()).isZero();
 
 			handler.results.remove()
@@ -369,7 +369,7 @@ class BatchHandlerTests {
 
 			assertThat(DeadLetter.awaitOne(topic).value()).isEqualTo("bad");
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 3);
-			assertThat(app.queue("batch").inFlight()).isZero();
+			assertThat(app.queue("batch").figures().inFlight()).isZero();
 			assertThat(handler.batches).containsExactly(List.of("a", "bad", "b"));
 		}
 	}
@@ -388,7 +388,7 @@ class BatchHandlerTests {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 2);
 			QueueApp.eventually().until(first::isCancelled);
 			assertThat(handler.batches).containsExactlyInAnyOrder(List.of("a", "b"), List.of("a"), List.of("b"));
-			QueueApp.eventually().until(() -> app.queue("batch").inFlight() == 0);
+			QueueApp.eventually().until(() -> app.queue("batch").figures().inFlight() == 0);
 		}
 	}
 
@@ -417,7 +417,7 @@ class BatchHandlerTests {
 			}
 			assertThat(handler.sizes).contains(20);
 			assertThat(handler.sameKeyTogether).isTrue();
-			QueueApp.eventually().until(() -> app.queue("batch").waitingForTurn() == 0);
+			QueueApp.eventually().until(() -> app.queue("batch").figures().waitingForTurn() == 0);
 		}
 	}
 

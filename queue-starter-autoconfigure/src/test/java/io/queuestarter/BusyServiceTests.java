@@ -27,11 +27,11 @@ class BusyServiceTests {
 			Handler handler = app.bean(Handler.class);
 			QueueApp.eventually().until(() -> handler.attempts.size() == 6);
 			assertThat(handler.attempts).containsOnly(1);
-			assertThat(app.queue("busy").limit()).isLessThan(250);
+			assertThat(app.queue("busy").figures().limit()).isLessThan(250);
 			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
 
 			Broker.sendNumbers(topic, 1, 40_000);
-			QueueApp.eventually().until(() -> app.queue("busy").limit() == 250);
+			QueueApp.eventually().until(() -> app.queue("busy").figures().limit() == 250);
 		}
 	}
 

@@ -38,7 +38,7 @@ class DatabaseOutageTests {
 			jdbc.execute("CREATE TABLE bookings (payment TEXT)");
 			setReadOnly(app, jdbc, "on");
 			Broker.sendNumbers(this.topic, 1, 100);
-			RigService.patiently().until(() -> app.queue("bookings").isPaused());
+			RigService.patiently().until(() -> app.queue("bookings").figures().isPausedByOutage());
 
 			setReadOnly(app, jdbc, "off");
 
@@ -68,7 +68,7 @@ class DatabaseOutageTests {
 				Broker.sendNumbers(this.topic, 1, 1);
 				Queue queue = app.queue("bookings");
 				RigService.patiently()
-					.until(() -> queue.outcomes().timedOutCount() > 4 || queue.deadLetters().published() > 0);
+					.until(() -> queue.outcomes().timedOutCount() > 4 || queue.copyWriter().counts().published() > 0);
 			}
 
 			RigService.patiently().until(() -> Broker.committedOffset(this.topic, this.topic, 0) == 1);

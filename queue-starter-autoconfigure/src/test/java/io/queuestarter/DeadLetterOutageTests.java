@@ -56,13 +56,13 @@ class DeadLetterOutageTests {
 			awaitOutage(app, 5, FIRST_BAD);
 			QueueApp.eventually().until(() -> errors(output, topic) == 2);
 
-			assertThat(app.queue("outage").deadLetters().problem()).contains("'" + topic + "-dlq' does not exist");
+			assertThat(app.queue("outage").copyWriter().problem()).contains("'" + topic + "-dlq' does not exist");
 			QueueApp.eventually()
 				.untilAsserted(() -> assertThat(output).contains(
 						"dead letters stay in memory: Dead-letter topic '" + topic + "-dlq' does not exist",
 						"--create --topic " + topic + "-dlq"));
 			assertThat(Broker.committedOffset("outage", topic, 0)).isLessThanOrEqualTo(FIRST_BAD);
-			assertThat(app.queue("outage").deadLetters().failures()).isLessThanOrEqualTo(errors(output, topic));
+			assertThat(app.queue("outage").copyWriter().counts().failures()).isLessThanOrEqualTo(errors(output, topic));
 		}
 
 		try (QueueApp app = app(topic, Broker.bootstrap()).start()) {
@@ -96,7 +96,7 @@ class DeadLetterOutageTests {
 			send(topic, Broker.bootstrap());
 			awaitOutage(app, 100, 1 + FIRST_BAD);
 
-			assertThat(app.queue("outage").deadLetters().published()).isOne();
+			assertThat(app.queue("outage").copyWriter().counts().published()).isOne();
 			assertThat(Broker.committedOffset("outage", topic, 0)).isLessThanOrEqualTo(1 + FIRST_BAD);
 			assertThat(errors(output, topic)).isOne();
 
@@ -192,21 +192,22 @@ class DeadLetterOutageTests {
 	private static void awaitOutage(QueueApp app, int calls, int firstBad) {
 		Queue queue = app.queue("outage");
 		QueueApp.eventually().until(() -> app.bean(Failing.class).calls.size() >= calls);
-		QueueApp.eventually().until(() -> queue.deadLetters().waiting() == 5 && queue.deadLetters().problem() != null);
-		QueueApp.eventually().until(() -> queue.inFlight() == 0);
+		QueueApp.eventually()
+			.until(() -> queue.copyWriter().counts().waiting() == 5 && queue.copyWriter().problem() != null);
+		QueueApp.eventually().until(() -> queue.figures().inFlight() == 0);
 		QueueApp.eventually()
 			.until(() -> queue.partitions()
 				.stream()
 				.anyMatch((partition) -> partition.outstanding() == 5 && partition.committed() == firstBad));
-		assertThat(app.health("outage").details()).containsEntry("deadLetterProblem", queue.deadLetters().problem())
+		assertThat(app.health("outage").details()).containsEntry("deadLetterProblem", queue.copyWriter().problem())
 			.containsEntry("deadLettersWaiting", 5);
 	}
 
 	private static void assertRepaired(QueueApp app, int deadLettered) {
 		Queue queue = app.queue("outage");
-		QueueApp.eventually().until(() -> queue.deadLetters().waiting() == 0);
-		assertThat(queue.deadLetters().problem()).isNull();
-		assertThat(queue.deadLetters().published()).isEqualTo(deadLettered);
+		QueueApp.eventually().until(() -> queue.copyWriter().counts().waiting() == 0);
+		assertThat(queue.copyWriter().problem()).isNull();
+		assertThat(queue.copyWriter().counts().published()).isEqualTo(deadLettered);
 		assertThat(app.health("outage").details()).doesNotContainKey("deadLetterProblem");
 		assertThat(app.bean(Failing.class).calls.values()).containsOnly(1);
 	}

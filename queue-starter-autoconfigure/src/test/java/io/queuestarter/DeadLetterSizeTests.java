@@ -42,7 +42,7 @@ class DeadLetterSizeTests {
 
 			assertThat(letter.record().value()).isEqualTo(value);
 			assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_STACKTRACE)).hasSize(8192);
-			assertThat(app.queue("size").deadLetters().failures()).isZero();
+			assertThat(app.queue("size").copyWriter().counts().failures()).isZero();
 			assertThat(limit(topic + "-dlq")).isEqualTo("4065536");
 		}
 	}
@@ -57,7 +57,7 @@ class DeadLetterSizeTests {
 
 			assertThat(limit(topic)).isEqualTo("1048588");
 			assertThat(limit(topic + "-dlq")).isEqualTo("1114124");
-			assertThat(app.queue("size").deadLetters().failures()).isZero();
+			assertThat(app.queue("size").copyWriter().counts().failures()).isZero();
 		}
 	}
 
@@ -76,7 +76,7 @@ class DeadLetterSizeTests {
 			assertThat(letter.exception()).isEqualTo(IllegalStateException.class.getName());
 			assertThat(letter.find(KafkaHeaders.DLT_EXCEPTION_STACKTRACE)).isEmpty();
 			assertThat(letter.find(KafkaHeaders.DLT_EXCEPTION_MESSAGE)).isEmpty();
-			assertThat(app.queue("size").deadLetters().problem()).isNull();
+			assertThat(app.queue("size").copyWriter().problem()).isNull();
 		}
 	}
 
@@ -87,13 +87,13 @@ class DeadLetterSizeTests {
 		send(topic, value(50_000));
 		QueueApp app = app(topic).with("kafka-queue.defaults.shutdown.drain-timeout", "25s").start();
 		String problem = "1 record is too large for '" + topic + "-dlq'; raise max.message.bytes of the topic";
-		QueueApp.eventually().until(() -> problem.equals(app.queue("size").deadLetters().problem()));
+		QueueApp.eventually().until(() -> problem.equals(app.queue("size").copyWriter().problem()));
 		Broker.send(topic, null, "small");
 		List<DeadLetter> letters = DeadLetter.await(topic, 1);
-		QueueApp.eventually().until(() -> app.queue("size").deadLetters().published() == 1);
+		QueueApp.eventually().until(() -> app.queue("size").copyWriter().counts().published() == 1);
 
 		assertThat(letters).singleElement().satisfies((letter) -> assertThat(letter.value()).isEqualTo("small"));
-		assertThat(app.queue("size").deadLetters().problem()).isEqualTo(problem);
+		assertThat(app.queue("size").copyWriter().problem()).isEqualTo(problem);
 		QueueApp.eventually()
 			.untilAsserted(() -> assertThat(app.queue("size").partitions()).singleElement()
 				.extracting((view) -> (view.head() != null) ? view.head().state() : null)
@@ -117,10 +117,10 @@ class DeadLetterSizeTests {
 		try (QueueApp app = app(topic).start()) {
 			assertThat(DeadLetter.await(topic, 19)).hasSize(19);
 
-			QueueApp.eventually().until(() -> app.queue("size").deadLetters().published() == 19);
-			assertThat(app.queue("size").deadLetters().problem())
+			QueueApp.eventually().until(() -> app.queue("size").copyWriter().counts().published() == 19);
+			assertThat(app.queue("size").copyWriter().problem())
 				.isEqualTo("1 record is refused by '" + topic + "-dlq'; see the log for the cause");
-			assertThat(app.queue("size").deadLetters().waiting()).isOne();
+			assertThat(app.queue("size").copyWriter().counts().waiting()).isOne();
 			QueueApp.eventually().until(() -> Broker.committedOffset("size", topic, 0) == 7);
 		}
 	}

@@ -64,7 +64,7 @@ class DeadLetterTests {
 			assertThat(letter.originalPartition()).isEqualTo(11);
 			assertThat(letter.originalOffset()).isZero();
 			assertThat(letter.record().partition()).isZero();
-			assertThat(app.queue("dead").deadLetters().failures()).isZero();
+			assertThat(app.queue("dead").copyWriter().counts().failures()).isZero();
 		}
 	}
 
@@ -193,7 +193,7 @@ class DeadLetterTests {
 			assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_MESSAGE)).hasSize(1024).endsWith("...");
 			assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_STACKTRACE)).hasSizeBetween(4096, 8192)
 				.contains("hhh...\n\tat ");
-			assertThat(app.queue("dead").deadLetters().failures()).isZero();
+			assertThat(app.queue("dead").copyWriter().counts().failures()).isZero();
 		}
 	}
 

@@ -73,7 +73,7 @@ class FailureTests {
 
 		try (QueueApp app = app(topic).start()) {
 			QueueApp.eventually().until(() -> app.queue("charges").state() == QueueState.PAUSED);
-			assertThat(app.queue("charges").circuitStates()).singleElement()
+			assertThat(app.queue("charges").figures().circuitStates()).singleElement()
 				.satisfies((state) -> assertThat(state.reason()).startsWith("java.lang.IllegalStateException at "));
 			assertThat(DeadLetter.count(topic + "-dlq")).isLessThanOrEqualTo(200);
 

@@ -78,7 +78,7 @@ class FreshFirstBrokerTests {
 			service.send("next", 20);
 			RigService.patiently().until(() -> count("next", first.bean(Checkout.class).processed) == 20);
 			assertThat(count("old", first.bean(Checkout.class).processed, ofSecond)).isLessThan(BACKLOG / 2);
-			assertThat(first.queue(Charges.ID).freshFirst().backlog()).isGreaterThan(BACKLOG / 3);
+			assertThat(first.queue(Charges.ID).figures().freshFirst().backlog()).isGreaterThan(BACKLOG / 3);
 			set(http, "fresh-first", "off");
 			set(http, "rate", "100000");
 			service.awaitCommitted(BACKLOG + 40);
@@ -141,7 +141,7 @@ class FreshFirstBrokerTests {
 			.with(KEYS + "dispatch.rate.records", 200)
 			.start()) {
 			Collection<String> booked = app.bean(Booking.class).booked;
-			QueueApp.eventually().until(() -> app.queue(Charges.ID).freshFirst().backlog() > 0);
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).figures().freshFirst().backlog() > 0);
 			Broker.send(topic, null, "new");
 			QueueApp.eventually().until(() -> booked.contains("new"));
 
@@ -172,7 +172,7 @@ class FreshFirstBrokerTests {
 					.start()) {
 			Charges.awaitFinding(app, "RETENTION", "the backlog goes before new records");
 			Broker.send(topic, null, "new");
-			QueueApp.eventually().until(() -> app.queue(Charges.ID).freshFirst().ageSeconds() > 1);
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).figures().freshFirst().ageSeconds() > 1);
 			assertThat(service.bodies("/")).doesNotContain("new");
 
 			Broker.await(Broker.admin()

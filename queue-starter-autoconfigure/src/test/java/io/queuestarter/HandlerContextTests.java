@@ -272,7 +272,7 @@ class HandlerContextTests {
 		try (QueueApp app = app(topic, "platform").prepare((context) -> context.registerBean(Broken.class)).start()) {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 2);
 
-			assertThat(app.queue("context").deadLetters().published()).isZero();
+			assertThat(app.queue("context").copyWriter().counts().published()).isZero();
 			assertThat(app.bean(Broken.class).calls).hasPositiveValue();
 		}
 	}

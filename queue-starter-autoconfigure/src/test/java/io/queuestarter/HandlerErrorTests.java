@@ -51,7 +51,7 @@ class HandlerErrorTests {
 				assertThat(letters).filteredOn((letter) -> letter.exception().equals(type.getName())).hasSize(100);
 			}
 			assertThat(app.queue("failing").outcomes().acknowledgedCount()).isZero();
-			assertThat(app.queue("failing").inFlight()).isZero();
+			assertThat(app.queue("failing").figures().inFlight()).isZero();
 
 			for (int i = 0; i < 8; i++) {
 				Broker.send(topic, null, "together");
@@ -130,8 +130,8 @@ class HandlerErrorTests {
 				assertThat(letter.reason()).isEqualTo("retries_exhausted");
 				assertThat(letter.attempts()).isEqualTo(3);
 			});
-			assertThat(app.queue("hostile").retryWaiting()).isZero();
-			assertThat(app.queue("hostile").deadLetters().waiting()).isZero();
+			assertThat(app.queue("hostile").figures().retryWaiting()).isZero();
+			assertThat(app.queue("hostile").copyWriter().counts().waiting()).isZero();
 		}
 		finally {
 			// Log levels are the JVM's, not the application's.

@@ -23,6 +23,7 @@ import org.springframework.messaging.MessageHandlingException;
 import org.springframework.messaging.support.GenericMessage;
 import reactor.core.publisher.Mono;
 
+import io.queuestarter.SuspendHandler;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
@@ -54,12 +55,12 @@ class HandlerResultTests {
 			QueueApp.eventually().until(() -> app.queue("results").outcomes().acknowledgedCount() == 1);
 			QueueApp.eventually().until(() -> hasSettledAboveWatermark(app));
 
-			assertThat(app.queue("results").inFlight()).isOne();
+			assertThat(app.queue("results").figures().inFlight()).isOne();
 			assertThat(Broker.committedOffset(type.getSimpleName(), topic, 0)).isLessThanOrEqualTo(0);
 
 			handler.result("later").complete("done");
 			awaitCommitted(type.getSimpleName(), topic, 2);
-			assertThat(app.queue("results").inFlight()).isZero();
+			assertThat(app.queue("results").figures().inFlight()).isZero();
 			assertThat(handler.attempts).containsOnly(Map.entry("later", 1), Map.entry("now", 1));
 		}
 	}
@@ -93,7 +94,7 @@ class HandlerResultTests {
 						tuple("null", NullPointerException.class.getName()),
 						tuple("throws", KafkaException.class.getName()));
 			failing.forEach((value) -> assertThat(handler.attempts).containsEntry(value, 3));
-			assertThat(app.queue("results").inFlight()).isZero();
+			assertThat(app.queue("results").figures().inFlight()).isZero();
 			assertThat(app.queue("results").outcomes().acknowledgedCount()).isOne();
 		}
 	}
@@ -108,8 +109,8 @@ class HandlerResultTests {
 			.with("kafka-queue.listeners.results.dispatch.max-in-flight", 2)
 			.start()) {
 			StageHandler handler = app.bean(StageHandler.class);
-			QueueApp.eventually().until(() -> app.queue("results").inFlight() == 2);
-			QueueApp.eventually().until(() -> app.queue("results").buffered() == 1);
+			QueueApp.eventually().until(() -> app.queue("results").figures().inFlight() == 2);
+			QueueApp.eventually().until(() -> app.queue("results").figures().buffered() == 1);
 
 			assertThat(handler.attempts).containsOnlyKeys("later-1", "later-2");
 
@@ -132,7 +133,7 @@ class HandlerResultTests {
 			QueueApp.eventually().until(() -> app.queue("results").outcomes().acknowledgedCount() == 1);
 			QueueApp.eventually().until(() -> hasSettledAboveWatermark(app));
 
-			assertThat(app.queue("results").inFlight()).isOne();
+			assertThat(app.queue("results").figures().inFlight()).isOne();
 
 			handler.result("later").complete("done");
 			awaitCommitted("ObjectHandler", topic, 2);
@@ -147,7 +148,7 @@ class HandlerResultTests {
 		try (QueueApp app = QueueApp.of(SuspendHandler.class).with("topic", topic).start()) {
 			SuspendHandler handler = app.bean(SuspendHandler.class);
 			QueueApp.eventually().until(() -> DeadLetter.count(topic + "-dlq") == 1);
-			QueueApp.eventually().until(() -> app.queue("suspending").inFlight() == 2);
+			QueueApp.eventually().until(() -> app.queue("suspending").figures().inFlight() == 2);
 
 			assertThat(Broker.committedOffset("results-suspend", topic, 0)).isLessThanOrEqualTo(0);
 			assertThat(app.queue("suspending").outcomes().acknowledgedCount()).isZero();
@@ -181,7 +182,7 @@ class HandlerResultTests {
 			QueueApp.eventually().until(() -> handler.kept.containsKey("keep"));
 			QueueApp.eventually().until(() -> hasSettledAboveWatermark(app));
 
-			assertThat(app.queue("acknowledging").inFlight()).isOne();
+			assertThat(app.queue("acknowledging").figures().inFlight()).isOne();
 			assertThat(Broker.committedOffset("results-ack", topic, 0)).isLessThanOrEqualTo(0);
 
 			Acknowledgment kept = handler.kept.get("keep");
@@ -192,7 +193,7 @@ class HandlerResultTests {
 			awaitCommitted("results-ack", topic, 2);
 			kept.acknowledge();
 			assertThat(app.queue("acknowledging").outcomes().acknowledgedCount()).isEqualTo(2);
-			assertThat(app.queue("acknowledging").inFlight()).isZero();
+			assertThat(app.queue("acknowledging").figures().inFlight()).isZero();
 		}
 	}
 
@@ -206,13 +207,13 @@ class HandlerResultTests {
 			QueueApp.eventually().until(() -> handler.kept.containsKey("keep"));
 			QueueApp.eventually().until(() -> hasSettledAboveWatermark(app));
 
-			assertThat(app.queue("acknowledging").inFlight()).isOne();
+			assertThat(app.queue("acknowledging").figures().inFlight()).isOne();
 
 			Acknowledgment kept = handler.kept.get("keep");
 			assertThat(kept).isNotNull();
 			kept.acknowledge();
 			awaitCommitted("results-ack", topic, 2);
-			assertThat(app.queue("acknowledging").inFlight()).isZero();
+			assertThat(app.queue("acknowledging").figures().inFlight()).isZero();
 		}
 	}
 
@@ -227,7 +228,7 @@ class HandlerResultTests {
 			awaitCommitted("results-ack", topic, 2);
 
 			assertThat(letters).extracting(DeadLetter::attempts).containsExactly(3, 3);
-			assertThat(app.queue("acknowledging").inFlight()).isZero();
+			assertThat(app.queue("acknowledging").figures().inFlight()).isZero();
 		}
 	}
 

@@ -53,7 +53,7 @@ class LaneTests {
 			assertThat(handler.handled).hasSize(500).allMatch((value) -> Integer.parseInt(value.substring(6)) % 2 == 0);
 			assertThat(handler.lanes).containsOnly("prod");
 			assertThat(app.queue("lanes").admission().skipped()).isEqualTo(500);
-			assertThat(app.queue("lanes").deadLetters().published()).isZero();
+			assertThat(app.queue("lanes").copyWriter().counts().published()).isZero();
 		}
 	}
 
@@ -130,13 +130,17 @@ class LaneTests {
 		try (QueueApp app = app(topic).with("resilience4j.circuitbreaker.configs.default.minimum-number-of-calls", 5)
 			.start()) {
 			QueueApp.eventually()
-				.until(() -> app.queue("lanes").circuitStates().stream().anyMatch((circuit) -> circuit.paused()));
+				.until(() -> app.queue("lanes")
+					.figures()
+					.circuitStates()
+					.stream()
+					.anyMatch((circuit) -> circuit.paused()));
 			for (int number = 0; number < 100; number++) {
 				send(topic, "prod", "order " + number);
 			}
 
 			QueueApp.eventually().until(() -> app.bean(Handler.class).handled.size() == 100);
-			assertThat(app.queue("lanes").circuitStates()).extracting((circuit) -> circuit.paused())
+			assertThat(app.queue("lanes").figures().circuitStates()).extracting((circuit) -> circuit.paused())
 				.containsExactlyInAnyOrder(false, true);
 		}
 	}
@@ -310,8 +314,8 @@ class LaneTests {
 			assertThat(handler.lanes).containsOnly("prod");
 			handler.hold.release();
 			QueueApp.eventually().until(() -> handler.handled.size() == 400);
-			assertThat(app.queue("lanes").deadLetters().published()).isZero();
-			QueueApp.eventually().until(() -> app.queue("lanes").buffered() == 0);
+			assertThat(app.queue("lanes").copyWriter().counts().published()).isZero();
+			QueueApp.eventually().until(() -> app.queue("lanes").figures().buffered() == 0);
 		}
 	}
 
@@ -332,7 +336,7 @@ class LaneTests {
 				return handler.handled.size() == 200;
 			});
 
-			assertThat(app.queue("lanes").deadLetters().copied(Destination.Kind.SIDE)).isZero();
+			assertThat(app.queue("lanes").copyWriter().counts().copied(Destination.Kind.SIDE)).isZero();
 		}
 	}
 
@@ -353,7 +357,7 @@ class LaneTests {
 			.start()) {
 			Handler handler = app.bean(Handler.class);
 			handler.hold.awaitArrived(1);
-			QueueApp.eventually().until(() -> app.queue("lanes").buffered() == 20);
+			QueueApp.eventually().until(() -> app.queue("lanes").figures().buffered() == 20);
 			handler.hold.release();
 			QueueApp.eventually().until(() -> handler.handled.size() == 41);
 
@@ -378,7 +382,8 @@ class LaneTests {
 			.with("kafka-queue.listeners.lanes.zone.fail-over-after", "5m")
 			.start()) {
 			Handler handler = app.bean(Handler.class);
-			QueueApp.eventually().until(() -> handler.handled.size() == 2 && app.queue("lanes").retryWaiting() == 1);
+			QueueApp.eventually()
+				.until(() -> handler.handled.size() == 2 && app.queue("lanes").figures().retryWaiting() == 1);
 
 			assertThat(handler.handled).containsExactlyInAnyOrder("own", "old");
 		}

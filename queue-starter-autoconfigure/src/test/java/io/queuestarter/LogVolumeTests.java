@@ -49,7 +49,7 @@ class LogVolumeTests {
 			Broker.sendNumbers(topic, 1, 2000);
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 2000);
 
-			assertThat(app.queue("failing").deadLetters().published()).isEqualTo(1000);
+			assertThat(app.queue("failing").copyWriter().counts().published()).isEqualTo(1000);
 			assertThat(lines.textsFrom(Level.WARN)).hasSizeBetween(2, 7)
 				.filteredOn((line) -> !line.contains("RECORDS_FAILING of queue 'failing'"))
 				.allSatisfy(

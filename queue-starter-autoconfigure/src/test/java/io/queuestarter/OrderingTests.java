@@ -47,7 +47,7 @@ class OrderingTests {
 			QueueApp.eventually().until(() -> handler.handled.size() == 400);
 
 			handler.assertOrdered((record) -> record.partition() + record.key());
-			QueueApp.eventually().until(() -> app.queue("ordered").waitingForTurn() == 0);
+			QueueApp.eventually().until(() -> app.queue("ordered").figures().waitingForTurn() == 0);
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 400);
 		}
 	}
@@ -157,7 +157,7 @@ class OrderingTests {
 			container.start();
 
 			QueueApp.eventually().until(() -> handler.handled.contains("other"));
-			assertThat(app.queue("ordered").waitingForTurn()).isEqualTo(2);
+			assertThat(app.queue("ordered").figures().waitingForTurn()).isEqualTo(2);
 			assertThat(handler.calls).containsExactly("stubborn", "other");
 			handler.hold.release();
 

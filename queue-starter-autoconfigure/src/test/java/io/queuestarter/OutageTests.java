@@ -77,7 +77,7 @@ class OutageTests {
 
 		try (QueueApp app = app(topic).start()) {
 			Services services = app.bean(Services.class);
-			QueueApp.eventually().until(() -> app.queue("charges").inFlight() == 60);
+			QueueApp.eventually().until(() -> app.queue("charges").figures().inFlight() == 60);
 			int sent = send(topic, MINUTE.plusSeconds(35), (number) -> "visa " + number);
 
 			QueueApp.eventually().until(() -> services.handled.size() == sent);

@@ -48,7 +48,7 @@ class OverstayTests {
 			.start()) {
 			Stubborn handler = app.bean(Stubborn.class);
 
-			QueueApp.eventually().until(() -> app.queue("stubborn").leaked() == 1);
+			QueueApp.eventually().until(() -> app.queue("stubborn").figures().leaked() == 1);
 			QueueApp.eventually().until(() -> handler.running.get() == 3);
 			QueueApp.eventually().until(() -> stuck(app).equals(List.of("2 slots")));
 			handler.hold.release();
@@ -56,8 +56,8 @@ class OverstayTests {
 
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 20);
 			assertThat(handler.most.get()).as("bodies at one time").isEqualTo(3);
-			QueueApp.eventually().until(() -> app.queue("stubborn").leaked() == 0);
-			QueueApp.eventually().until(() -> app.queue("stubborn").inFlight() == 0);
+			QueueApp.eventually().until(() -> app.queue("stubborn").figures().leaked() == 0);
+			QueueApp.eventually().until(() -> app.queue("stubborn").figures().inFlight() == 0);
 			assertThat(app.queue("stubborn").outcomes().lateCount()).isPositive();
 			assertThat(app.queue("stubborn").outcomes().acknowledgedCount()).isEqualTo(20);
 		}
@@ -80,11 +80,11 @@ class OverstayTests {
 			QueueControl.of(app.queue("stubborn"))
 				.commands()
 				.give(new Command(Command.Action.LIMIT, "/max-in-flight", Instant.now(), null, "ops", "INC-7", "8"));
-			QueueApp.eventually().until(() -> app.queue("stubborn").maxInFlight() == 8);
+			QueueApp.eventually().until(() -> app.queue("stubborn").figures().maxInFlight() == 8);
 			Broker.sendNumbers(topic, 1, 20);
 
 			QueueApp.eventually().until(() -> !stuck(app).isEmpty());
-			assertThat(app.queue("stubborn").leaked()).isEqualTo(expected);
+			assertThat(app.queue("stubborn").figures().leaked()).isEqualTo(expected);
 			app.bean(KafkaListenerEndpointRegistry.class).getListenerContainer("stubborn").stop();
 			handler.hold.release();
 			QueueApp.eventually().until(() -> stuck(app).isEmpty());
@@ -145,11 +145,11 @@ class OverstayTests {
 			Answering handler = app.bean(Answering.class);
 
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 20);
-			assertThat(app.queue("answering").leaked()).isOne();
+			assertThat(app.queue("answering").figures().leaked()).isOne();
 			assertThat(handler.hanging).singleElement().matches(QueueContext::isCancelled);
 			handler.hold.release();
 
-			QueueApp.eventually().until(() -> app.queue("answering").leaked() == 0);
+			QueueApp.eventually().until(() -> app.queue("answering").figures().leaked() == 0);
 			assertThat(handler.runs).hasValue(20);
 			Outcomes outcomes = app.queue("answering").outcomes();
 			assertThat(outcomes.acknowledgedCount()).isEqualTo(20);

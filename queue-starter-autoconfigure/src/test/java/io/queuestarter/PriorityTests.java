@@ -29,11 +29,11 @@ class PriorityTests {
 			for (int number = 0; number < 20; number++) {
 				Broker.send(low, "key-" + number, "low");
 			}
-			QueueApp.eventually().until(() -> app.queue("ranked").buffered() == 19);
+			QueueApp.eventually().until(() -> app.queue("ranked").figures().buffered() == 19);
 			for (int number = 0; number < 5; number++) {
 				Broker.send(high, null, "high");
 			}
-			QueueApp.eventually().until(() -> app.queue("ranked").buffered() == 24);
+			QueueApp.eventually().until(() -> app.queue("ranked").figures().buffered() == 24);
 
 			handler.start.countDown();
 
@@ -48,10 +48,10 @@ class PriorityTests {
 		String low = Broker.newTopic("low", 4);
 		Broker.sendNumbers(low, 4, 200);
 		try (QueueApp app = app(high, low).with("kafka-queue.defaults.buffer.max-records", 20).start()) {
-			QueueApp.eventually().until(() -> app.queue("ranked").buffered() == 5);
+			QueueApp.eventually().until(() -> app.queue("ranked").figures().buffered() == 5);
 			Broker.send(high, null, "high");
 
-			QueueApp.eventually().until(() -> app.queue("ranked").buffered() == 6);
+			QueueApp.eventually().until(() -> app.queue("ranked").figures().buffered() == 6);
 			app.bean(Handler.class).start.countDown();
 			QueueApp.eventually().until(() -> app.bean(Handler.class).handled.indexOf("high") == 1);
 		}

@@ -87,10 +87,10 @@ class RetryTests {
 			.start()) {
 			QueueApp.eventually().until(() -> app.queue("retrying").outcomes().acknowledgedCount() == 4);
 
-			assertThat(app.queue("retrying").retryWaiting()).isEqualTo(3);
+			assertThat(app.queue("retrying").figures().retryWaiting()).isEqualTo(3);
 			// A record is counted before its slot is released.
-			QueueApp.eventually().untilAsserted(() -> assertThat(app.queue("retrying").inFlight()).isZero());
-			assertThat(app.queue("retrying").buffered()).isZero();
+			QueueApp.eventually().untilAsserted(() -> assertThat(app.queue("retrying").figures().inFlight()).isZero());
+			assertThat(app.queue("retrying").figures().buffered()).isZero();
 			assertThat(Broker.committedOffset("retries", topic, 0)).isLessThanOrEqualTo(0);
 		}
 	}
@@ -110,7 +110,7 @@ class RetryTests {
 			QueueApp.eventually().until(() -> app.queue("retrying").outcomes().acknowledgedCount() == 1);
 			awaitCommitted(topic, 3);
 
-			assertThat(app.queue("retrying").inFlight()).isZero();
+			assertThat(app.queue("retrying").figures().inFlight()).isZero();
 			assertThat(app.queue("retrying").outcomes().retriedCount()).isEqualTo(2);
 		}
 
@@ -137,7 +137,7 @@ class RetryTests {
 			awaitCommitted(topic, 1);
 
 			assertThat(letters).extracting(DeadLetter::attempts).containsExactly(3);
-			assertThat(app.queue("retrying").retryWaiting()).isZero();
+			assertThat(app.queue("retrying").figures().retryWaiting()).isZero();
 		}
 	}
 

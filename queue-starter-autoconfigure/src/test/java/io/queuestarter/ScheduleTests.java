@@ -116,7 +116,7 @@ class ScheduleTests {
 			Map<String, Instant> handled = app.bean(Handler.class).handled;
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 			assertThat(handled.get("later")).isAfterOrEqualTo(due);
-			assertThat(app.queue("reminders").deadLetters().waiting()).isZero();
+			assertThat(app.queue("reminders").copyWriter().counts().waiting()).isZero();
 		}
 	}
 

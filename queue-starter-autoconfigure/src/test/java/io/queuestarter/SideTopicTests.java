@@ -51,7 +51,7 @@ class SideTopicTests {
 		try (QueueApp app = app(topic).start()) {
 			Handler handler = app.bean(Handler.class);
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 501);
-			assertThat(app.queue("side").deadLetters().copied(Kind.SIDE)).isOne();
+			assertThat(app.queue("side").copyWriter().counts().copied(Kind.SIDE)).isOne();
 			assertThat(Broker.partitionsOf(topic + "-side-retry")).isOne();
 
 			awaitCallFromSideTopic(app);
@@ -145,7 +145,7 @@ class SideTopicTests {
 
 			assertThat(letter.value()).isEqualTo(how);
 			assertThat(letter.reason()).isEqualTo("blocking");
-			QueueApp.eventually().until(() -> app.queue("side").inFlight() == 0);
+			QueueApp.eventually().until(() -> app.queue("side").figures().inFlight() == 0);
 		}
 	}
 
@@ -193,7 +193,7 @@ class SideTopicTests {
 
 			assertThat(letter.reason()).isEqualTo("too_large");
 			assertThat(letter.value()).hasSize(5004);
-			assertThat(app.queue("side").deadLetters().copied(Kind.SIDE)).isZero();
+			assertThat(app.queue("side").copyWriter().counts().copied(Kind.SIDE)).isZero();
 		}
 	}
 

@@ -75,7 +75,7 @@ class TimeoutTests {
 			assertThat(handler.interrupted).containsExactly("attempt 1 cancelled true", "attempt 2 cancelled true",
 					"attempt 3 cancelled true");
 			assertThat(app.queue("timeout").outcomes().timedOutCount()).isEqualTo(3);
-			QueueApp.eventually().until(() -> app.queue("timeout").inFlight() == 0);
+			QueueApp.eventually().until(() -> app.queue("timeout").figures().inFlight() == 0);
 		}
 	}
 
@@ -95,7 +95,7 @@ class TimeoutTests {
 
 			handler.release.countDown();
 			QueueApp.eventually().until(() -> app.queue("timeout").outcomes().lateCount() == 1);
-			QueueApp.eventually().until(() -> app.queue("timeout").inFlight() == 0);
+			QueueApp.eventually().until(() -> app.queue("timeout").figures().inFlight() == 0);
 			assertThat(app.queue("timeout").outcomes().acknowledgedCount()).isOne();
 			assertThat(handler.seen).containsExactly("deaf", "deaf");
 			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
@@ -124,7 +124,7 @@ class TimeoutTests {
 			assertThat(letter.reason()).isEqualTo("timeout");
 			assertThat(letter.attempts()).isEqualTo(3);
 			assertThat(app.queue("timeout").outcomes().acknowledgedCount()).isEqualTo(99);
-			assertThat(app.queue("timeout").inFlight()).isZero();
+			assertThat(app.queue("timeout").figures().inFlight()).isZero();
 			NeverCompleting handler = app.bean(NeverCompleting.class);
 			QueueApp.eventually().until(() -> handler.lost.stream().allMatch(CompletableFuture::isCancelled));
 			assertThat(handler.lost).hasSize(3);
@@ -155,7 +155,7 @@ class TimeoutTests {
 					.satisfies((head) -> {
 						assertThat(head).isNotNull();
 						assertThat(head.offset()).isEqualTo(5);
-						assertThat(queue.headAge()).isGreaterThan(Duration.ofMillis(100));
+						assertThat(queue.figures().headAge()).isGreaterThan(Duration.ofMillis(100));
 					}));
 
 			DeadLetter letter = DeadLetter.awaitOne(topic);
@@ -164,8 +164,8 @@ class TimeoutTests {
 			assertThat(letter.reason()).isEqualTo("timeout");
 			assertThat(queue.outcomes().timedOutCount()).isEqualTo(3);
 			assertThat(queue.outcomes().acknowledgedCount()).isEqualTo(99);
-			assertThat(queue.inFlight()).isZero();
-			QueueApp.eventually().until(() -> queue.headAge().isZero());
+			assertThat(queue.figures().inFlight()).isZero();
+			QueueApp.eventually().until(() -> queue.figures().headAge().isZero());
 		}
 	}
 

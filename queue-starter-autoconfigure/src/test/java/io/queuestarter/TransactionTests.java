@@ -61,7 +61,7 @@ class TransactionTests {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 			assertThat(app.bean(Ledger.class).attempts).containsExactly(Map.entry(order, 2));
 			assertThat(app.queue("payments").outcomes().acknowledgedCount()).isOne();
-			assertThat(app.queue("payments").deadLetters().published()).isZero();
+			assertThat(app.queue("payments").copyWriter().counts().published()).isZero();
 		}
 	}
 

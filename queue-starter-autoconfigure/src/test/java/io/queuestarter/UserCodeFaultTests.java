@@ -77,10 +77,10 @@ class UserCodeFaultTests {
 			assertLetter(letters, "handle-checked", "retries_exhausted", 3);
 			assertLetter(letters, "handle-error", "retries_exhausted", 3);
 			assertThat(queue.outcomes().acknowledgedCount()).isOne();
-			QueueApp.eventually().until(() -> queue.inFlight() == 0);
+			QueueApp.eventually().until(() -> queue.figures().inFlight() == 0);
 			assertThat(queue.bytes().held()).isZero();
-			assertThat(queue.retryWaiting()).isZero();
-			assertThat(queue.deadLetters().waiting()).isZero();
+			assertThat(queue.figures().retryWaiting()).isZero();
+			assertThat(queue.copyWriter().counts().waiting()).isZero();
 			assertThat(queue.state()).isEqualTo(QueueState.RUNNING);
 
 			Broker.send(topic, null, "together");
@@ -130,7 +130,8 @@ class UserCodeFaultTests {
 
 			assertThat(app.queue("healing").outcomes().acknowledgedCount()).isEqualTo(100);
 			assertThat(app.queue("healing").outcomes().retriedCount()).isZero();
-			assertThat(app.queue("healing").circuitStates()).extracting(CircuitState::name).containsExactly("healing");
+			assertThat(app.queue("healing").figures().circuitStates()).extracting(CircuitState::name)
+				.containsExactly("healing");
 			assertThat(lines.texts(Level.WARN)).hasSizeBetween(1, 3)
 				.first()
 				.asString()
@@ -153,7 +154,8 @@ class UserCodeFaultTests {
 
 			assertThat(app.queue("healing").outcomes().acknowledgedCount()).isEqualTo(100);
 			assertThat(app.queue("healing").outcomes().retriedCount()).isEqualTo(100);
-			assertThat(app.queue("healing").circuitStates()).extracting(CircuitState::paused).containsExactly(false);
+			assertThat(app.queue("healing").figures().circuitStates()).extracting(CircuitState::paused)
+				.containsExactly(false);
 			assertThat(app.queue("healing").state()).isEqualTo(QueueState.RUNNING);
 			assertThat(lines.texts(Level.WARN)).filteredOn((line) -> !line.startsWith("Queue 'healing': "))
 				.hasSizeBetween(1, 3)

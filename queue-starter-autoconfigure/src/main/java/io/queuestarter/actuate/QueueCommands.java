@@ -290,7 +290,8 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		// Ask the cluster only about a partition beyond the known ones, which may be
 		// new.
 		boolean isMissing = isOwn && partition != null
-				&& partition.partition() >= queue.sourcePartitions()
+				&& partition.partition() >= queue.figures()
+					.sourcePartitions()
 					.getOrDefault(partition.topic(), queue.topics().hasPattern() ? 0 : Integer.MAX_VALUE)
 				&& !isInForce(QueueControl.of(queue).commands().pauses(), target)
 				&& !queue.cluster().topics().state(partition.topic()).partitions().contains(partition);
@@ -300,7 +301,8 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 						.concat(Stream.of("none, for the whole queue"),
 								Stream
 									.concat(lanes.stream(),
-											queue.sourcePartitions()
+											queue.figures()
+												.sourcePartitions()
 												.entrySet()
 												.stream()
 												.flatMap((topic) -> IntStream.range(0, topic.getValue())

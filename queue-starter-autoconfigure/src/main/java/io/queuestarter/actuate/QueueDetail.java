@@ -48,14 +48,16 @@ public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nulla
 
 	static QueueDetail of(Queue queue, QueueSummary summary, List<Finding> findings,
 			@Nullable List<GroupPartition> group, GroupDetail all, @Nullable CommandResult command) {
-		return new QueueDetail(summary, QueuesHealth.failure(queue), queue.deadLetters().problem(), queue.pollProblem(),
-				queue.commitProblem(), QueueControl.of(queue).commands().pauses(), findings, queue.circuitStates(),
-				queue.servedLanes().stream().map(LaneDetail::of).toList(), queue.leaked(), queue.settings().origins(),
+		return new QueueDetail(summary, QueuesHealth.failure(queue), queue.copyWriter().problem(),
+				queue.figures().pollProblem(), queue.figures().commitProblem(),
+				QueueControl.of(queue).commands().pauses(), findings, queue.figures().circuitStates(),
+				queue.servedLanes().stream().map(LaneDetail::of).toList(), queue.figures().leaked(),
+				queue.settings().origins(),
 				queue.partitions()
 					.stream()
 					.map((view) -> PartitionDetail.of(view, queue.state() == QueueState.PAUSED))
 					.toList(),
-				group, queue.waiting(), LimitDetail.of(queue), all, command);
+				group, queue.figures().waiting(), LimitDetail.of(queue), all, command);
 	}
 
 	/**

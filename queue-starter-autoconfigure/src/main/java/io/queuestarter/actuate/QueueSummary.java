@@ -51,10 +51,11 @@ public record QueueSummary(String id, Collection<String> topics, String group, S
 		return new QueueSummary(queue.id(), queue.topics().subscription(), queue.group(), queue.state().name(),
 				partitions.size(), partitions.stream().mapToLong(PartitionView::backlog).sum(),
 				partitions.stream().mapToLong(PartitionView::notDue).sum(),
-				partitions.stream().mapToInt(PartitionView::outstanding).sum(), queue.inFlight(), queue.limit(),
-				queue.limitReason(), queue.buffered(), queue.waitingForTurn(), queue.retryWaiting(),
-				queue.deadLetters().waiting(), dlqDepth, queue.headAge().toString(),
-				queue.outcomes().acknowledgedCount(), queue.deadLetters().published(), queue.admission().skipped(),
+				partitions.stream().mapToInt(PartitionView::outstanding).sum(), queue.figures().inFlight(),
+				queue.figures().limit(), queue.figures().limitReason(), queue.figures().buffered(),
+				queue.figures().waitingForTurn(), queue.figures().retryWaiting(), queue.copyWriter().counts().waiting(),
+				dlqDepth, queue.figures().headAge().toString(), queue.outcomes().acknowledgedCount(),
+				queue.copyWriter().counts().published(), queue.admission().skipped(),
 				GroupSummary.of(group, QueueControl.of(queue).commands().pauses()), queue.settings().readsLetters());
 	}
 

@@ -42,7 +42,7 @@ class LiveLimitTests {
 			assertThat(handler.audited).singleElement()
 				.satisfies((event) -> assertThat(event.getData()).containsEntry("value", "9")
 					.containsEntry("reason", "INC-7"));
-			assertThat(app.queue(Charges.ID).inFlight()).isEqualTo(9);
+			assertThat(app.queue(Charges.ID).figures().inFlight()).isEqualTo(9);
 
 			limit(http, "timeout", "50ms");
 			limit(http, "max-in-flight", "10");
@@ -52,7 +52,7 @@ class LiveLimitTests {
 			// Timeouts may have lowered the limit, so that records would wait for a slot.
 			handler.hold.release();
 			IntStream.range(0, 100).forEach((number) -> Broker.send(this.topic, null, "stuck"));
-			QueueApp.eventually().until(() -> app.queue(Charges.ID).waiting().containsKey(WaitReason.RATE));
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).figures().waiting().containsKey(WaitReason.RATE));
 			refuseBadValues(http);
 		}
 		try (QueueApp app = app().start()) {
@@ -63,7 +63,7 @@ class LiveLimitTests {
 
 			Http.actuator(app).post(QUEUE + "/rate", Map.of("value", "configured"));
 			Http.actuator(app).post(QUEUE + "/max-in-flight", Map.of("value", 1, "duration", "1s", "reason", "INC-7"));
-			QueueApp.eventually().until(() -> app.queue(Charges.ID).maxInFlight() == 250);
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).figures().maxInFlight() == 250);
 		}
 	}
 
@@ -114,7 +114,7 @@ class LiveLimitTests {
 				.containsExactlyInAnyOrder("default 500", "test 2");
 
 			http.post(QUEUE + "/max-in-flight", Map.of("value", 4, "target", "test", "reason", "INC-7"));
-			assertThat(app.queue(Charges.ID).maxInFlight()).isEqualTo(504);
+			assertThat(app.queue(Charges.ID).figures().maxInFlight()).isEqualTo(504);
 
 			limit(http, "rate", "20");
 			assertThat(http.post(QUEUE + "/rate", Map.of("value", 100, "target", "test", "reason", "INC-7")).body())

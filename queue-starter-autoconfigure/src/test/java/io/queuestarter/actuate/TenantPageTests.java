@@ -77,7 +77,7 @@ class TenantPageTests extends BrowserVisits {
 			Checkout handler = app.bean(Checkout.class);
 			send("stuck", 6, "visa");
 			handler.hold.awaitArrived(6);
-			RigService.patiently().until(() -> app.queue(Charges.ID).headAge().toSeconds() >= 2);
+			RigService.patiently().until(() -> app.queue(Charges.ID).figures().headAge().toSeconds() >= 2);
 			send("fine", 100, "mastercard");
 			RigService.patiently().until(() -> handler.processed.size() == 100);
 

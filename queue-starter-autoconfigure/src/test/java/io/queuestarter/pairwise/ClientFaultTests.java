@@ -42,7 +42,7 @@ class ClientFaultTests {
 
 		this.world.finish(5_000);
 		assertThat(this.instance.consumers).isEqualTo(2);
-		assertThat(this.instance.queue.pollProblem()).isNull();
+		assertThat(this.instance.queue.figures().pollProblem()).isNull();
 	}
 
 	@Test
@@ -52,12 +52,12 @@ class ClientFaultTests {
 		this.world.faults.breakConsumer(this.instance);
 		send(10);
 		this.world.run(10_000);
-		assertThat(this.instance.queue.pollProblem()).contains("Failed to construct");
+		assertThat(this.instance.queue.figures().pollProblem()).contains("Failed to construct");
 
 		this.world.kafka.isUnresolvable = false;
 
 		this.world.finish(5_000);
-		assertThat(this.instance.queue.pollProblem()).isNull();
+		assertThat(this.instance.queue.figures().pollProblem()).isNull();
 	}
 
 	@Test
@@ -122,11 +122,11 @@ class ClientFaultTests {
 		send(3_000);
 
 		this.world.run(millis - 500);
-		assertThat(this.instance.queue.deadLetters().problem()).contains(World.SIDE, "not acknowledged");
+		assertThat(this.instance.queue.copyWriter().problem()).contains(World.SIDE, "not acknowledged");
 
 		this.world.finish(120_000);
 		assertThat(this.world.started).hasSize(3_000);
-		assertThat(this.instance.queue.deadLetters().problem()).isNull();
+		assertThat(this.instance.queue.copyWriter().problem()).isNull();
 	}
 
 	@Test

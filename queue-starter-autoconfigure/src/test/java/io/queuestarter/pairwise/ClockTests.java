@@ -61,7 +61,7 @@ class ClockTests {
 		world.faults.setClock(world.instances.get(0), 2 * HOUR);
 		world.send(3_000, (trip, number) -> trip.millis = 300);
 		world.run(30_000);
-		assertThat(world.instances.get(0).queue.deadLetters().failures()).isPositive();
+		assertThat(world.instances.get(0).queue.copyWriter().counts().failures()).isPositive();
 		world.faults.setClock(world.instances.get(0), 0);
 
 		world.finish(2 * MINUTE);

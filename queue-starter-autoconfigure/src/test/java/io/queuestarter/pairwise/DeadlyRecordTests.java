@@ -271,7 +271,7 @@ class DeadlyRecordTests {
 			trip.isPoison = number % 5 == 0;
 		});
 		world.run(1_200);
-		assertThat(world.instances.get(0).queue.inFlight()).isOne();
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isOne();
 		int before = world.started.size();
 
 		world.run(29_000);
@@ -282,12 +282,12 @@ class DeadlyRecordTests {
 	@Test
 	void searchReadsNoFurtherAheadThanItNeeds() {
 		World world = killed(new Setup().on(1, 2), 2, 3_000);
-		world.runUntil(MINUTE, () -> world.instances.get(0).queue.inFlight() == 250);
+		world.runUntil(MINUTE, () -> world.instances.get(0).queue.figures().inFlight() == 250);
 		int before = world.started.size();
 
 		world.run(10_000);
 
-		assertThat(world.instances.get(0).queue.buffered()).isLessThanOrEqualTo(1_000);
+		assertThat(world.instances.get(0).queue.figures().buffered()).isLessThanOrEqualTo(1_000);
 		assertThat(world.started.stream().skip(before).map((trip) -> trip.partition).distinct()).hasSize(2);
 	}
 
@@ -328,13 +328,13 @@ class DeadlyRecordTests {
 		World world = killed(new Setup(), 2, 3_000);
 		world.run(1_000);
 		Queue queue = world.instances.get(0).queue;
-		assertThat(queue.inFlight()).isOne();
+		assertThat(queue.figures().inFlight()).isOne();
 
 		world.operator
 			.give(new Command(Command.Action.END_SEARCH, Command.SEARCH, Instant.EPOCH, null, "operator", "test"));
 		world.run(500);
 
-		assertThat(queue.inFlight()).isEqualTo(250);
+		assertThat(queue.figures().inFlight()).isEqualTo(250);
 	}
 
 	@Test
@@ -343,7 +343,7 @@ class DeadlyRecordTests {
 
 		world.run(500);
 
-		assertThat(world.instances.get(0).queue.inFlight()).isEqualTo(250);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isEqualTo(250);
 	}
 
 	/** A backlog of slow records, whose owners were killed soon after each start. */
@@ -429,7 +429,7 @@ class DeadlyRecordTests {
 
 		assertThat(commits).isLessThan(60);
 		assertThat(instance.member.commitCount - commits).isLessThanOrEqualTo(10);
-		assertThat(instance.queue.inFlight()).isEqualTo(250);
+		assertThat(instance.queue.figures().inFlight()).isEqualTo(250);
 		world.finish(MINUTE);
 		assertThat(world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata).containsOnly("");
 	}

@@ -254,8 +254,8 @@ class FeaturePairTests {
 		World world = (hasTenants ? tenants() : new Setup()).with("circuit-breaker.key-header", "tenant").start();
 		world.down.add("a");
 		world.send(100, (trip, number) -> trip.tenant = "a");
-		world.runUntil(MINUTE, world.instances.get(0).queue::isPaused);
-		assertThat(world.instances.get(0).queue.isPaused()).isTrue();
+		world.runUntil(MINUTE, world.instances.get(0).queue.figures()::isPausedByOutage);
+		assertThat(world.instances.get(0).queue.figures().isPausedByOutage()).isTrue();
 
 		world.send(30_000, (trip, number) -> trip.tenant = "a");
 		List<Trip> others = world.send(200, (trip, number) -> trip.tenant = "b");
@@ -327,7 +327,7 @@ class FeaturePairTests {
 
 		world.run(500);
 
-		assertThat(world.instances.get(0).queue.deadLetters().waiting()).isZero();
+		assertThat(world.instances.get(0).queue.copyWriter().counts().waiting()).isZero();
 	}
 
 	@ParameterizedTest
@@ -439,7 +439,8 @@ class FeaturePairTests {
 		world.run(3_000);
 
 		Queue queue = world.instances.get(0).queue;
-		assertThat(queue.waiting()).isEqualTo(Map.of(WaitReason.PAUSE, 3, WaitReason.KEY, 4, WaitReason.SLOT, 1));
+		assertThat(queue.figures().waiting())
+			.isEqualTo(Map.of(WaitReason.PAUSE, 3, WaitReason.KEY, 4, WaitReason.SLOT, 1));
 		assertThat(queue.partitions()).extracting(PartitionView::held).containsExactly(false, true);
 	}
 
@@ -501,7 +502,7 @@ class FeaturePairTests {
 		world.operator.pause("test");
 		world.run(30_000);
 
-		assertThat(world.instances.get(0).queue.isPrioritySuspended()).isFalse();
+		assertThat(world.instances.get(0).queue.figures().isPrioritySuspended()).isFalse();
 	}
 
 	@Test
@@ -512,10 +513,10 @@ class FeaturePairTests {
 		Queue queue = world.instances.get(0).queue;
 		world.runUntil(MINUTE, () -> world.started.size() == 100);
 
-		world.runUntil(MINUTE, queue::isPrioritySuspended);
+		world.runUntil(MINUTE, queue.figures()::isPrioritySuspended);
 
 		assertThat(world.kafka.records(World.SIDE)).isNotEmpty();
-		assertThat(queue.isPrioritySuspended()).isFalse();
+		assertThat(queue.figures().isPrioritySuspended()).isFalse();
 	}
 
 	@Test

@@ -143,7 +143,7 @@ class HandoverTests {
 		world.crash(world.instances.get(0));
 		world.run(11_000);
 
-		assertThat(world.instances.get(0).queue.inFlight()).isEqualTo(6);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isEqualTo(6);
 		assertThat(repeats(world)).isEqualTo(6);
 	}
 
@@ -264,7 +264,7 @@ class HandoverTests {
 		world.join();
 		world.run(2_000);
 		assertThat(world.instances.get(1).sourcePartitions()).isEqualTo(3);
-		assertThat(world.instances.get(0).queue.inFlight()).isEqualTo(6);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isEqualTo(6);
 		return world;
 	}
 

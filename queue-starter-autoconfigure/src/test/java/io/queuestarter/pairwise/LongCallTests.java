@@ -45,10 +45,10 @@ class LongCallTests {
 		}
 
 		world.run(5_000);
-		assertThat(world.instances.get(0).queue.inFlight()).as("in the search").isEqualTo(partitions);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).as("in the search").isEqualTo(partitions);
 		world.run(80_000);
 
-		assertThat(world.instances.get(0).queue.inFlight()).isGreaterThanOrEqualTo(100);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isGreaterThanOrEqualTo(100);
 		world.step = 1_000;
 		world.finish(22 * MINUTE);
 		assertThat(world.trips).allMatch((trip) -> trip.letter == null);

@@ -45,7 +45,7 @@ class OutageOrBadDataTests {
 		world.run(5_000);
 		world.send(3_000, (trip, number) -> trip.isUnreadable = true);
 		world.run(500);
-		assertThat(world.instances.get(0).queue.isPaused()).isTrue();
+		assertThat(world.instances.get(0).queue.figures().isPausedByOutage()).isTrue();
 
 		world.down.clear();
 		world.rules.disturbed(0);
@@ -77,7 +77,7 @@ class OutageOrBadDataTests {
 		List<Trip> trips = world.send(records, (trip, number) -> trip.key = "card" + number % keys);
 
 		world.run(Effort.of(70, 150, 150) * MINUTE);
-		assertThat(world.instances).allMatch((instance) -> instance.queue.isPaused());
+		assertThat(world.instances).allMatch((instance) -> instance.queue.figures().isPausedByOutage());
 		world.down.clear();
 		world.rules.disturbed(MINUTE);
 		world.finish(MINUTE);
@@ -157,7 +157,7 @@ class OutageOrBadDataTests {
 		});
 		Queue queue = world.instances.get(0).queue;
 		world.run(180 * millis);
-		world.runUntil(2_000, () -> queue.inFlight() == 1);
+		world.runUntil(2_000, () -> queue.figures().inFlight() == 1);
 
 		assertThat(queue.deadLetterPaused(false)).isEqualTo(60);
 
@@ -177,7 +177,7 @@ class OutageOrBadDataTests {
 			trip.looksLikeOutage = true;
 		});
 		world.run(MINUTE);
-		assertThat(world.instances.get(0).queue.isPaused()).isTrue();
+		assertThat(world.instances.get(0).queue.figures().isPausedByOutage()).isTrue();
 
 		Trip good = world.send(1, Shop.taking(100)).get(0);
 		world.run(10_000);

@@ -148,7 +148,7 @@ class OverloadTests {
 
 		world.run(hangsUntil * 3 + 20 * median + timeout);
 
-		assertThat(world.instances.get(0).queue.inFlight()).isGreaterThan(230);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isGreaterThan(230);
 	}
 
 	@Test
@@ -158,15 +158,15 @@ class OverloadTests {
 		world.down.add("a");
 		world.send(5_000, (trip, number) -> trip.millis = (number < 60) ? 0 : 500);
 		world.run(10_000);
-		assertThat(queue.isPaused()).isTrue();
+		assertThat(queue.figures().isPausedByOutage()).isTrue();
 
 		world.down.clear();
-		world.runUntil(5_000, () -> queue.inFlight() > 5);
+		world.runUntil(5_000, () -> queue.figures().inFlight() > 5);
 
-		assertThat(queue.inFlight()).isBetween(6, 20);
-		assertThat(queue.limitReason()).isEqualTo(LimitReason.SLOW_START);
+		assertThat(queue.figures().inFlight()).isBetween(6, 20);
+		assertThat(queue.figures().limitReason()).isEqualTo(LimitReason.SLOW_START);
 		world.run(4_000);
-		assertThat(queue.inFlight()).isEqualTo(250);
+		assertThat(queue.figures().inFlight()).isEqualTo(250);
 	}
 
 	@ParameterizedTest
@@ -174,12 +174,12 @@ class OverloadTests {
 	@Tag("slow")
 	void instancesWithoutTimeoutsReachTheirMaximumInAFewRounds(int instances, int rounds) {
 		World world = idle(new Setup(), instances);
-		assertThat(world.instances).allMatch((instance) -> instance.queue.limit() == 250);
+		assertThat(world.instances).allMatch((instance) -> instance.queue.figures().limit() == 250);
 		world.send(3_000 * instances, (trip, number) -> trip.millis = 1_000);
 
 		world.run(1_000L * rounds + 500);
 
-		assertThat(world.instances).allMatch((instance) -> instance.queue.inFlight() == 250);
+		assertThat(world.instances).allMatch((instance) -> instance.queue.figures().inFlight() == 250);
 	}
 
 	/**
@@ -198,7 +198,7 @@ class OverloadTests {
 
 		world.run(MINUTE);
 
-		assertThat(world.instances).allMatch((instance) -> instance.queue.inFlight() == 20);
+		assertThat(world.instances).allMatch((instance) -> instance.queue.figures().inFlight() == 20);
 	}
 
 	@Test
@@ -266,7 +266,7 @@ class OverloadTests {
 
 		world.run(8 * MINUTE);
 
-		assertThat(world.instances.get(0).queue.inFlight()).isEqualTo(250);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isEqualTo(250);
 	}
 
 	@ParameterizedTest

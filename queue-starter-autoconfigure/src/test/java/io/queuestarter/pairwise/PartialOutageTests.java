@@ -65,7 +65,7 @@ class PartialOutageTests {
 		world.finish(10 * MINUTE);
 
 		assertThat(world.trips).noneMatch((trip) -> trip.letter != null);
-		assertThat(world.instances.get(0).queue.partialOutages()).isEmpty();
+		assertThat(world.instances.get(0).queue.figures().partialOutages()).isEmpty();
 	}
 
 	@Test
@@ -301,7 +301,7 @@ class PartialOutageTests {
 	}
 
 	private static boolean showsOutage(Instance instance) {
-		return instance.queue.isPaused() || !instance.queue.partialOutages().isEmpty();
+		return instance.queue.figures().isPausedByOutage() || !instance.queue.figures().partialOutages().isEmpty();
 	}
 
 	private static long letters(World world) {

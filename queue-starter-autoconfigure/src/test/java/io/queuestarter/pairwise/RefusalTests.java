@@ -40,7 +40,7 @@ class RefusalTests {
 		world.run(8_000);
 
 		assertThat(Shop.finished(others)).isEqualTo(1_000);
-		assertThat(world.instances.get(0).queue.limit()).isEqualTo(250);
+		assertThat(world.instances.get(0).queue.figures().limit()).isEqualTo(250);
 		assertThat(quota.refused).as("the backlog is not tried out").isLessThan(refused.size());
 		assertThat((double) Shop.finished(refused)).isGreaterThanOrEqualTo(0.7 * capacity * 2 * 28);
 		requireRecovery(world, quota);
@@ -187,7 +187,7 @@ class RefusalTests {
 
 		world.run(20 * MINUTE);
 
-		assertThat(world.instances.get(0).queue.isPaused()).isTrue();
+		assertThat(world.instances.get(0).queue.figures().isPausedByOutage()).isTrue();
 		assertThat(quota.refused).isLessThan(2_000);
 		requireRecovery(world, quota);
 	}

@@ -227,8 +227,9 @@ class SlowProviderTests {
 
 		assertThat(providers.prompt(5)).isEqualTo(1);
 		assertThat(providers.slowSlots(4)).isEqualTo(20);
-		assertThat(providers.queue().waiting()).containsKey(WaitReason.TENANT).doesNotContainKey(WaitReason.SLOT);
-		assertThat(providers.queue().buffered()).isZero();
+		assertThat(providers.queue().figures().waiting()).containsKey(WaitReason.TENANT)
+			.doesNotContainKey(WaitReason.SLOT);
+		assertThat(providers.queue().figures().buffered()).isZero();
 		providers.finish();
 	}
 
@@ -307,7 +308,7 @@ class SlowProviderTests {
 		world.run(10_000);
 
 		assertThat(world.kafka.records(World.SIDE)).isEmpty();
-		assertThat(world.instances.get(0).queue.inFlight()).isEqualTo(250);
+		assertThat(world.instances.get(0).queue.figures().inFlight()).isEqualTo(250);
 	}
 
 	@ParameterizedTest
@@ -329,13 +330,13 @@ class SlowProviderTests {
 		Providers providers = new Providers(by(by));
 		providers.world.kafka.refuses = (topic) -> true;
 		providers.run(10);
-		assertThat(providers.queue().deadLetters().failures()).isPositive();
+		assertThat(providers.queue().copyWriter().counts().failures()).isPositive();
 
 		providers.world.kafka.refuses = (topic) -> false;
 		providers.run(20);
 
 		assertThat(providers.prompt(5)).isGreaterThan(0.99);
-		assertThat(providers.queue().deadLetters().problem()).isNull();
+		assertThat(providers.queue().copyWriter().problem()).isNull();
 	}
 
 	@ParameterizedTest

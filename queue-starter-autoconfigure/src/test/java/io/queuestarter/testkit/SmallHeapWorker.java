@@ -45,7 +45,7 @@ public final class SmallHeapWorker {
 				.forever()
 				.failFast(() -> app.queue(Charges.ID).state() == QueueState.FAILED);
 			if (handler.rejects) {
-				waiting.until(() -> app.queue(Charges.ID).deadLetters().published() == count);
+				waiting.until(() -> app.queue(Charges.ID).copyWriter().counts().published() == count);
 				handler.rejects = false;
 				Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER);
 			}

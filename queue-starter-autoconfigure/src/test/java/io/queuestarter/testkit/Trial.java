@@ -176,10 +176,10 @@ public final class Trial implements AutoCloseable {
 	public static void awaitQuiet(QueueApp app) {
 		Queue queue = queue(app);
 		QueueApp.eventually().untilAsserted(() -> {
-			assertThat(queue.inFlight()).as("in flight").isZero();
-			assertThat(queue.buffered()).as("buffered").isZero();
+			assertThat(queue.figures().inFlight()).as("in flight").isZero();
+			assertThat(queue.figures().buffered()).as("buffered").isZero();
 			assertThat(queue.bytes().held()).as("buffered bytes").isZero();
-			assertThat(queue.retryWaiting()).as("waiting for a retry").isZero();
+			assertThat(queue.figures().retryWaiting()).as("waiting for a retry").isZero();
 			assertThat(queue.partitions()).allSatisfy((view) -> {
 				assertThat(view.paused()).as("paused").isFalse();
 				assertThat(view.tracked()).as("tracked").isZero();

@@ -58,7 +58,7 @@ class ReleasedDataTests {
 				assertThat(http.get("queuedlq/billing?reason=hol_cancel").at("/matched")).isEqualTo("1");
 			}
 			else {
-				QueueApp.eventually().until(() -> app.queue(Billing.ID).buffered() > 0);
+				QueueApp.eventually().until(() -> app.queue(Billing.ID).figures().buffered() > 0);
 				assertThat(http.get("queues/billing").at("/pauses/0/reason")).isEqualTo("INC-7: call & wait");
 				assertThat(Billing.values(app)).isEmpty();
 				assertThat(http.get("queues/billing").at("/limits/0/value"))

@@ -100,7 +100,7 @@ class UnreadableStateTests {
 
 		try (QueueApp app = Billing.app(this.topic).start()) {
 			Billing.awaitFinding(app, "STATE_UNREADABLE", "may be a pause");
-			QueueApp.eventually().until(() -> app.queue(Billing.ID).buffered() == 5);
+			QueueApp.eventually().until(() -> app.queue(Billing.ID).figures().buffered() == 5);
 			assertThat(Billing.values(app)).isEmpty();
 
 			// A renewal that has read the commit may write it once more.

@@ -44,8 +44,9 @@ public final class IdleTracker {
 		int current = Objects.hash(
 				this.queue.partitions().stream().map((view) -> List.of(view.partition(), view.next())).toList(),
 				commands.followed(), commands.oneTimeCommands().results());
-		boolean isBusy = current != this.activityHash || !this.queue.isIdle() || !this.queue.findings().all().isEmpty()
-				|| !this.queue.pausesAndLimits().areKnown() || this.queue.pollProblem() != null;
+		boolean isBusy = current != this.activityHash || !this.queue.figures().isIdle()
+				|| !this.queue.findings().all().isEmpty() || !this.queue.pausesAndLimits().areKnown()
+				|| this.queue.figures().pollProblem() != null;
 		boolean becomesBusy = isBusy && isLongIdle();
 		this.activityHash = current;
 		if (isBusy) {

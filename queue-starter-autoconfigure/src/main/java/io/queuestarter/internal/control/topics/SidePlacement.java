@@ -161,7 +161,7 @@ public final class SidePlacement {
 					"Topic '{}' was deleted while records of queue '{}' waited in it; {} of this instance are lost",
 					topic.name(), this.queue.id(), lost);
 		}
-		if (this.queue.deadLetters().moving() > 0) {
+		if (this.queue.copyWriter().counts().moving() > 0) {
 			this.queue.topics()
 				.targets()
 				.stream()

@@ -53,7 +53,7 @@ public final class TopicCatalog {
 	/** Names of the circuit breakers that the queues use. */
 	public Set<String> breakers() {
 		return this.queues.stream()
-			.flatMap((queue) -> queue.circuitStates().stream())
+			.flatMap((queue) -> queue.figures().circuitStates().stream())
 			.map(CircuitState::name)
 			.collect(Collectors.toSet());
 	}

@@ -1,24 +1,21 @@
 package io.queuestarter.internal.engine.deadletter;
 
-import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-import org.apache.kafka.common.header.Headers;
-import org.jspecify.annotations.Nullable;
-
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 
 /**
- * Counts and notes the records that one queue writes to other topics.
+ * Counts the copies that one queue writes to other topics. If a copy is the end of its
+ * record, as a dead letter is, it also adds that outcome to the journal.
  * <em>Thread-safe.</em>
  */
-public abstract class CopyCounts {
+public final class CopyCounts {
 
 	private final Map<DeadLetterReason, LongAdder> published = new EnumMap<>(DeadLetterReason.class);
 
@@ -30,12 +27,10 @@ public abstract class CopyCounts {
 
 	private final AtomicInteger moving = new AtomicInteger();
 
-	private final RecordJournal journal = new RecordJournal();
+	private final RecordJournal journal;
 
-	/** Volatile; set before the queue starts. */
-	private volatile @Nullable String listenerGroup;
-
-	CopyCounts() {
+	CopyCounts(RecordJournal journal) {
+		this.journal = journal;
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
 			this.published.put(reason, new LongAdder());
 		}
@@ -45,8 +40,8 @@ public abstract class CopyCounts {
 	}
 
 	/**
-	 * Counts a new letter.
-	 * @return to run once, when the letter was written or its record released
+	 * Counts a new copy.
+	 * @return to run once, when the copy was written or its record released
 	 */
 	Runnable countPending(PendingCopy copy) {
 		AtomicInteger counter = copy.isMoveWithoutFailure() ? this.moving : this.waiting;
@@ -54,7 +49,7 @@ public abstract class CopyCounts {
 		return counter::decrementAndGet;
 	}
 
-	/** The broker acknowledged a letter. */
+	/** The broker acknowledged a copy. */
 	void countWritten(PendingCopy copy) {
 		Objects.requireNonNull(this.copied.get(copy.destination().kind())).increment();
 		if (copy.isDeadLetter()) {
@@ -66,7 +61,10 @@ public abstract class CopyCounts {
 		}
 	}
 
-	/** What an operator or a setting has asked for is no failure. */
+	/**
+	 * A dead letter that an operator or a setting has asked for is recorded without an
+	 * error.
+	 */
 	private void noteDeadLetter(Delivery delivery, Failure failure) {
 		if (failure.reason() == DeadLetterReason.OPERATOR || failure.reason() == DeadLetterReason.FOREIGN_LANE) {
 			this.journal.add(delivery, RecordEvent.Kind.DEAD_LETTERED);
@@ -76,47 +74,21 @@ public abstract class CopyCounts {
 		}
 	}
 
-	/** Notes that the queue has a dead-letter listener. */
-	public void setListenerGroup(String group) {
-		this.listenerGroup = group;
-	}
-
-	/** The group of that listener, or null. */
-	public @Nullable String listenerGroup() {
-		return this.listenerGroup;
-	}
-
-	void markIfListened(PendingCopy copy, Headers headers) {
-		String group = this.listenerGroup;
-		if (group != null && copy.isDeadLetter()) {
-			headers.remove(DeadLetterHeaders.NOTIFY)
-				.add(DeadLetterHeaders.NOTIFY, group.getBytes(StandardCharsets.UTF_8));
-		}
-	}
-
-	/** The journal of the queue, which its lanes share. */
-	public RecordJournal journal() {
-		return this.journal;
-	}
-
 	/** A write failed. */
-	void failed() {
+	void countFailedWrite() {
 		this.failures.increment();
 	}
 
 	/**
 	 * Failed and foreign records that wait to be written or for the broker's
 	 * acknowledgement.
-	 * @return the number
 	 */
 	public int waiting() {
 		return this.waiting.get();
 	}
 
 	/**
-	 * The same for records that have not failed, and only move to a side or schedule
-	 * topic.
-	 * @return the number
+	 * Records that have not failed, and wait for their move to a side or schedule topic.
 	 */
 	public int moving() {
 		return this.moving.get();
@@ -125,7 +97,6 @@ public abstract class CopyCounts {
 	/**
 	 * Dead letters written for one reason.
 	 * @param reason why they were dead-lettered
-	 * @return the number
 	 */
 	public long published(DeadLetterReason reason) {
 		return Objects.requireNonNull(this.published.get(reason)).sum();
@@ -133,7 +104,6 @@ public abstract class CopyCounts {
 
 	/**
 	 * Dead letters written, for all reasons.
-	 * @return the number
 	 */
 	public long published() {
 		return this.published.values().stream().mapToLong(LongAdder::sum).sum();
@@ -142,7 +112,6 @@ public abstract class CopyCounts {
 	/**
 	 * Records written to topics of one type.
 	 * @param kind type of the topic
-	 * @return the number
 	 */
 	public long copied(Destination.Kind kind) {
 		return Objects.requireNonNull(this.copied.get(kind)).sum();
@@ -150,7 +119,6 @@ public abstract class CopyCounts {
 
 	/**
 	 * Number of failed writes. Every failed write is repeated.
-	 * @return the number
 	 */
 	public long failures() {
 		return this.failures.sum();

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.deadletter;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -21,6 +22,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +40,7 @@ import io.queuestarter.internal.engine.deadletter.PendingCopy.Form;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyRecord;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.setting.TooLarge;
 
 /**
@@ -45,10 +48,10 @@ import io.queuestarter.setting.TooLarge;
  * Queues of one cluster share the producers. <em>Thread-safe.</em>
  */
 /*
- * Threads: one publisher thread does all writes, retries and topic checks. It may block
- * in the producer or in a topic check, so workers, timer and consumer threads never do.
+ * Threads: one writer thread does all writes, retries and topic checks. It may block in
+ * the producer or in a topic check, so workers, timer and consumer threads never do.
  * Writes are asynchronous. The producer's callback settles acknowledged records and
- * returns failed ones to the publisher thread. State that both threads change, or that
+ * returns failed ones to the writer thread. State that both threads change, or that
  * operators read, is atomic or volatile.
  *
  * Failed writes: most failures concern the topic, for example a missing topic, a missing
@@ -61,7 +64,7 @@ import io.queuestarter.setting.TooLarge;
  * message and stack trace. If that fails too, it waits alone, as a refused record does.
  * Other records of a refused batch are written again.
  */
-public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, AutoCloseable {
+public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(KafkaCopyWriter.class);
 
@@ -73,7 +76,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 
 	private final ScheduledExecutorService thread;
 
-	/** Stops the thread if it is the publisher's own. */
+	/** Stops the thread if it is the writer's own. */
 	private final Runnable stop;
 
 	private final LogLimit movedLogLimit;
@@ -86,31 +89,34 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 
 	private final TimeSource time;
 
-	/** By topic; only the publisher thread adds entries. */
+	/** By topic; only the writer thread adds entries. */
 	private final Map<String, TopicBacklog> backlogs = new ConcurrentHashMap<>();
 
-	/** Publisher thread only. */
+	/** Writer thread only. */
 	private final Set<String> ensured = new HashSet<>();
 
 	private final ProducerRenewal renewal;
 
+	private final RecordJournal journal = new RecordJournal();
+
+	private final CopyCounts counts = new CopyCounts(this.journal);
+
+	/** Volatile; set before the queue starts. */
+	private volatile @Nullable String listenerGroup;
+
 	/**
-	 * Creates a publisher. Its thread starts with the first task.
-	 * @param settings the queue's settings
-	 * @param producers supplies the producer; called on the publisher thread
+	 * Creates a writer. Its thread starts with the first task.
+	 * @param producers supplies the producer; called on the writer thread
 	 * @param topics checks and creates topics
-	 * @param time the clock
 	 */
 	public KafkaCopyWriter(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time) {
 		this(settings, producers, topics, time, QueueThreads.SHARED, null);
 	}
 
 	/**
-	 * Creates a publisher of an application or a simulation.
-	 * @param settings the queue's settings
+	 * Creates a writer of an application or a simulation.
 	 * @param producers supplies the producer
 	 * @param topics checks and creates topics
-	 * @param time the clock
 	 * @param threads creates its own thread
 	 * @param timer runs its tasks one after the other, or {@code null} for an own thread
 	 */
@@ -151,7 +157,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 
 	private void publish(PendingCopy copy) {
 		Delivery delivery = copy.delivery();
-		Runnable uncount = countPending(copy);
+		Runnable uncount = this.counts.countPending(copy);
 		delivery.onRelease(() -> {
 			copy.withdrawn().set(true);
 			this.oversized.remove(delivery);
@@ -172,7 +178,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			}
 		}
 		catch (RuntimeException | Error ex) {
-			// Nothing else would send the remaining letters.
+			// Nothing else would send the remaining copies.
 			execute(() -> sendQueued(backlog), null);
 			throw ex;
 		}
@@ -276,10 +282,11 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 
 	/** The topic may have been deleted, so it is checked and created again. */
 	private void reportOverdue(String source, String topic, Destination.Kind kind) {
-		failed();
+		this.counts.countFailedWrite();
 		LOGGER.error(
 				"Records of queue '{}' could not be written to '{}' for {} s; {} wait in memory, and the producer keeps trying",
-				this.settings.queueId(), topic, UnansweredWrites.OVERDUE.toSeconds(), waiting() + moving());
+				this.settings.queueId(), topic, UnansweredWrites.OVERDUE.toSeconds(),
+				this.counts.waiting() + this.counts.moving());
 		try {
 			this.ensured.remove(topic);
 			ensure(source, topic, kind);
@@ -289,7 +296,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		}
 	}
 
-	/** Keeps a letter until the retry delay of its topic ends. */
+	/** Keeps a copy until the retry delay of its topic ends. */
 	private void hold(PendingCopy copy) {
 		backlog(copy).hold(copy);
 		copy.hold();
@@ -307,10 +314,10 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		if (!copy.settle()) {
 			return;
 		}
-		// Runs the action that ends the letter.
+		// Runs the action that ends the copy.
 		copy.delivery().runReleaseAction();
 		backlog(copy).written();
-		countWritten(copy);
+		this.counts.countWritten(copy);
 		if (copy.destination().kind().isRead) {
 			return;
 		}
@@ -327,7 +334,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			send(copy, form, next);
 			return;
 		}
-		failed();
+		this.counts.countFailedWrite();
 		String topic = copy.destination().topic();
 		if (copy.onNotWritten() != null && (compression.isInsufficient(error) || WriteErrors.isRecordRefused(error))) {
 			copy.hold();
@@ -384,16 +391,16 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			copy.log()
 				.run(() -> LOGGER.error(
 						"{} could not be written to '{}'; {} records wait in memory, next write in {}{}",
-						copy.delivery(), topic, waiting() + moving(), pause,
+						copy.delivery(), topic, this.counts.waiting() + this.counts.moving(), pause,
 						isExplained ? ": " + error.getMessage() : "", isExplained ? null : error));
 		}
 	}
 
 	/**
-	 * Writes a letter that is too large with less content. If a record for a side topic
-	 * or another lane is still too large, it is dead-lettered. A dead letter may be
-	 * written as a stub without its value. A merged dead letter never becomes a stub,
-	 * because the full dead letter would then count as resolved.
+	 * Writes a copy that is too large with less content. If a record for a side topic or
+	 * another lane is still too large, it is dead-lettered. A dead letter may be written
+	 * as a stub without its value. A merged dead letter never becomes a stub, because the
+	 * full dead letter would then count as resolved.
 	 */
 	private void tooLarge(PendingCopy copy, Form form, Throwable error) {
 		String topic = copy.destination().topic();
@@ -459,7 +466,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			}
 		}
 		finally {
-			// Schedule the remaining letters even after an exception.
+			// Schedule the remaining copies even after an exception.
 			if (backlog.heldCount() > 0 && !backlog.isPausing() && !backlog.unanswered().isOverdue()) {
 				pause(backlog);
 			}
@@ -492,7 +499,6 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 
 	/**
 	 * Whether the last write to a topic has failed.
-	 * @param topic the topic
 	 * @return {@code false} also once no record waits for it
 	 */
 	public boolean isFailing(String topic) {
@@ -514,9 +520,36 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		return problems.isEmpty() ? null : problems;
 	}
 
+	public CopyCounts counts() {
+		return this.counts;
+	}
+
+	/** Notes that the queue has a dead-letter listener. */
+	public void setListenerGroup(String group) {
+		this.listenerGroup = group;
+	}
+
+	/** The group of the dead-letter listener, or null if there is none. */
+	public @Nullable String listenerGroup() {
+		return this.listenerGroup;
+	}
+
+	void markIfListened(PendingCopy copy, Headers headers) {
+		String group = this.listenerGroup;
+		if (group != null && copy.isDeadLetter()) {
+			headers.remove(DeadLetterHeaders.NOTIFY)
+				.add(DeadLetterHeaders.NOTIFY, group.getBytes(StandardCharsets.UTF_8));
+		}
+	}
+
+	/** The journal of the queue, which its lanes share. */
+	public RecordJournal journal() {
+		return this.journal;
+	}
+
 	/**
-	 * Stops the publisher without writing the remaining letters. Call it after the
-	 * consumers have stopped.
+	 * Stops the writer without writing the remaining copies. Call it after the consumers
+	 * have stopped.
 	 * <p>
 	 * Unsettled records are delivered again after a restart. If a write that is already
 	 * in progress succeeds later, its record is still settled.

@@ -24,32 +24,44 @@ import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.repeatable.Randomness;
+import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
+import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.queue.limits.Limits;
+import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
 import io.queuestarter.internal.engine.spread.GroupMembership;
 import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * One queue of this instance: it connects its components, and starts and closes them.
+ * One queue of this instance: it creates and connects its components, starts and closes
+ * them, and gives the other parts access to them. The {@link Consumers} poll and commit,
+ * the {@link QueueLanes} run the handlers, and the {@link KafkaCopyWriter} writes records
+ * to other topics. A listener container of Spring Kafka owns the consumer threads.
  * <em>Thread-safe.</em>
  */
-public final class Queue extends QueueFigures {
+public final class Queue {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Queue.class);
 
@@ -66,6 +78,8 @@ public final class Queue extends QueueFigures {
 	private final QueueTopics topics;
 
 	private final Consumers consumers;
+
+	private final QueueFigures figures;
 
 	private final QueueLifecycle lifecycle;
 
@@ -89,7 +103,6 @@ public final class Queue extends QueueFigures {
 
 	/**
 	 * Creates a queue.
-	 * @param settings its settings
 	 * @param group its consumer group
 	 * @param sources topics it subscribes to, or one pattern
 	 * @param overrides how its consumers differ from those of the application
@@ -114,6 +127,7 @@ public final class Queue extends QueueFigures {
 		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.lifecycle::fail);
 		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(group, this.time,
 				access, this.findings, this.lifecycle::isOutOfMemory, this::events));
+		this.figures = new QueueFigures(this.lanes, this.consumers, this.time);
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))
@@ -138,7 +152,6 @@ public final class Queue extends QueueFigures {
 
 	/**
 	 * Consumers with a {@code group.instance.id}.
-	 * @return the members
 	 */
 	public StaticMembers staticMembers() {
 		return this.lifecycle.staticMembers();
@@ -147,7 +160,6 @@ public final class Queue extends QueueFigures {
 	/**
 	 * Sets the container that polls for the queue. Call once, before the container
 	 * starts.
-	 * @param listenerContainer the container
 	 * @param minBytes {@code fetch.min.bytes} of its consumers
 	 */
 	public void bind(MessageListenerContainer listenerContainer, int minBytes) {
@@ -223,14 +235,13 @@ public final class Queue extends QueueFigures {
 		this.consumers.setHasRebalanceListener(hasOne);
 	}
 
-	/** Lets each consumer hand over its partitions to a new one. Never blocks. */
+	/** Has each consumer replaced by a new one. Never blocks. */
 	public void replaceConsumers() {
 		this.consumers.retireAll();
 	}
 
 	/**
 	 * Adds a consumer.
-	 * @param consumer the Kafka consumer
 	 * @param readers creates further consumers with its settings
 	 * @param signal wakes the consumer thread while it waits for room
 	 * @param reset where partitions without a committed offset start
@@ -284,14 +295,13 @@ public final class Queue extends QueueFigures {
 
 	/**
 	 * The limits of the queue without changes by operators.
-	 * @return the limits
 	 */
 	public Limits configuredLimits() {
 		return Limits.of(this.settings, this.runtime.shares(), engines().get(0).concurrency());
 	}
 
 	/**
-	 * Takes over from the container of an adopted listener, before it starts.
+	 * Applies the settings of the container of an adopted listener, before it starts.
 	 * @param concurrency its concurrency
 	 * @param context runs a worker on the calling thread, in the context that the
 	 * listener expects
@@ -307,20 +317,98 @@ public final class Queue extends QueueFigures {
 
 	/**
 	 * Topics that the queue reads and writes.
-	 * @return the topics
 	 */
 	public QueueTopics topics() {
 		return this.topics;
 	}
 
-	@Override
 	public QueueLanes lanes() {
 		return this.lanes;
 	}
 
-	@Override
-	Consumers consumers() {
-		return this.consumers;
+	/** Counts, limits and problems of this instance, for operators. */
+	public QueueFigures figures() {
+		return this.figures;
+	}
+
+	/**
+	 * Partitions assigned to this instance.
+	 * @return a snapshot
+	 */
+	public List<PartitionView> partitions() {
+		return this.consumers.partitions();
+	}
+
+	/**
+	 * Polled and unsettled records of this instance.
+	 * @return one element per partition
+	 */
+	public List<OpenRecords> records() {
+		return this.consumers.records();
+	}
+
+	/**
+	 * Bytes of unsettled records, over all partitions.
+	 */
+	public ByteBudget bytes() {
+		return this.lanes.bytes();
+	}
+
+	/**
+	 * Counters of polled records.
+	 */
+	public IntakeCounts intakeCounts() {
+		return this.lanes.intakeCounts();
+	}
+
+	/**
+	 * Outcomes of the attempts so far.
+	 */
+	public Outcomes outcomes() {
+		return this.lanes.outcomes();
+	}
+
+	/**
+	 * Writes records to dead-letter, side and forward topics.
+	 */
+	public KafkaCopyWriter copyWriter() {
+		return this.lanes.copyWriter();
+	}
+
+	/**
+	 * Topic ids, which reveal topics that were deleted and created again.
+	 */
+	public TopicIdTracker topicIds() {
+		return this.consumers.topicIds();
+	}
+
+	/**
+	 * Limits per second.
+	 * @return the limits of all lanes
+	 */
+	public Rates rates() {
+		return this.lanes.rates();
+	}
+
+	/**
+	 * Decides whether a record runs.
+	 */
+	public Admission admission() {
+		return this.lanes.admission();
+	}
+
+	/**
+	 * Engines of the lanes that this instance serves, in index order. A queue without
+	 * lanes has one.
+	 * @return one engine per lane
+	 */
+	public List<LaneEngine> engines() {
+		return this.lanes.engines();
+	}
+
+	/** How the latest records have ended. */
+	public RecordJournal journal() {
+		return copyWriter().journal();
 	}
 
 	/**
@@ -332,11 +420,6 @@ public final class Queue extends QueueFigures {
 		return this.lanes.sum((engine) -> engine.settler().interventions().deadLetterPaused(dryRun));
 	}
 
-	/**
-	 * Clock of the queue.
-	 * @return the time source
-	 */
-	@Override
 	public TimeSource time() {
 		return this.time;
 	}
@@ -345,25 +428,16 @@ public final class Queue extends QueueFigures {
 		return this.runtime.randomness();
 	}
 
-	/**
-	 * Id of the queue.
-	 * @return the id
-	 */
 	public String id() {
 		return this.settings.id();
 	}
 
-	/**
-	 * Consumer group.
-	 * @return the group id
-	 */
 	public String group() {
 		return this.group;
 	}
 
 	/**
 	 * Settings in effect.
-	 * @return the settings
 	 */
 	public QueueSettings settings() {
 		return this.settings;
@@ -372,7 +446,6 @@ public final class Queue extends QueueFigures {
 	/**
 	 * How the records of a lane get their id.
 	 * @param lane name of the lane
-	 * @return the rule
 	 */
 	public IdentityRule identities(String lane) {
 		return new IdentityRule(this.group,
@@ -381,7 +454,10 @@ public final class Queue extends QueueFigures {
 				this.settings.lanes().isImplied(lane) ? "" : lane);
 	}
 
-	/** Applies pauses and limits. No record starts before the first have arrived. */
+	/**
+	 * Applies pauses and limits. No record starts before the first call, because the
+	 * queue may be paused.
+	 */
 	public void applyDirectives(Directives directives) {
 		pausesAndLimits().applyDirectives(directives);
 	}
@@ -390,7 +466,9 @@ public final class Queue extends QueueFigures {
 		return this.consumers.pauses();
 	}
 
-	/** Sets who hears of the queue's events. Call it once, before the queue starts. */
+	/**
+	 * Sets the listener for the queue's events. Call it once, before the queue starts.
+	 */
 	public void setEvents(QueueEvents control) {
 		this.events = control;
 	}
@@ -404,7 +482,10 @@ public final class Queue extends QueueFigures {
 		return this.lanes.interventionsFor(delivery);
 	}
 
-	/** Ends the searches for a deadly record, and returns how many partitions had one. */
+	/**
+	 * Ends the searches for a record that crashes the process, and returns how many
+	 * partitions had one.
+	 */
 	public int endCrashSearches() {
 		return this.consumers.endCrashSearches();
 	}
@@ -419,7 +500,6 @@ public final class Queue extends QueueFigures {
 
 	/**
 	 * Problems with the cluster.
-	 * @return the problems
 	 */
 	public ActiveFindings findings() {
 		return this.findings;
@@ -432,13 +512,9 @@ public final class Queue extends QueueFigures {
 		this.consumers.renewCommits();
 	}
 
-	/**
-	 * Current state.
-	 * @return the state
-	 */
 	public QueueState state() {
 		QueueState state = this.lifecycle.state(this.consumers);
-		boolean paused = isPaused() || pausesAndLimits().isPaused("");
+		boolean paused = figures().isPausedByOutage() || pausesAndLimits().isPaused("");
 		return (state == QueueState.RUNNING && paused) ? QueueState.PAUSED : state;
 	}
 

@@ -75,20 +75,20 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 	}
 
 	private void bind(Queue queue, Tags tags, MeterRegistry registry) {
-		gauge("circuits.open", "circuits", tags, registry, () -> countOpen(queue.circuitStates()));
+		gauge("circuits.open", "circuits", tags, registry, () -> countOpen(queue.figures().circuitStates()));
 		queue.servedLanes()
 			.forEach((lane) -> gauge("lane.circuits.open", "circuits", tags.and("lane", lane.name()), registry,
 					() -> countOpen(lane.circuitStates())));
 		gauge("dlq.budget", "records", tags, registry,
-				() -> queue.circuitStates().stream().mapToLong(CircuitState::budget).min().orElse(0));
+				() -> queue.figures().circuitStates().stream().mapToLong(CircuitState::budget).min().orElse(0));
 		gauge("ledger.metadata.bytes", "bytes", tags, registry,
 				() -> queue.partitions().stream().mapToInt((view) -> view.commit().metadataLength()).max().orElse(0));
 		gauge("ledger.truncated", "partitions", tags, registry,
 				() -> queue.partitions().stream().filter((view) -> view.commit().truncated()).count());
 		FunctionCounter
-			.builder(PREFIX + "hol.cancelled", queue.deadLetters(),
-					(written) -> (double) written.copied(Destination.Kind.SIDE)
-							+ written.published(DeadLetterReason.BLOCKING))
+			.builder(PREFIX + "hol.cancelled", queue.copyWriter(),
+					(written) -> (double) written.counts().copied(Destination.Kind.SIDE)
+							+ written.counts().published(DeadLetterReason.BLOCKING))
 			.baseUnit("records")
 			.tags(tags)
 			.register(registry);

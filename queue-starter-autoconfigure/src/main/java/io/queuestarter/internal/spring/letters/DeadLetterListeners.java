@@ -108,7 +108,7 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 			.adopt(definition, settings, subscription, sourceQueue.beans().consumers(), handler, (parts) -> {
 				Queue queue = parts.queue();
 				queue.topics().keepOnly(handler::wants);
-				sourceQueue.queue().deadLetters().setListenerGroup(queue.group());
+				sourceQueue.queue().copyWriter().setListenerGroup(queue.group());
 				QueueMessageListenerContainer created = new QueueMessageListenerContainer(parts);
 				configure(created, queue, sourceQueue);
 				return created;

@@ -134,7 +134,7 @@ final class FirstOffsets {
 	static boolean isMarkedFor(Queue queue, DeadLetter letter) {
 		Header mark = letter.record().headers().lastHeader(DeadLetterHeaders.NOTIFY);
 		return mark != null && mark.value() != null
-				&& new String(mark.value(), StandardCharsets.UTF_8).equals(queue.deadLetters().listenerGroup());
+				&& new String(mark.value(), StandardCharsets.UTF_8).equals(queue.copyWriter().listenerGroup());
 	}
 
 }

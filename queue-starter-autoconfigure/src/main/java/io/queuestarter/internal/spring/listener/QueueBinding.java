@@ -135,7 +135,7 @@ final class QueueBinding implements AutoCloseable {
 		String inboxIdPart = queue.settings().inbox();
 		IdentityRule identities = queue.identities(engine.lane());
 		int isolation = QueueDefinition.isolationOf(handler.methods());
-		InboxIds ids = new InboxIds(identities, () -> queue.deadLetters().listenerGroup() != null);
+		InboxIds ids = new InboxIds(identities, () -> queue.copyWriter().listenerGroup() != null);
 		Inbox inbox = (inboxIdPart != null) ? requireInbox(id) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
 		RecordFiltering filtering = filteringFor(handler);

@@ -118,7 +118,7 @@ final class BrokerLoadCheck {
 
 	private Map<Kind, String> problems(Queue queue) {
 		Map<Kind, String> problems = new EnumMap<>(Kind.class);
-		fetchProblem(queue.partitionsPerConsumer(), queue.fetchMinBytes())
+		fetchProblem(queue.figures().partitionsPerConsumer(), queue.fetchMinBytes())
 			.ifPresent((text) -> problems.put(Kind.FETCH_TOO_WIDE, text));
 		Optional.ofNullable(this.patterns.get(queue.id()))
 			.flatMap(TopicGrowth::problem)

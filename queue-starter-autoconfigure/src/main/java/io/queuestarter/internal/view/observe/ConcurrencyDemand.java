@@ -110,16 +110,16 @@ final class ConcurrencyDemand {
 	record Counts(long finished, long attempts, long unfinished, long runnable) {
 
 		static Counts of(Queue queue) {
-			long finished = queue.outcomes().acknowledgedCount() + queue.deadLetters().published();
+			long finished = queue.outcomes().acknowledgedCount() + queue.copyWriter().counts().published();
 			List<PartitionView> views = queue.partitions().stream().filter((view) -> !view.scheduled()).toList();
 			long unread = views.stream()
 				.filter((view) -> !view.held() && view.delayedUntil() == null)
 				.mapToLong((view) -> view.unfinished() - view.outstanding())
 				.sum();
-			Map<WaitReason, Integer> waiting = queue.waiting();
+			Map<WaitReason, Integer> waiting = queue.figures().waiting();
 			return new Counts(finished, finished + queue.outcomes().retriedCount(),
 					views.stream().mapToLong((view) -> view.unfinished() - view.notDue()).sum(),
-					unread + queue.inFlight() + waiting.getOrDefault(WaitReason.SLOT, 0));
+					unread + queue.figures().inFlight() + waiting.getOrDefault(WaitReason.SLOT, 0));
 		}
 
 	}

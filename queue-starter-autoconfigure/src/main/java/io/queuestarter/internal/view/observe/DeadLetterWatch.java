@@ -111,7 +111,7 @@ public final class DeadLetterWatch {
 
 	/** Starts the first count for a queue as soon as its source partitions are known. */
 	void countIfNew(Queue queue) {
-		if (!this.seen.contains(queue.id()) && !queue.sourcePartitions().isEmpty()
+		if (!this.seen.contains(queue.id()) && !queue.figures().sourcePartitions().isEmpty()
 				&& queue.topics().writesDeadLetters()) {
 			this.seen.add(queue.id());
 			countSoon();

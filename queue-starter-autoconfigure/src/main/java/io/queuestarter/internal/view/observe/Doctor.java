@@ -95,7 +95,8 @@ public final class Doctor {
 	}
 
 	public void sampleDemand() {
-		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight(), queue.isShortOfSlots()));
+		this.queues.all()
+			.forEach((queue) -> demand(queue).sample(queue.figures().inFlight(), queue.figures().isShortOfSlots()));
 	}
 
 	/**
@@ -151,7 +152,7 @@ public final class Doctor {
 	 * most the number of these partitions, because each instance needs one.
 	 */
 	double wantedInstances(Queue queue) {
-		return Math.min(wantedConcurrency(queue) / queue.maxInFlight(),
+		return Math.min(wantedConcurrency(queue) / queue.figures().maxInFlight(),
 				(double) queue.partitions()
 					.stream()
 					.filter((view) -> queue.topics().consumes(view.partition().topic()))
@@ -183,7 +184,7 @@ public final class Doctor {
 	/** The current findings of a queue; empty if it is healthy. */
 	public List<Finding> findings(Queue queue) {
 		List<Finding> findings = new ArrayList<>();
-		for (CircuitState circuit : queue.circuitStates()) {
+		for (CircuitState circuit : queue.figures().circuitStates()) {
 			if (circuit.since() != null) {
 				findings.add(new Finding(Kind.PAUSED, null, null, null, circuit.since(),
 						"circuit breaker '" + circuit.name() + "' is open, its records are paused"
@@ -219,7 +220,8 @@ public final class Doctor {
 		findings.addAll(SlowRecordCheck.findings(queue));
 		String isolation = (queue.settings().properties().sharingHeader() != null) ? "dispatch.tenant-max-in-flight"
 				: "circuit-breaker.key-header";
-		queue.partialOutages()
+		queue.figures()
+			.partialOutages()
 			.stream()
 			.min(Comparator.naturalOrder())
 			.ifPresent((since) -> findings.add(new Finding(Kind.PARTIAL_OUTAGE, null, null, null, since,

@@ -218,7 +218,7 @@ public final class OutcomeWatch {
 	 * reason.
 	 */
 	private @Nullable String outageCause() {
-		for (CircuitState circuit : this.queue.circuitStates()) {
+		for (CircuitState circuit : this.queue.figures().circuitStates()) {
 			if (circuit.reason() != null) {
 				return circuit.reason().split("[ ,:]", 2)[0];
 			}

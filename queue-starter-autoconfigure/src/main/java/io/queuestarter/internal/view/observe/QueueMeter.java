@@ -22,22 +22,22 @@ import io.queuestarter.outage.CircuitState;
 public enum QueueMeter {
 
 	/** Records in flight. */
-	IN_FLIGHT("in.flight", Kind.GAUGE, Queue::inFlight),
+	IN_FLIGHT("in.flight", Kind.GAUGE, (queue) -> queue.figures().inFlight()),
 
 	/** Maximum number of records in flight. */
-	LIMIT("limit", Kind.GAUGE, Queue::limit),
+	LIMIT("limit", Kind.GAUGE, (queue) -> queue.figures().limit()),
 
 	/** Records buffered, waiting for a thread. */
-	BUFFERED("buffered", Kind.GAUGE, Queue::buffered),
+	BUFFERED("buffered", Kind.GAUGE, (queue) -> queue.figures().buffered()),
 
 	/** Records waiting for earlier records because of the queue's ordering. */
-	TURN_WAITING("turn.waiting", Kind.GAUGE, Queue::waitingForTurn),
+	TURN_WAITING("turn.waiting", Kind.GAUGE, (queue) -> queue.figures().waitingForTurn()),
 
 	/** Size of the records polled but not settled, without those of side topics. */
 	BUFFERED_BYTES("buffered.size", Kind.GAUGE, "bytes", (queue) -> queue.bytes().held()),
 
 	/** Records waiting for retry. */
-	RETRY_WAITING("retry.waiting", Kind.GAUGE, Queue::retryWaiting),
+	RETRY_WAITING("retry.waiting", Kind.GAUGE, (queue) -> queue.figures().retryWaiting()),
 
 	/** Lag: end offset minus committed offset, without scheduled records. */
 	LAG("lag", Kind.GAUGE, sum(PartitionView::backlog)),
@@ -55,7 +55,7 @@ public enum QueueMeter {
 	RETENTION_LEFT("retention.left", Kind.GAUGE, "seconds", QueueMeter::secondsLeft),
 
 	/** Age of the oldest record at a watermark, since it was polled. */
-	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.headAge().toMillis() / 1000.0),
+	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().headAge().toMillis() / 1000.0),
 
 	/**
 	 * Longest time for which a watermark has been stuck. Intended waiting does not count.
@@ -75,19 +75,19 @@ public enum QueueMeter {
 	PAUSED("paused", Kind.GAUGE, (queue) -> queue.partitions().stream().filter(PartitionView::paused).count()),
 
 	/** 1 while topic priorities are suspended, because lower ones waited too long. */
-	PRIORITY_SUSPENDED("priority.suspended", Kind.GAUGE, (queue) -> queue.isPrioritySuspended() ? 1 : 0),
+	PRIORITY_SUSPENDED("priority.suspended", Kind.GAUGE, (queue) -> queue.figures().isPrioritySuspended() ? 1 : 0),
 
 	/** Age of the oldest new record that waits; without fresh-first, all are new. */
-	FRESH_AGE("fresh.age", Kind.GAUGE, "seconds", (queue) -> queue.freshFirst().ageSeconds()),
+	FRESH_AGE("fresh.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().freshFirst().ageSeconds()),
 
 	/** Old records that fresh-first reads beside the new ones. */
-	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.freshFirst().backlog()),
+	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.figures().freshFirst().backlog()),
 
 	/**
 	 * Time until the old records of fresh-first are finished; NaN while that is unknown.
 	 */
 	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
-			(queue) -> Objects.requireNonNullElse(queue.freshFirst().secondsLeft(), Double.NaN)),
+			(queue) -> Objects.requireNonNullElse(queue.figures().freshFirst().secondsLeft(), Double.NaN)),
 
 	/** Polled records that a handler had already been called with. */
 	REDELIVERED("redelivered", Kind.COUNTER, (queue) -> queue.intakeCounts().redelivered()),
@@ -121,16 +121,16 @@ public enum QueueMeter {
 	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lostToRetention()),
 
 	/** Stuck handlers whose slot was released. */
-	LEAKED("leaked", Kind.GAUGE, Queue::leaked),
+	LEAKED("leaked", Kind.GAUGE, (queue) -> queue.figures().leaked()),
 
 	/** Circuit breakers that currently pause their records. */
-	CIRCUITS_PAUSED("circuits.paused", Kind.GAUGE, (queue) -> paused(queue.circuitStates())),
+	CIRCUITS_PAUSED("circuits.paused", Kind.GAUGE, (queue) -> paused(queue.figures().circuitStates())),
 
 	/** Records waiting to be written to a dead-letter topic or other queue topic. */
-	DLQ_WAITING("dlq.waiting", Kind.GAUGE, (queue) -> queue.deadLetters().waiting()),
+	DLQ_WAITING("dlq.waiting", Kind.GAUGE, (queue) -> queue.copyWriter().counts().waiting()),
 
 	/** Failed writes to dead-letter and other queue topics; each is retried. */
-	DLQ_PUBLISH_FAILURES("dlq.publish.failures", Kind.COUNTER, (queue) -> queue.deadLetters().failures());
+	DLQ_PUBLISH_FAILURES("dlq.publish.failures", Kind.COUNTER, (queue) -> queue.copyWriter().counts().failures());
 
 	private final Measure<Queue> measure;
 

@@ -144,11 +144,11 @@ public final class QueueMeters implements MeterBinder {
 			.tags("queue", queue.id(), "outcome", "skipped", "reason", "none")
 			.register(registry);
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
-			FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().published(reason))
+			FunctionCounter.builder(RECORDS, queue, (current) -> current.copyWriter().counts().published(reason))
 				.tags("queue", queue.id(), "outcome", "dlq", "reason", reason.tag())
 				.register(registry);
 		}
-		ScrapedCounts<WaitReason> waiting = new ScrapedCounts<>(Queue::waiting);
+		ScrapedCounts<WaitReason> waiting = new ScrapedCounts<>((scraped) -> scraped.figures().waiting());
 		for (WaitReason reason : EnumSet.complementOf(EnumSet.of(WaitReason.UNKNOWN))) {
 			Gauge.builder(WAITING, queue, (current) -> waiting.of(current, reason))
 				.tags("queue", queue.id(), "reason", reason.name().toLowerCase(Locale.ROOT))
@@ -205,7 +205,7 @@ public final class QueueMeters implements MeterBinder {
 	}
 
 	private static void bindCopied(Queue queue, Kind kind, String outcome, MeterRegistry registry) {
-		FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().copied(kind))
+		FunctionCounter.builder(RECORDS, queue, (current) -> current.copyWriter().counts().copied(kind))
 			.tags("queue", queue.id(), "outcome", outcome, "reason", "none")
 			.register(registry);
 	}

@@ -32,8 +32,10 @@ public record QueueSnapshots(Queues queues) implements QueueMonitor {
 	}
 
 	private static QueueSnapshot of(Queue queue) {
-		return new QueueSnapshot(queue.id(), queue.inFlight(), queue.retryWaiting(), queue.deadLetters().published(),
-				queue.circuitStates()
+		return new QueueSnapshot(queue.id(), queue.figures().inFlight(), queue.figures().retryWaiting(),
+				queue.copyWriter().counts().published(),
+				queue.figures()
+					.circuitStates()
 					.stream()
 					.filter(CircuitState::paused)
 					.map(CircuitState::name)

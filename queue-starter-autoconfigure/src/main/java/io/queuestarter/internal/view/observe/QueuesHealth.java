@@ -62,15 +62,15 @@ public final class QueuesHealth {
 		Map<String, Object> details = new LinkedHashMap<>();
 		details.put("state", queue.state());
 		details.put("partitions", queue.partitions().size());
-		details.put("inFlight", queue.inFlight());
-		details.put("headAge", queue.headAge().toString());
-		details.put("deadLettersWaiting", queue.deadLetters().waiting());
-		details.put("circuits", queue.circuitStates());
+		details.put("inFlight", queue.figures().inFlight());
+		details.put("headAge", queue.figures().headAge().toString());
+		details.put("deadLettersWaiting", queue.copyWriter().counts().waiting());
+		details.put("circuits", queue.figures().circuitStates());
 		put(details, "failure", failure(queue));
-		put(details, "deadLetterProblem", queue.deadLetters().problem());
-		put(details, "commitProblem", queue.commitProblem());
-		put(details, "pollProblem", queue.pollProblem());
-		put(details, "lastPoll", queue.lastPoll());
+		put(details, "deadLetterProblem", queue.copyWriter().problem());
+		put(details, "commitProblem", queue.figures().commitProblem());
+		put(details, "pollProblem", queue.figures().pollProblem());
+		put(details, "lastPoll", queue.figures().lastPoll());
 		List<Finding> findings = this.doctor.findings(queue);
 		if (!findings.isEmpty()) {
 			details.put("findings", findings);

@@ -20,7 +20,7 @@ final class StuckHandlerCheck {
 	}
 
 	static List<Finding> findings(Queue queue) {
-		List<Blockage> lanes = queue.blockages();
+		List<Blockage> lanes = queue.figures().blockages();
 		if (lanes.isEmpty()) {
 			return List.of();
 		}

@@ -32,7 +32,7 @@ public final class IdleInstanceCheck {
 	public void check() {
 		List<Queue> behind = this.reports.queues()
 			.stream()
-			.filter(Queue::isShortOfSlots)
+			.filter((queue) -> queue.figures().isShortOfSlots())
 			.filter(IdleInstanceCheck::hasFewPartitions)
 			.toList();
 		List<Group> groups = this.reports.of(behind);
@@ -59,11 +59,11 @@ public final class IdleInstanceCheck {
 	 * consumer has several partitions of a topic.
 	 */
 	private static boolean hasFewPartitions(Queue queue) {
-		Set<String> sources = queue.sourcePartitions().keySet();
+		Set<String> sources = queue.figures().sourcePartitions().keySet();
 		return queue.partitions()
 			.stream()
 			.filter((view) -> sources.contains(view.partition().topic()))
-			.count() <= (long) sources.size() * queue.consumerCount();
+			.count() <= (long) sources.size() * queue.figures().consumerCount();
 	}
 
 	private static Finding finding(Queue queue, long instances, int partitions) {

@@ -165,7 +165,8 @@ final class Reporter {
 		boolean changesQuickly = !jobsToReport(jobs).isEmpty()
 				|| this.rates.values().stream().anyMatch((use) -> use.lack() > 0 || !use.loans().isEmpty());
 		collectJournal();
-		boolean isIdle = this.queue.isIdle() && this.pages.values().stream().noneMatch(JournalPages::hasUnwritten);
+		boolean isIdle = this.queue.figures().isIdle()
+				&& this.pages.values().stream().noneMatch(JournalPages::hasUnwritten);
 		long seconds = changesQuickly ? 1 : isIdle ? 4 : 2;
 		boolean isDue = this.isUrgent.getAndSet(false) || current != this.stateHash
 				|| now.getEpochSecond() / seconds != this.lastReportSecond / seconds;
@@ -244,10 +245,10 @@ final class Reporter {
 		PartitionStatuses partitions = new PartitionStatuses(own);
 		List<PartitionView> views = own.partitions();
 		List<PartitionStatus> described = partitions.describe(views);
-		return new Status(this.instance.name(), own.state(), load(views), own.limitReason(), partitions.waiting(),
-				this.instance.doctor().findings(own), errors(),
-				own.circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
-				own.sourcePartitions(), described,
+		return new Status(this.instance.name(), own.state(), load(views), own.figures().limitReason(),
+				partitions.waiting(), this.instance.doctor().findings(own), errors(),
+				own.figures().circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
+				own.figures().sourcePartitions(), described,
 				own.servedLanes()
 					.stream()
 					.map((lane) -> new Status.Lane(lane.name(), lane.inFlight(), lane.limit(), lane.outstanding(),
@@ -266,15 +267,17 @@ final class Reporter {
 					.filter((view) -> !this.queue.topics().consumes(view.partition().topic()))
 					.mapToLong(due)
 					.sum(),
-				views.stream().mapToLong(PartitionView::early).sum(), this.queue.inFlight(), this.queue.limit(),
-				this.sampler.perSecond(), BacklogFigures.of(views, this.queue.time().now()));
+				views.stream().mapToLong(PartitionView::early).sum(), this.queue.figures().inFlight(),
+				this.queue.figures().limit(), this.sampler.perSecond(),
+				BacklogFigures.of(views, this.queue.time().now()));
 	}
 
 	private List<String> errors() {
 		return Stream
 			.of(error("The queue stopped", QueuesHealth.failure(this.queue)),
-					error("Polling fails", this.queue.pollProblem()), error(COMMITS_FAIL, this.queue.commitProblem()),
-					error("Dead letters cannot be written", this.queue.deadLetters().problem()))
+					error("Polling fails", this.queue.figures().pollProblem()),
+					error(COMMITS_FAIL, this.queue.figures().commitProblem()),
+					error("Dead letters cannot be written", this.queue.copyWriter().problem()))
 			.flatMap(Function.identity())
 			.toList();
 	}

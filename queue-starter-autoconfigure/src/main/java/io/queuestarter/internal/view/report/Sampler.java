@@ -68,7 +68,7 @@ final class Sampler {
 						(counts.failed() - before.failed()) / seconds,
 						(counts.deadLettered() - before.deadLettered()) / seconds,
 						views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
-						waitingSeconds(views, now), this.queue.partOfGroup());
+						waitingSeconds(views, now), this.queue.figures().partOfGroup());
 	}
 
 	/**
@@ -83,7 +83,7 @@ final class Sampler {
 			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
 		if (!QueueControl.of(this.queue).commands().pauses().isEmpty()
 				|| !this.queue.pausesAndLimits().container().targets().isEmpty()
-				|| this.queue.circuitStates().stream().anyMatch(CircuitState::paused)) {
+				|| this.queue.figures().circuitStates().stream().anyMatch(CircuitState::paused)) {
 			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
 				WaitReason reason = delivery.waitsFor();
 				if ((reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.timestamp() > 0) {
@@ -96,7 +96,7 @@ final class Sampler {
 
 	private Counts count(Instant now) {
 		return new Counts(now, this.queue.outcomes().acknowledgedCount(), this.queue.outcomes().retriedCount(),
-				this.queue.deadLetters().published());
+				this.queue.copyWriter().counts().published());
 	}
 
 	private record Counts(Instant time, long processed, long failed, long deadLettered) {

@@ -102,7 +102,7 @@ class CommitExpiryTests {
 			this.service.send("new", 10);
 			RigService.patiently().during(Duration.ofSeconds(2)).untilAsserted(this::assertStored);
 			this.app = this.start.get();
-			RigService.patiently().until(() -> this.app.queue(Charges.ID).buffered() >= 10);
+			RigService.patiently().until(() -> this.app.queue(Charges.ID).figures().buffered() >= 10);
 			assertThat(Charges.handled(this.app)).isEmpty();
 
 			QueueControl.of(this.app.queue(Charges.ID)).commands().resume("");

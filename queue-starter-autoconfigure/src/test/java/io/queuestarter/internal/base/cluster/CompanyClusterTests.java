@@ -80,7 +80,8 @@ class CompanyClusterTests {
 			RigService.patiently().until(() -> second.queue(Charges.ID).state() == QueueState.PAUSED);
 			this.service.send("paused", 6);
 			RigService.patiently()
-				.until(() -> first.queue(Charges.ID).buffered() + second.queue(Charges.ID).buffered() == 6);
+				.until(() -> first.queue(Charges.ID).figures().buffered()
+						+ second.queue(Charges.ID).figures().buffered() == 6);
 			Http.actuator(second).post("queues/charges", Map.of("action", "resume"));
 			Charges.awaitHandled(good + 20, first, second);
 
@@ -239,7 +240,7 @@ class CompanyClusterTests {
 			this.service.revoke((resource, operation) -> operation == AclOperation.WRITE
 					&& resource.equals(this.service.deadLetters()));
 			this.service.send("bad", 1);
-			RigService.patiently().until(() -> app.queue(Charges.ID).deadLetters().failures() > 0);
+			RigService.patiently().until(() -> app.queue(Charges.ID).copyWriter().counts().failures() > 0);
 
 			this.service.grantAll().awaitCommitted(2);
 
@@ -256,7 +257,7 @@ class CompanyClusterTests {
 			.with("spring.kafka.producer.properties.security.protocol", "PLAINTEXT")
 			.with("spring.kafka.producer.security.protocol", "PLAINTEXT")
 			.start()) {
-			RigService.patiently().until(() -> app.queue(Charges.ID).deadLetters().failures() > 3);
+			RigService.patiently().until(() -> app.queue(Charges.ID).copyWriter().counts().failures() > 3);
 			this.service.grantAll().awaitCommitted(3);
 
 			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(3);

@@ -82,7 +82,8 @@ class CompanyGuestTests {
 		Queue queue = app.queue(Charges.ID);
 		RigService.patiently()
 			.during(Duration.ofSeconds(1))
-			.until(() -> queue.inFlight() == 0 && queue.waiting().getOrDefault(WaitReason.PAUSE, 0) > 0);
+			.until(() -> queue.figures().inFlight() == 0
+					&& queue.figures().waiting().getOrDefault(WaitReason.PAUSE, 0) > 0);
 		assertThat(app.bean(Fares.class).charged).as("those in flight").hasSizeLessThanOrEqualTo(250);
 		RigService.patiently()
 			.untilAsserted(

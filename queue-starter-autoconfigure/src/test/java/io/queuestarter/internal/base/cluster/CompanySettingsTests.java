@@ -80,7 +80,7 @@ class CompanySettingsTests {
 		Broker.send(this.topic, null, "bad");
 		try (QueueApp app = app().with("spring.kafka.producer.properties.max.request.size", 30_000).start()) {
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(app.queue(Charges.ID).deadLetters().problem())
+				.untilAsserted(() -> assertThat(app.queue(Charges.ID).copyWriter().problem())
 					.contains("1 record is too large", "raise max.request.size"));
 
 			assertThat(DeadLetter.awaitOne(this.topic).value()).isEqualTo("bad");

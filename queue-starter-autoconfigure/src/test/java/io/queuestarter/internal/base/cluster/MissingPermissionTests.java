@@ -166,11 +166,12 @@ class MissingPermissionTests {
 		try (QueueApp app = this.service.app()
 			.with("spring.kafka.consumer.properties.group.protocol", protocol)
 			.start()) {
-			RigService.patiently().until(() -> app.queue(Charges.ID).pollProblem() != null);
+			RigService.patiently().until(() -> app.queue(Charges.ID).figures().pollProblem() != null);
 
 			this.service.grantAll();
 
-			RigService.patiently().until(() -> app.queue(Charges.ID).buffered() + Charges.handled(app).size() == 100);
+			RigService.patiently()
+				.until(() -> app.queue(Charges.ID).figures().buffered() + Charges.handled(app).size() == 100);
 			assertThat(Charges.handled(app)).isEmpty();
 		}
 	}

@@ -213,7 +213,7 @@ class MergeFaultTests {
 
 		try (QueueApp app = app(topic).with("kafka-queue.listeners.fault.dlq.on-too-large", "stub").start()) {
 			JobView job = start(app.bean(DeadLetterJobs.class), app, JobTarget.HANDLER, 0);
-			QueueApp.eventually().until(() -> app.queue("fault").deadLetters().problem() != null);
+			QueueApp.eventually().until(() -> app.queue("fault").copyWriter().problem() != null);
 			app.bean(DeadLetterJobs.class).cancel(job.id(), "ana");
 			JobView ended = await(app, job.id());
 

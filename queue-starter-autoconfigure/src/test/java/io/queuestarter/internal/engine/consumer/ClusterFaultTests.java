@@ -98,12 +98,12 @@ class ClusterFaultTests {
 					"{}: {} brokers lost, {} revocations, {} records sent, 0 lost, {} run again of {} that might, "
 							+ "{} dead letters, {} of them again, {} writes failed",
 					protocol, 2 * rounds, trial.auditor().revocations(), sent, again, mayRunAgain, letters.records(),
-					letters.duplicates(), Trial.queue(app).deadLetters().failures());
+					letters.duplicates(), Trial.queue(app).copyWriter().counts().failures());
 			assertThat(trial.journal().records() + letters.records()).as("settled").isEqualTo(sent);
 			assertThat(trial.auditor().repeated()).as("run again though committed").isEmpty();
 			assertThat(again).as("run again").isLessThanOrEqualTo(mayRunAgain);
 			assertThat(letters.duplicates()).as("dead letters again")
-				.isLessThanOrEqualTo((int) Trial.queue(app).deadLetters().failures() + again);
+				.isLessThanOrEqualTo((int) Trial.queue(app).copyWriter().counts().failures() + again);
 			assertThat(Trial.queue(app).state()).isEqualTo(QueueState.RUNNING);
 		}
 	}
@@ -151,7 +151,7 @@ class ClusterFaultTests {
 			QueueApp app = trial.start(settings(Protocol.COOPERATIVE));
 			Queue queue = Trial.queue(app);
 			hold.awaitArrived(MAX_IN_FLIGHT);
-			QueueApp.eventually().until(() -> queue.buffered() == sent - MAX_IN_FLIGHT);
+			QueueApp.eventually().until(() -> queue.figures().buffered() == sent - MAX_IN_FLIGHT);
 			int left = cluster.leader(topic, 0);
 			List<Integer> lost = IntStream.range(0, BROKERS).filter((broker) -> broker != left).boxed().toList();
 
@@ -159,9 +159,9 @@ class ClusterFaultTests {
 			hold.release();
 
 			trial.awaitHandled(PARTITIONS * good);
-			QueueApp.eventually().until(() -> queue.deadLetters().problem() != null);
-			assertThat(queue.deadLetters().waiting()).isEqualTo(PARTITIONS * bad);
-			assertThat(queue.deadLetters().published()).isZero();
+			QueueApp.eventually().until(() -> queue.copyWriter().problem() != null);
+			assertThat(queue.copyWriter().counts().waiting()).isEqualTo(PARTITIONS * bad);
+			assertThat(queue.copyWriter().counts().published()).isZero();
 			assertThat(queue.state()).isEqualTo(QueueState.RUNNING);
 			assertThat(queue.partitions()).allSatisfy((view) -> assertThat(view.watermark()).isZero());
 
@@ -171,16 +171,16 @@ class ClusterFaultTests {
 			assertThat(cluster.committed(topic, topic)).as("committed").isEqualTo(sent);
 			letters.empty();
 			assertThat(letters.records()).isEqualTo(PARTITIONS * bad);
-			assertThat(letters.duplicates()).isLessThanOrEqualTo((int) queue.deadLetters().failures());
+			assertThat(letters.duplicates()).isLessThanOrEqualTo((int) queue.copyWriter().counts().failures());
 			assertThat(trial.journal().repetitions()).as("run again")
 				.isLessThanOrEqualTo(trial.auditor().repeatable(MAX_IN_FLIGHT));
 			LOGGER.info(
 					"Two brokers lost: {} records sent, 0 lost, {} run again, {} dead letters, {} of them again, "
 							+ "{} writes failed",
 					sent, trial.journal().repetitions(), letters.records(), letters.duplicates(),
-					queue.deadLetters().failures());
+					queue.copyWriter().counts().failures());
 			Trial.awaitQuiet(app);
-			assertThat(queue.deadLetters().problem()).isNull();
+			assertThat(queue.copyWriter().problem()).isNull();
 			cluster.awaitReplicas(topic);
 		}
 	}

@@ -71,7 +71,7 @@ class CommitFailureTests {
 			QueueApp app = trial.start("kafka-queue.listeners.trial.ledger.commit-interval=1m");
 			trial.send(1, 30);
 			trial.awaitHandled(30);
-			QueueApp.eventually().until(() -> Trial.queue(app).inFlight() == 0);
+			QueueApp.eventually().until(() -> Trial.queue(app).figures().inFlight() == 0);
 			faults.sync.add(error);
 
 			Trial.container(app).stop();
@@ -145,7 +145,7 @@ class CommitFailureTests {
 			assertThat(faults.sync).isEmpty();
 			assertThat(trial.journal().started()).hasSize(62);
 			assertThat(Trial.queue(staying).state()).isEqualTo(QueueState.RUNNING);
-			assertThat(Trial.queue(staying).commitProblem()).isNull();
+			assertThat(Trial.queue(staying).figures().commitProblem()).isNull();
 		}
 	}
 

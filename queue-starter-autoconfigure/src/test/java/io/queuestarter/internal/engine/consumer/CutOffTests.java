@@ -55,7 +55,7 @@ class CutOffTests {
 
 				relay.refuse();
 				Charges.awaitFinding(app, "CUT_OFF");
-				QueueApp.eventually().until(() -> app.queue(Charges.ID).inFlight() == 0);
+				QueueApp.eventually().until(() -> app.queue(Charges.ID).figures().inFlight() == 0);
 				int calls = provider.calls.get();
 				provider.isUp = true;
 
@@ -94,7 +94,7 @@ class CutOffTests {
 
 			Charges.awaitHandled(1, app);
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(app.queue(Charges.ID).commitProblem()).contains("Rebalance"));
+				.untilAsserted(() -> assertThat(app.queue(Charges.ID).figures().commitProblem()).contains("Rebalance"));
 			// The other one would wait for it when it is closed.
 			slow.unsubscribe();
 		}
@@ -113,13 +113,14 @@ class CutOffTests {
 
 			service.rig().ask((admin) -> admin.createAcls(denial).all());
 			RigService.patiently()
-				.until(() -> String.valueOf(app.queue(Charges.ID).pollProblem()).contains("GroupAuthorization"));
+				.until(() -> String.valueOf(app.queue(Charges.ID).figures().pollProblem())
+					.contains("GroupAuthorization"));
 			service.rig().ask((admin) -> admin.deleteAcls(List.of(denial.get(0).toFilter())).all());
 			service.send("after", 10);
 
 			service.awaitCommitted(20);
 			assertThat(Charges.handled(app)).hasSize(20).doesNotHaveDuplicates();
-			assertThat(app.queue(Charges.ID).pollProblem()).isNull();
+			assertThat(app.queue(Charges.ID).figures().pollProblem()).isNull();
 		}
 	}
 

@@ -51,14 +51,14 @@ class FrozenBrokerTests {
 				Queue queue = app.queue("flood");
 				RigService.patiently()
 					.pollInterval(Duration.ofMillis(1))
-					.until(() -> queue.deadLetters().copied(Destination.Kind.SIDE) > 3_000
-							&& queue.deadLetters().moving() > 500);
+					.until(() -> queue.copyWriter().counts().copied(Destination.Kind.SIDE) > 3_000
+							&& queue.copyWriter().counts().moving() > 500);
 
 				broker.freeze();
 				RigService.patiently()
 					.during(Duration.ofSeconds(seconds))
-					.until(() -> queue.deadLetters().moving() > 0);
-				assertThat(queue.deadLetters().problem()).contains("flood-flood-retry");
+					.until(() -> queue.copyWriter().counts().moving() > 0);
+				assertThat(queue.copyWriter().problem()).contains("flood-flood-retry");
 				broker.thaw();
 
 				Map<String, Integer> calls = app.bean(Provider.class).calls;

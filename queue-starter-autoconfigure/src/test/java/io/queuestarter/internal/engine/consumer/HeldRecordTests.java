@@ -98,7 +98,7 @@ class HeldRecordTests {
 			String drainNothing = "kafka-queue.defaults.shutdown.drain-timeout=0";
 			try (QueueApp first = trial.start(drainNothing)) {
 				awaitSettledBut(held, trial, 20);
-				assertThat(Trial.queue(first).inFlight()).isEqualTo(3);
+				assertThat(Trial.queue(first).figures().inFlight()).isEqualTo(3);
 			}
 
 			// A window of two: most of what was restored is not polled again.

@@ -119,7 +119,7 @@ class LogShapeTests {
 				trial.awaitHandled(4);
 				QueueApp.eventually().until(() -> !trial.metadata(0).isEmpty());
 				awaitFrom(trial, 5);
-				assertThat(Trial.queue(first).inFlight()).isOne();
+				assertThat(Trial.queue(first).figures().inFlight()).isOne();
 			}
 			assertThat(trial.committed(0)).isEqualTo(5);
 			hold.release();
@@ -141,7 +141,7 @@ class LogShapeTests {
 				trial.awaitHandled(19);
 				awaitFrom(trial, 5);
 				QueueApp.eventually().until(() -> !trial.metadata(0).isEmpty());
-				assertThat(Trial.queue(first).inFlight()).isOne();
+				assertThat(Trial.queue(first).figures().inFlight()).isOne();
 			}
 			String metadata = trial.metadata(0);
 			assertThat(metadata).startsWith("qs2");
@@ -215,7 +215,7 @@ class LogShapeTests {
 			Hold hold = holdAt(trial, 0);
 			try (QueueApp first = trial.start(DRAIN_NOTHING, "kafka-queue.defaults.dispatch.max-in-flight=1")) {
 				hold.awaitArrived(1);
-				QueueApp.eventually().until(() -> Trial.queue(first).buffered() == 9);
+				QueueApp.eventually().until(() -> Trial.queue(first).figures().buffered() == 9);
 			}
 			assertThat(trial.committed(0)).isLessThanOrEqualTo(0);
 			hold.release();

@@ -114,12 +114,12 @@ class NetworkFaultTests {
 					"{}: {} faults, {} times thrown out, {} records sent, 0 lost, {} run again of {} that might, "
 							+ "{} dead letters, {} of them again, {} writes failed",
 					protocol, faults.size(), trial.auditor().revocations(), sent, again, mayRunAgain, letters.records(),
-					letters.duplicates(), Trial.queue(app).deadLetters().failures());
+					letters.duplicates(), Trial.queue(app).copyWriter().counts().failures());
 			assertThat(trial.journal().records() + letters.records()).as("settled").isEqualTo(sent);
 			assertThat(trial.auditor().repeated()).as("run again though committed").isEmpty();
 			assertThat(again).as("run again").isLessThanOrEqualTo(mayRunAgain);
 			assertThat(letters.duplicates()).as("dead letters again")
-				.isLessThanOrEqualTo((int) Trial.queue(app).deadLetters().failures() + again);
+				.isLessThanOrEqualTo((int) Trial.queue(app).copyWriter().counts().failures() + again);
 		}
 	}
 

@@ -133,7 +133,7 @@ class PressureTests {
 				QueueApp.eventually()
 					.untilAsserted(() -> assertThat(settledAbove(trial).count()).isEqualTo(records - 200));
 				assertThat(trial.committed(0)).isZero();
-				assertThat(Trial.queue(first).inFlight()).isEqualTo(200);
+				assertThat(Trial.queue(first).figures().inFlight()).isEqualTo(200);
 			}
 			hold.release();
 
@@ -162,7 +162,7 @@ class PressureTests {
 			trial.send(1, 40_001);
 			try (QueueApp first = trial.start(DRAIN_NOTHING)) {
 				QueueApp.eventually().until(() -> settledAbove(trial).count() == 40_000);
-				assertThat(Trial.queue(first).inFlight()).isOne();
+				assertThat(Trial.queue(first).figures().inFlight()).isOne();
 			}
 			hold.release();
 
@@ -217,7 +217,7 @@ class PressureTests {
 			QueueApp app = trial.start("kafka-queue.defaults.dispatch.max-in-flight=4",
 					"kafka-queue.defaults.buffer.max-records=100");
 			hold.awaitArrived(4);
-			QueueApp.eventually().until(() -> Trial.queue(app).buffered() == 50);
+			QueueApp.eventually().until(() -> Trial.queue(app).figures().buffered() == 50);
 			for (int i = 0; i < 40; i++) {
 				Broker.send(new ProducerRecord<>(trial.topic(), 1 + i % 4, null, Broker.bytes("cold")));
 			}
@@ -226,7 +226,7 @@ class PressureTests {
 				.untilAsserted(() -> assertThat(Trial.queue(app).partitions()).hasSize(partitions)
 					.filteredOn((view) -> view.partition().partition() > 0)
 					.allSatisfy((view) -> assertThat(view.outstanding()).isEqualTo(10)));
-			assertThat(Trial.queue(app).buffered()).isLessThanOrEqualTo(100);
+			assertThat(Trial.queue(app).figures().buffered()).isLessThanOrEqualTo(100);
 
 			hold.release();
 			trial.awaitCommitted(5_040);
@@ -328,7 +328,7 @@ class PressureTests {
 		}
 
 		void look() {
-			boolean stalled = this.queue.inFlight() == 0 && this.queue.buffered() == 0
+			boolean stalled = this.queue.figures().inFlight() == 0 && this.queue.figures().buffered() == 0
 					&& this.queue.partitions().stream().anyMatch(PartitionView::paused);
 			if (!stalled) {
 				this.sinceNanos = System.nanoTime();

@@ -290,10 +290,10 @@ final class SimulatedProcess {
 	void checkIdle() {
 		Map<String, Long> held = new HashMap<>();
 		held.put("bytes", this.queue.bytes().held());
-		held.put("waiting", (long) this.queue.buffered());
-		held.put("turn", (long) this.queue.waitingForTurn());
-		held.put("in flight", (long) this.queue.inFlight());
-		held.put("retries", (long) this.queue.retryWaiting());
+		held.put("waiting", (long) this.queue.figures().buffered());
+		held.put("turn", (long) this.queue.figures().waitingForTurn());
+		held.put("in flight", (long) this.queue.figures().inFlight());
+		held.put("retries", (long) this.queue.figures().retryWaiting());
 		assertThat(held.values()).as("%s", held).containsOnly(0L);
 	}
 

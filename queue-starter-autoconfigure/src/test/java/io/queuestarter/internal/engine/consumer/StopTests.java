@@ -90,7 +90,7 @@ class StopTests {
 				LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(random.nextInt(50_000)));
 				container.stop();
 
-				assertThat(Trial.queue(app).inFlight()).as("in flight, seed %d", seed).isZero();
+				assertThat(Trial.queue(app).figures().inFlight()).as("in flight, seed %d", seed).isZero();
 				assertThat(Math.max(0, trial.committed(0))).as("committed in cycle %d, seed %d", cycle, seed)
 					.isEqualTo(trial.journal().watermark(trial.partition(0)));
 				assertThat(trial.journal().started()).as("seed %d", seed).doesNotHaveDuplicates();
@@ -113,7 +113,7 @@ class StopTests {
 			trial.send(1, 208);
 			QueueApp app = trial.start("kafka-queue.defaults.dispatch.max-in-flight=8");
 			hold.awaitArrived(8);
-			QueueApp.eventually().until(() -> Trial.queue(app).buffered() == 200);
+			QueueApp.eventually().until(() -> Trial.queue(app).figures().buffered() == 200);
 
 			CompletableFuture<Void> closed = aside(app::close);
 			awaitDraining(app);
@@ -242,7 +242,7 @@ class StopTests {
 			QueueApp app = trial.start("kafka-queue.defaults.retry.initial-interval=1h",
 					"kafka-queue.defaults.retry.max-interval=1h");
 			trial.awaitHandled(95);
-			QueueApp.eventually().until(() -> Trial.queue(app).retryWaiting() == 5);
+			QueueApp.eventually().until(() -> Trial.queue(app).figures().retryWaiting() == 5);
 
 			Instant begin = Instant.now();
 			Trial.container(app).stop();

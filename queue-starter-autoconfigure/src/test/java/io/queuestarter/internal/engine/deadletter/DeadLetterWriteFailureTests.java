@@ -71,7 +71,7 @@ class DeadLetterWriteFailureTests {
 			Delivery delivery = publish(copyWriter, 0);
 
 			awaitSettled(delivery);
-			assertThat(copyWriter.failures()).isOne();
+			assertThat(copyWriter.counts().failures()).isOne();
 			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.problem()).isNull());
 			assertThat(output).contains("orders-0@0 could not be written to 'orders-dlq'; 1 records wait in memory")
 				.contains("NoClassDefFoundError: org/xerial/snappy/Snappy");
@@ -112,7 +112,7 @@ class DeadLetterWriteFailureTests {
 			}
 
 			deliveries.forEach(DeadLetterWriteFailureTests::awaitSettled);
-			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.waiting()).isZero());
+			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.counts().waiting()).isZero());
 		}
 	}
 
@@ -162,7 +162,7 @@ class DeadLetterWriteFailureTests {
 
 			assertThat(this.sent).extracting(ProducerRecord::topic).containsExactly("orders-retry", "orders-dlq");
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(copyWriter.published(DeadLetterReason.REFUSED)).isOne());
+				.untilAsserted(() -> assertThat(copyWriter.counts().published(DeadLetterReason.REFUSED)).isOne());
 			assertThat(copyWriter.problem()).isNull();
 		}
 	}
@@ -228,9 +228,9 @@ class DeadLetterWriteFailureTests {
 				.containsExactly("orders-retry", "orders-retry", "orders-dlq");
 			assertThat(this.sent.get(2).value()).isNotNull();
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(copyWriter.published(DeadLetterReason.TOO_LARGE)).isOne());
-			assertThat(copyWriter.copied(Destination.Kind.SIDE)).isZero();
-			assertThat(copyWriter.waiting()).isZero();
+				.untilAsserted(() -> assertThat(copyWriter.counts().published(DeadLetterReason.TOO_LARGE)).isOne());
+			assertThat(copyWriter.counts().copied(Destination.Kind.SIDE)).isZero();
+			assertThat(copyWriter.counts().waiting()).isZero();
 		}
 	}
 
@@ -273,7 +273,7 @@ class DeadLetterWriteFailureTests {
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.COPY_FAILED);
 			delivery.releaseIfIdle();
 
-			QueueApp.eventually().until(() -> copyWriter.waiting() == 0);
+			QueueApp.eventually().until(() -> copyWriter.counts().waiting() == 0);
 			assertThat(this.sent).hasSize(1);
 			assertThat(delivery.state()).isEqualTo(DeliveryState.RELEASED);
 		}
@@ -309,7 +309,7 @@ class DeadLetterWriteFailureTests {
 			awaitSettled(delivery);
 			awaitSettled(last);
 			assertThat(this.callbacks).hasSize(3);
-			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.waiting()).isZero());
+			QueueApp.eventually().untilAsserted(() -> assertThat(copyWriter.counts().waiting()).isZero());
 		}
 	}
 
@@ -334,7 +334,7 @@ class DeadLetterWriteFailureTests {
 		try (KafkaCopyWriter copyWriter = new KafkaCopyWriter(settings(), producers, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM)) {
 			Delivery delivery = publish(copyWriter, 0);
-			QueueApp.eventually().until(() -> copyWriter.failures() > 2);
+			QueueApp.eventually().until(() -> copyWriter.counts().failures() > 2);
 
 			assertThat(producers.renewals).hasValue(0);
 			delivery.release();
@@ -386,7 +386,7 @@ class DeadLetterWriteFailureTests {
 			awaitSettled(publish(copyWriter, 1, () -> this.callbacks.get(1).onCompletion(null, null)));
 			assertThat(this.callbacks).hasSize(2);
 			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(copyWriter.published(DeadLetterReason.NACK)).isEqualTo(2));
+				.untilAsserted(() -> assertThat(copyWriter.counts().published(DeadLetterReason.NACK)).isEqualTo(2));
 		}
 	}
 

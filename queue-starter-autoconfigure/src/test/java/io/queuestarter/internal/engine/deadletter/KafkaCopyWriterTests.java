@@ -45,7 +45,7 @@ class KafkaCopyWriterTests {
 
 			assertSettledOnce(copyWriter);
 			assertThat(this.callbacks).hasSize(2);
-			assertThat(copyWriter.failures()).isOne();
+			assertThat(copyWriter.counts().failures()).isOne();
 		}
 	}
 
@@ -66,13 +66,13 @@ class KafkaCopyWriterTests {
 		copyWriter.publish(this.delivery,
 				new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
 				new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
-		QueueApp.eventually().until(() -> copyWriter.failures() > 0);
+		QueueApp.eventually().until(() -> copyWriter.counts().failures() > 0);
 	}
 
 	private void assertSettledOnce(KafkaCopyWriter copyWriter) {
 		assertThat(this.delivery.state()).isEqualTo(DeliveryState.COPIED);
-		assertThat(copyWriter.waiting()).isZero();
-		assertThat(copyWriter.published(DeadLetterReason.NACK)).isOne();
+		assertThat(copyWriter.counts().waiting()).isZero();
+		assertThat(copyWriter.counts().published(DeadLetterReason.NACK)).isOne();
 	}
 
 	private KafkaCopyWriter copyWriter() {

@@ -151,7 +151,7 @@ class AdoptedListenerTests {
 
 		try (QueueApp app = app(listener).with("kafka-queue.defaults.buffer.max-size", "1KB").start()) {
 			awaitCommit(302);
-			assertThat(app.queue(this.topic).deadLetters().published()).isZero();
+			assertThat(app.queue(this.topic).copyWriter().counts().published()).isZero();
 		}
 		assertThat(this.calls).hasSize(303).startsWith("fails", "fails", "scheduled");
 		assertThat(Broker.await(Broker.admin().listTopics().names()))
@@ -186,7 +186,7 @@ class AdoptedListenerTests {
 
 		try (QueueApp app = app(listener).start()) {
 			QueueApp.eventually().until(() -> Broker.committedOffset(this.topic, this.topic, 1) == 1);
-			assertThat(app.queue(this.topic).deadLetters().published()).isZero();
+			assertThat(app.queue(this.topic).copyWriter().counts().published()).isZero();
 		}
 		finally {
 			producers.destroy();
@@ -208,7 +208,7 @@ class AdoptedListenerTests {
 			.start()) {
 			awaitCommit(1);
 			assertThat(app.log().stacks(Level.ERROR)).isEqualTo(errors);
-			assertThat(app.queue(this.topic).deadLetters().published()).isEqualTo(1);
+			assertThat(app.queue(this.topic).copyWriter().counts().published()).isEqualTo(1);
 		}
 		assertThat(this.calls).hasSize(attempts);
 	}
@@ -282,7 +282,7 @@ class AdoptedListenerTests {
 		try (QueueApp app = app(listener).start()) {
 			awaitCommit(2);
 			assertThat(app.queue(this.topic).outcomes().recoveredCount()).isEqualTo(recoveries);
-			assertThat(app.queue(this.topic).deadLetters().published()).isEqualTo(1 - recoveries);
+			assertThat(app.queue(this.topic).copyWriter().counts().published()).isEqualTo(1 - recoveries);
 		}
 		assertThat(this.calls).hasSize(2 + recoveries);
 		assertThat(this.recovered).hasSize(recoveries);
@@ -491,13 +491,13 @@ class AdoptedListenerTests {
 
 	private void awaitWaiting(QueueApp app, WaitReason reason, int count) {
 		QueueApp.eventually()
-			.untilAsserted(() -> assertThat(app.queue(this.topic).waiting()).containsEntry(reason, count));
+			.untilAsserted(() -> assertThat(app.queue(this.topic).figures().waiting()).containsEntry(reason, count));
 	}
 
 	private void runUntilCommit(Listeners.Base listener, long offset) {
 		try (QueueApp app = app(listener).start()) {
 			awaitCommit(offset);
-			assertThat(app.queue(this.topic).deadLetters().published()).isZero();
+			assertThat(app.queue(this.topic).copyWriter().counts().published()).isZero();
 		}
 	}
 

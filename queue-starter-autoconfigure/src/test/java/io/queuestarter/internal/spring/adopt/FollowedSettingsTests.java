@@ -341,7 +341,7 @@ class FollowedSettingsTests {
 		eventually((side) -> assertThat(side.committed()).isEqualTo(1));
 
 		assertThat(this.sides.get(1).seen).isEmpty();
-		assertThat(this.app.queue(this.topic + "-adopted").deadLetters().published()).isEqualTo(1);
+		assertThat(this.app.queue(this.topic + "-adopted").copyWriter().counts().published()).isEqualTo(1);
 	}
 
 	/** Built as Spring builds the proxy of a scoped bean. */

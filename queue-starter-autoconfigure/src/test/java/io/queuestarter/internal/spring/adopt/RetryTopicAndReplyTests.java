@@ -91,7 +91,7 @@ class RetryTopicAndReplyTests {
 		QueueApp.eventually().until(() -> shop.letters.contains("bad") && Broker.committedSum(TOPIC, TOPIC) == 4);
 		assertThat(shop.calls).containsExactlyInAnyOrder("bad", "bad-retry", "good", "early");
 		assertThat(app.queue("charges").outcomes().recoveredCount()).isEqualTo(1);
-		assertThat(app.queue("charges").deadLetters().published()).isZero();
+		assertThat(app.queue("charges").copyWriter().counts().published()).isZero();
 		assertThat(
 				Broker.records(TOPIC + "-retry").get(0).headers().lastHeader(KafkaHeaders.EXCEPTION_CAUSE_FQCN).value())
 			.asString()

@@ -103,7 +103,7 @@ class DeprecatedKeysTests {
 			assertThat(Stream.of(2, 3, 4, 5)).map((failed) -> settings.retry().backoff().after(failed).toSeconds())
 				.containsExactly(30L, 30L, 600L, 600L);
 			assertThat(settings.retry().formerTopics()).containsExactly("{topic}-" + id + "-slow", "parked");
-			assertThat(queue.circuitStates()).map((circuit) -> circuit.name() + " " + circuit.state())
+			assertThat(queue.figures().circuitStates()).map((circuit) -> circuit.name() + " " + circuit.state())
 				.containsExactly("visa-" + id + " DISABLED");
 			assertThat(lines.texts(Level.WARN)).singleElement()
 				.asString()
@@ -131,7 +131,7 @@ class DeprecatedKeysTests {
 						OWN + "lanes.named.test.timeout.max=1m", OWN + "lanes.named.beta.circuit-breaker.instance=own",
 						OWN + "lanes.named.slow.timeout.initial=2m", OWN + "lanes.named.slow.values[0]=bulk"));
 
-		assertThat(queue.circuitStates()).map(CircuitState::name)
+		assertThat(queue.figures().circuitStates()).map(CircuitState::name)
 			.containsExactlyInAnyOrder("visa", "visa-test", "own", "visa-slow");
 		assertThat(queue.settings().lanes().served().get("slow").properties().timeout()).hasMinutes(2);
 		assertThat(Stream.of("test", "bulk"))

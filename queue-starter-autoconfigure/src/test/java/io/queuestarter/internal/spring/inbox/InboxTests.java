@@ -93,7 +93,7 @@ class InboxTests {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 			assertThat(bookings(app)).isEmpty();
 			assertThat(rows(app)).isZero();
-			assertThat(app.queue("payments").deadLetters().published()).isOne();
+			assertThat(app.queue("payments").copyWriter().counts().published()).isOne();
 		}
 	}
 
@@ -178,13 +178,13 @@ class InboxTests {
 	void handlersInATransactionAreAsManyAsConnections(CapturedOutput output) {
 		try (QueueApp app = app(Broker.newTopic("pool", 1), Database.h2(), Plain.class).with("connections", 7)
 			.start()) {
-			assertThat(app.queue("transactional").limit()).isEqualTo(6);
-			assertThat(app.queue("other").limit()).isEqualTo(250);
+			assertThat(app.queue("transactional").figures().limit()).isEqualTo(6);
+			assertThat(app.queue("other").figures().limit()).isEqualTo(250);
 		}
 		try (QueueApp app = app(Broker.newTopic("pool", 1), Database.h2(), Plain.class)
 			.with("kafka-queue.defaults.dispatch.max-in-flight", 50)
 			.start()) {
-			assertThat(app.queue("transactional").limit()).isEqualTo(50);
+			assertThat(app.queue("transactional").figures().limit()).isEqualTo(50);
 			assertThat(output).containsOnlyOnce("the pool has 10 connections")
 				.contains("Queue 'transactional' runs up to 50 transactions at a time",
 						"set dispatch.max-in-flight to 9, or enlarge the pool");

@@ -142,8 +142,8 @@ class JpaInboxTests {
 			Broker.sendNumbers(topic, 1, 60);
 
 			Queue queue = app.queue("payments");
-			QueueApp.eventually().until(queue::isPaused);
-			assertThat(queue.circuitStates().get(0).reason()).contains("CannotCreateTransactionException");
+			QueueApp.eventually().until(queue.figures()::isPausedByOutage);
+			assertThat(queue.figures().circuitStates().get(0).reason()).contains("CannotCreateTransactionException");
 			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
 			assertThat(app.bean(Payments.class).calls).hasValue(0);
 			assertThat(new JdbcTemplate(app.bean(DataSource.class)).queryForList("SELECT id FROM kafka_queue_inbox"))

@@ -195,8 +195,8 @@ class HttpPushTests {
 		Broker.sendNumbers(topic, 1, 60);
 		this.answers.set(0, new Response(status, Map.of("Location", "/elsewhere")));
 		try (QueueApp app = app(topic).start()) {
-			QueueApp.eventually().until(() -> app.queue("billing").isPaused());
-			assertThat(app.queue("billing").circuitStates()).singleElement()
+			QueueApp.eventually().until(() -> app.queue("billing").figures().isPausedByOutage());
+			assertThat(app.queue("billing").figures().circuitStates()).singleElement()
 				.satisfies((state) -> assertThat(state.reason()).contains("POST ", " answered " + status));
 			assertThat(this.requests).extracting(Request::path).containsOnly("/trips");
 			this.answers.set(0, new Response(200, Map.of()));

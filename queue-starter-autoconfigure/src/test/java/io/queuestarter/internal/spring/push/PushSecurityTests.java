@@ -57,7 +57,7 @@ class PushSecurityTests {
 		QueueApp.Builder app = app(Object.class, topic,
 				"https://localhost:" + server.getAddress().getPort() + "/trips");
 		try (QueueApp strict = app.start()) {
-			QueueApp.eventually().until(() -> strict.queue("billing").retryWaiting() == 1);
+			QueueApp.eventually().until(() -> strict.queue("billing").figures().retryWaiting() == 1);
 			assertThat(bodies).isEmpty();
 		}
 		Path certificate = folder.resolve("server.pem");

@@ -82,8 +82,8 @@ class ReceiverTests {
 			Broker.send(topic, null, "{\"answer\":\"" + status + "\"}");
 		}
 		try (Receiver receiver = grpc(topic); QueueApp app = app(topic, "grpc://" + receiver.address()).start()) {
-			QueueApp.eventually().until(() -> app.queue("billing").isPaused());
-			assertThat(app.queue("billing").circuitStates()).singleElement()
+			QueueApp.eventually().until(() -> app.queue("billing").figures().isPausedByOutage());
+			assertThat(app.queue("billing").figures().circuitStates()).singleElement()
 				.satisfies((state) -> assertThat(state.reason()).contains(" answered " + status));
 			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
 		}

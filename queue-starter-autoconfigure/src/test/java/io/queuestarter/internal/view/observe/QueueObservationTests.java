@@ -44,7 +44,7 @@ class QueueObservationTests {
 			MeterRegistry meters = app.bean(MeterRegistry.class);
 			QueuesEndpoint endpoint = app.bean(QueuesEndpoint.class);
 			QueueApp.eventually().until(() -> app.queue("holding").outcomes().acknowledgedCount() == 8);
-			QueueApp.eventually().until(() -> app.queue("holding").deadLetters().published() == 1);
+			QueueApp.eventually().until(() -> app.queue("holding").copyWriter().counts().published() == 1);
 			QueueApp.eventually().until(() -> partition(endpoint).ledger().acked() == 9);
 			QueueApp.eventually().until(() -> Broker.committedOffset("observed", topic, 0) == 0);
 			QueueApp.eventually().until(() -> partition(endpoint).committed() == 0);

@@ -184,7 +184,7 @@ class GroupTests {
 		assertThat(
 				this.other.post(QUEUE + "/max-in-flight", Map.of("value", 3, "reason", "INC-7")).at("/command/detail"))
 			.isEqualTo("All 2 instances follow it.");
-		assertThat(this.owner.queue(Charges.ID).maxInFlight()).isEqualTo(3);
+		assertThat(this.owner.queue(Charges.ID).figures().maxInFlight()).isEqualTo(3);
 		assertThat(this.other.post(QUEUE, Map.of("action", "pause", "reason", "INC-7")).at("/command/carriedOut"))
 			.isEqualTo("true");
 		send("fine", 1000);

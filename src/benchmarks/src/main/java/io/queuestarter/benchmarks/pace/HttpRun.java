@@ -109,7 +109,7 @@ final class HttpRun implements AutoCloseable {
 		return "| %s | %d | %.2f | %,d | %d |".formatted(this.setting.name(), this.setting.instances(),
 				share(0, this.setting.seconds()),
 				Math.max(0, this.calls - this.processed.get(this.processed.size() - 1)),
-				sum((queue) -> queue.deadLetters().published()));
+				sum((queue) -> queue.copyWriter().counts().published()));
 	}
 
 	Case setting() {

@@ -73,7 +73,7 @@ public final class Redelivery implements AutoCloseable {
 	/** Why the handler cannot be called now, or null if it can. */
 	@Nullable String obstacle() {
 		QueueState state = this.queue.state();
-		boolean paused = this.queue.isPaused();
+		boolean paused = this.queue.figures().isPausedByOutage();
 		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused) {
 			return "queue is " + state;
 		}

@@ -76,7 +76,7 @@ public final class Planner {
 	 */
 	private static Predicate<DeadLetter> awaitsListener(Queue queue, JobRequest request) {
 		LetterSource source = LetterSource.of(queue);
-		String group = queue.deadLetters().listenerGroup();
+		String group = queue.copyWriter().listenerGroup();
 		ListenerProgress progress = (request.isPurgeOfAll() && group != null)
 				? new ListenerProgress(queue.cluster(), group) : null;
 		return (letter) -> progress != null && source.owns(letter) && !progress.hasFinished(letter);

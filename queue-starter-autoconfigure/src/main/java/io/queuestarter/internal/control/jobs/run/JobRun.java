@@ -152,7 +152,7 @@ public final class JobRun implements Runnable {
 	}
 
 	private void warnOfUnseen(Map<TopicPartition, Long> begins, Map<TopicPartition, Long> ends) {
-		String listener = this.queue.deadLetters().listenerGroup();
+		String listener = this.queue.copyWriter().listenerGroup();
 		if (listener == null) {
 			return;
 		}
