@@ -48,12 +48,11 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Defau
 		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,
 		@NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
 
-	@Nullable QueueProperties listener(String id) {
+	public @Nullable QueueProperties listener(String id) {
 		return (this.listeners != null) ? this.listeners.get(id) : null;
 	}
 
-	/** The keys of {@code listeners}. */
-	Set<String> listenerKeys() {
+	public Set<String> listenerKeys() {
 		return (this.listeners != null) ? this.listeners.keySet() : Set.of();
 	}
 

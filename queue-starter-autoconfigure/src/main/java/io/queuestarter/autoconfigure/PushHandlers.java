@@ -18,6 +18,7 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.settings.PushConfiguration;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.push.Endpoints;
 import io.queuestarter.internal.spring.push.Protocol;

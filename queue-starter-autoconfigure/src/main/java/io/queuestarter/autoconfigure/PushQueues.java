@@ -23,6 +23,8 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
+import io.queuestarter.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.autoconfigure.settings.PushConfiguration;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;

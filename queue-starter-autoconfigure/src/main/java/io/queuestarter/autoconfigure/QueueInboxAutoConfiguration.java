@@ -35,6 +35,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
+import io.queuestarter.autoconfigure.settings.ConnectionPool;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
 import io.queuestarter.internal.spring.inbox.Inbox;

@@ -9,6 +9,8 @@ import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProce
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.autoconfigure.settings.UnknownQueues;
 import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 

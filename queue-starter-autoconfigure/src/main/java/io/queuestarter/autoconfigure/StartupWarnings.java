@@ -14,6 +14,8 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 
+import io.queuestarter.autoconfigure.settings.InvisibleCharacters;
+import io.queuestarter.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.internal.spring.push.PushHandler;

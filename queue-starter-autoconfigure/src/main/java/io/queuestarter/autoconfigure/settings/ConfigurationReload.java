@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.util.Arrays;
 import java.util.Collection;
@@ -22,6 +22,7 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.internal.spring.compat.DeprecatedSettings;
 import io.queuestarter.internal.spring.compat.Deprecations;
@@ -33,7 +34,7 @@ import io.queuestarter.internal.spring.listener.QueueSettingsSource;
  * which deliver to HTTP or gRPC endpoints, when the proxy's configuration files have
  * changed.
  */
-final class ConfigurationReload {
+public final class ConfigurationReload {
 
 	private final ConfigurableEnvironment environment;
 
@@ -43,7 +44,7 @@ final class ConfigurationReload {
 
 	private final KafkaQueueProperties properties;
 
-	ConfigurationReload(ConfigurableEnvironment environment) {
+	public ConfigurationReload(ConfigurableEnvironment environment) {
 		this.environment = environment;
 		this.variables = new EnvironmentVariables(environment);
 		this.deprecated = new DeprecatedKeys(environment, new Deprecations());
@@ -78,7 +79,7 @@ final class ConfigurationReload {
 						: "Correct the value.");
 	}
 
-	PushConfiguration configuration() {
+	public PushConfiguration configuration() {
 		return new PushConfiguration(this.properties, this.environment);
 	}
 
@@ -86,8 +87,10 @@ final class ConfigurationReload {
 	 * Returns the source of the new queue settings, and rejects settings of queues that
 	 * do not exist.
 	 * @param ids ids of all queues after the change
+	 * @param loader loads the exception classes that settings name
+	 * @return the settings of each queue
 	 */
-	QueueSettingsSource settings(Collection<String> ids, @Nullable ClassLoader loader) {
+	public QueueSettingsSource settings(Collection<String> ids, @Nullable ClassLoader loader) {
 		new UnknownQueues(this.properties, this.variables, this.environment).refuse(ids);
 		return new DeprecatedSettings(new QueueSettingsResolver(this.properties, this.environment,
 				UnaryOperator.identity(), loader, () -> Integer.MAX_VALUE, () -> ids), this.deprecated, () -> ids);

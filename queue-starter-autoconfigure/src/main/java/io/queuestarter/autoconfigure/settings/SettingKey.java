@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
@@ -31,7 +31,7 @@ import io.queuestarter.setting.Setting;
  * @param name its key below the prefix of a queue, such as {@code dispatch.grace}
  * @param path the record components that lead to it, the outermost first
  */
-record SettingKey(String name, List<RecordComponent> path) {
+public record SettingKey(String name, List<RecordComponent> path) {
 
 	/**
 	 * Stands in for the annotation of a component that has none: no default and no
@@ -45,8 +45,12 @@ record SettingKey(String name, List<RecordComponent> path) {
 	 */
 	private static final Map<List<Object>, Object> PARSED_DEFINITIONS = new ConcurrentHashMap<>();
 
-	/** All settings of a record type, in the order of their definition. */
-	static List<SettingKey> allOf(Class<?> type) {
+	/**
+	 * All settings of a record type, in the order of their definition.
+	 * @param type a record of properties
+	 * @return its settings
+	 */
+	public static List<SettingKey> allOf(Class<?> type) {
 		return new SettingKey("", List.of()).below(type).toList();
 	}
 
@@ -71,7 +75,7 @@ record SettingKey(String name, List<RecordComponent> path) {
 		return component().getGenericType();
 	}
 
-	Setting definition() {
+	public Setting definition() {
 		return Objects.requireNonNullElse(component().getAnnotation(Setting.class), UNANNOTATED);
 	}
 
@@ -99,8 +103,9 @@ record SettingKey(String name, List<RecordComponent> path) {
 	/**
 	 * Returns the built-in default, or null if there is none. A required list or map
 	 * defaults to an empty one.
+	 * @return the default, or {@code null}
 	 */
-	@Nullable Object builtIn() {
+	public @Nullable Object builtIn() {
 		if (!definition().builtIn().isEmpty()) {
 			return parseDefinition(definition().builtIn());
 		}

@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.time.Duration;
 import java.util.Map;
@@ -32,7 +32,7 @@ import io.queuestarter.setting.QueueProperties;
  * one.</li>
  * </ul>
  */
-final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
+public final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LenientValueBinding.class);
 

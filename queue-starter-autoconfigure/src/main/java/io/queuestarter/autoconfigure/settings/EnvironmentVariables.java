@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,8 +28,8 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
-import io.queuestarter.autoconfigure.VariableNames.Entry;
-import io.queuestarter.autoconfigure.VariableNames.Match;
+import io.queuestarter.autoconfigure.settings.VariableNames.Entry;
+import io.queuestarter.autoconfigure.settings.VariableNames.Match;
 
 /**
  * Makes environment variables such as {@code
@@ -42,7 +42,7 @@ import io.queuestarter.autoconfigure.VariableNames.Match;
  * A variable that matches no setting is only logged, because Kubernetes sets such names
  * for a service called {@code kafka-queue}.
  */
-final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAdvisor {
+public final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAdvisor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(EnvironmentVariables.class);
 
@@ -51,7 +51,7 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 	/** The key of each variable, by the variable's name. */
 	private final Map<String, Match> matches = new TreeMap<>();
 
-	EnvironmentVariables(ConfigurableEnvironment environment) {
+	public EnvironmentVariables(ConfigurableEnvironment environment) {
 		VariableNames names = new VariableNames(keysOfOtherSources(environment), new HashMap<>());
 		for (PropertySource<?> source : environment.getPropertySources()) {
 			if (source instanceof SystemEnvironmentPropertySource variables) {

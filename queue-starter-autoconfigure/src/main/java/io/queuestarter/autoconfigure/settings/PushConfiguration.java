@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.lang.reflect.Method;
 import java.net.URI;
@@ -15,6 +15,7 @@ import org.springframework.util.ReflectionUtils;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.push.PushHandler;
@@ -29,7 +30,7 @@ import io.queuestarter.setting.QueueProperties.Push;
  * @param properties the bound {@code kafka-queue} properties
  * @param environment the environment from which they were bound
  */
-record PushConfiguration(KafkaQueueProperties properties, Environment environment) {
+public record PushConfiguration(KafkaQueueProperties properties, Environment environment) {
 
 	static final String LISTENERS = "kafka-queue.listeners.";
 
@@ -39,8 +40,9 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	/**
 	 * Returns the push queues by id. Each gets a synthetic annotation and {@code
 	 * PushHandler.push} as its method, so that it can be built like any other queue.
+	 * @return the definitions by id
 	 */
-	Map<String, QueueDefinition> definitions() {
+	public Map<String, QueueDefinition> definitions() {
 		if (this.properties.defaults() != null && this.properties.defaults().push() != null) {
 			throw new QueueConfigurationException(describeKey("kafka-queue.defaults.push") + " is set.",
 					"Set 'push' for each queue, in kafka-queue.listeners.<id>.");
@@ -73,12 +75,16 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 		return Objects.requireNonNull(this.properties.listener(id));
 	}
 
-	Push push(String id) {
+	public Push push(String id) {
 		return Objects.requireNonNull(queue(id).push());
 	}
 
-	/** Returns the URLs of the lanes that have their own, by lane. */
-	Map<String, URI> laneUrls(String id) {
+	/**
+	 * Returns the URLs of the lanes that have their own, by lane.
+	 * @param id id of the queue
+	 * @return the URLs by lane
+	 */
+	public Map<String, URI> laneUrls(String id) {
 		Map<String, URI> urls = new TreeMap<>();
 		QueueProperties.Lanes lanes = queue(id).lanes();
 		if (lanes != null && lanes.named() != null) {
@@ -95,8 +101,10 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	 * Returns a text that shows whether a reload must restart a queue. It is equal for
 	 * two versions of the configuration if the queue behaves the same in both, even if a
 	 * value has moved to another file or line.
+	 * @param queue the resolved settings of the queue
+	 * @return the text to compare
 	 */
-	String fingerprint(QueueSettings queue) {
+	public String fingerprint(QueueSettings queue) {
 		Map<String, String> values = new TreeMap<>();
 		queue.origins()
 			.forEach((key, origin) -> values.put(key,
@@ -108,8 +116,11 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	/**
 	 * Describes a key of a queue with its file and line, for error messages. An empty key
 	 * stands for the whole queue.
+	 * @param id id of the queue
+	 * @param key a key below that id
+	 * @return the full key with its origin
 	 */
-	String describeKey(String id, String key) {
+	public String describeKey(String id, String key) {
 		return describeKey((id.matches("[\\w-]+") ? LISTENERS + id : "kafka-queue.listeners[" + id + "]")
 				+ (key.isEmpty() ? "" : "." + key));
 	}

@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;

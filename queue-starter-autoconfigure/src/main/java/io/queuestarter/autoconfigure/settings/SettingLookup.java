@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.time.Duration;
 import java.util.EnumSet;
@@ -26,6 +26,7 @@ import org.springframework.core.convert.ConversionException;
 import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.base.names.Quotes;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;

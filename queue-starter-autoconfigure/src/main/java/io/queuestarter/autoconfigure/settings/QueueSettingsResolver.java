@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.time.Duration;
 import java.util.Collection;
@@ -21,6 +21,7 @@ import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
@@ -47,7 +48,7 @@ import io.queuestarter.setting.QueueProperties.Retry;
  * and all texts normalized, before the whole {@code QueueProperties} is resolved. An
  * "adopted" listener is a {@code KafkaListener} method that runs as a queue.
  */
-final class QueueSettingsResolver implements QueueSettingsSource {
+public final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueSettingsResolver.class);
 
@@ -75,7 +76,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private final Supplier<Collection<String>> ids;
 
-	QueueSettingsResolver(KafkaQueueProperties properties, Environment environment,
+	public QueueSettingsResolver(KafkaQueueProperties properties, Environment environment,
 			UnaryOperator<String> expressionResolver, @Nullable ClassLoader classLoader, ConnectionPool pool,
 			Supplier<Collection<String>> ids) {
 		this.ids = ids;

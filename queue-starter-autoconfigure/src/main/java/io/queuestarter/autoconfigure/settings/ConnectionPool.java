@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 /**
  * Describes the application's pool of database connections. A handler in a transaction
@@ -6,7 +6,7 @@ package io.queuestarter.autoconfigure;
  * the pool.
  */
 @FunctionalInterface
-interface ConnectionPool {
+public interface ConnectionPool {
 
 	/**
 	 * Maximum number of connections.

@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.util.Collection;
 import java.util.List;
@@ -10,6 +10,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.base.names.Spelling;
 
@@ -22,11 +23,11 @@ import io.queuestarter.internal.base.names.Spelling;
  * @param variables knows which keys come from environment variables
  * @param environment provides the file and line of a key
  */
-record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables variables, Environment environment) {
+public record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables variables, Environment environment) {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(QueuePropertiesCheck.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(UnknownQueues.class);
 
-	void refuse(Collection<String> ids) {
+	public void refuse(Collection<String> ids) {
 		Set<String> known = new TreeSet<>(ids);
 		for (String key : this.properties.listenerKeys()) {
 			if (known.contains(key)) {

@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.lang.reflect.ParameterizedType;
 import java.util.Collection;
@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.setting.QueueProperties;

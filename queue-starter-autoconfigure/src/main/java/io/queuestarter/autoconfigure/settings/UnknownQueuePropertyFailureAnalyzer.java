@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.autoconfigure.settings;
 
 import java.util.Collection;
 import java.util.regex.Matcher;
@@ -13,6 +13,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.setting.QueueProperties;
 
@@ -20,7 +21,7 @@ import io.queuestarter.setting.QueueProperties;
  * Reports an unknown key under {@code kafka-queue} and suggests the closest valid one.
  */
 @Order(Ordered.HIGHEST_PRECEDENCE)
-final class UnknownQueuePropertyFailureAnalyzer
+public final class UnknownQueuePropertyFailureAnalyzer
 		extends AbstractFailureAnalyzer<UnboundConfigurationPropertiesException> {
 
 	/** A key of a lane. */
