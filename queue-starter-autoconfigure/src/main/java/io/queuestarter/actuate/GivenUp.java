@@ -47,7 +47,7 @@ record GivenUp(boolean dryRun, int records, boolean complete) {
 		}
 		catch (ClusterException | UnreadableException ex) {
 			LOGGER.warn(
-					"Queue '{}' gives up only the records of this instance, because the command does not reach the others. {}",
+					"Queue '{}' dead-letters only the waiting records of this instance, because the command does not reach the others. {}",
 					queue.id(), ex.getMessage());
 			return new GivenUp(false, queue.deadLetterPaused(false), false);
 		}

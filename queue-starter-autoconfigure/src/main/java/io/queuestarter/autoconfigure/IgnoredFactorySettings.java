@@ -70,7 +70,7 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 		List<String> ignoredUnlessNamed = (queue.factory() == null) ? ignoredUnlessNamed(queue, factory) : List.of();
 		if (!ignoredUnlessNamed.isEmpty()) {
 			problems.add(String.format(Locale.ROOT,
-					"the %s of '%s'. To take that over, set containerFactory = \"%2$s\" on @QueueListener",
+					"the %s of '%s'. To apply that to the queue, set containerFactory = \"%2$s\" on @QueueListener",
 					String.join(", ", ignoredUnlessNamed), factory.name()));
 		}
 		List<String> alwaysIgnored = alwaysIgnored(queue, factory.factory());

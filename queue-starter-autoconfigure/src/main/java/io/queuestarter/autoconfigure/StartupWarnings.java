@@ -94,7 +94,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 				.warn("With transaction-id-prefix, all sends of a queue's handler are one transaction, also with allow-non-transactional. "
 						+ "It is aborted if the handler fails, rejects its record or times out, even after acknowledge(). "
 						+ "To send and acknowledge at once, set kafka-queue.compatibility.send-transaction to false; "
-						+ "each send then needs allow-non-transactional or a transaction of its own. With true, this warning ends");
+						+ "each send then needs allow-non-transactional or a transaction of its own. Set it to true to silence this warning");
 		}
 	}
 

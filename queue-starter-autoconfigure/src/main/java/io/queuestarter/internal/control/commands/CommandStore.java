@@ -297,7 +297,7 @@ public final class CommandStore {
 						&& partitionsWhere((metadata) -> metadata.has(target, this.time.brokerNow())).isEmpty();
 		if (isLost) {
 			throw new QueueException("An older instance changed the commands of queue '"
-					+ this.commandPartitions.queue() + "' at the same time; this one does not hold", null);
+					+ this.commandPartitions.queue() + "' at the same time; this command is not in force", null);
 		}
 	}
 

@@ -174,9 +174,8 @@ public final class Commands {
 				return;
 			}
 		}
-		throw new UnconfirmedException(
-				"Other instances keep changing the commands of queue '" + this.queue.id() + "'; this one may not hold",
-				null);
+		throw new UnconfirmedException("Other instances keep changing the commands of queue '" + this.queue.id()
+				+ "'; this command may not be in force", null);
 	}
 
 	private boolean isConfirmed(String target, List<Command> added) {

@@ -80,7 +80,7 @@ public final class TakeoverCheck {
 			LOGGER
 				.warn("Queue '{}' continues from offsets of group '{}' that seem to be those of a plain consumer, and 'ordering' is not set. "
 						+ "Up to {} records now run at once, in any order. If the code relies on order, set ordering to key or partition. "
-						+ "If it relies on one thread, also set maxInFlight to 1. With ordering 'unordered', this warning ends",
+						+ "If it relies on one thread, also set maxInFlight to 1. Set ordering to 'unordered' to silence this warning",
 						this.queue.id(), this.queue.group(), this.queue.configuredLimits().maxInFlight());
 		}
 	}

@@ -90,7 +90,7 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 				step.run();
 			}
 			catch (RuntimeException ex) {
-				LOGGER.info("The old consumer of queue '{}' did not close in order: {}", old.queue().id(),
+				LOGGER.info("The old consumer of queue '{}' did not close cleanly: {}", old.queue().id(),
 						ex.toString());
 			}
 		}

@@ -75,7 +75,7 @@ final class BusyResources {
 	static String describe(Throwable error) {
 		return Errors.describe(error)
 				+ (isCancelledScope(error) ? " (without a SupervisorJob, the first failure cancels a scope for good)"
-						: " (dispatch.max-in-flight or dispatch.rate.records avoids that)");
+						: " (a lower dispatch.max-in-flight or dispatch.rate.records avoids that)");
 	}
 
 }

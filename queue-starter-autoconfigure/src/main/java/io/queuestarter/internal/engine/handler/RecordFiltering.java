@@ -145,7 +145,8 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
 		this.interceptors.apply(asPollResult(record), !attempt.delivery().hasPassedFilters()).forEach(result::add);
 		if (result.size() > 1) {
-			throw new ConversionException("An interceptor changed one record into several. A queue settles each alone",
+			throw new ConversionException(
+					"An interceptor changed one record into several. A queue supports only one record for each offset",
 					null);
 		}
 		result.forEach((changed) -> requireUnchangedHeaders(changed, attempt));

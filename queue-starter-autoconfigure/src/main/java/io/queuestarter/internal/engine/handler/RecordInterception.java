@@ -71,7 +71,8 @@ public record RecordInterception(@Nullable RecordInterceptor<Object, Object> int
 			callback.run();
 		}
 		catch (RuntimeException ex) {
-			LOGGER.error("An interceptor failed after the call of its listener; the result of that call stands", ex);
+			LOGGER.error("An interceptor failed after the call of its listener; the result of that call is unchanged",
+					ex);
 		}
 	}
 

@@ -379,8 +379,8 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void gapsRead(@Nullable RuntimeException error) {
 		if (error != null) {
-			this.findings.reportFailedCheck("gaps", "fresh-first cannot read beside the consumer, so records wait",
-					error);
+			this.findings.reportFailedCheck("gaps",
+					"fresh-first cannot read the old records with its second consumer, so they wait", error);
 		}
 		else {
 			this.findings.report("gaps", List.of());

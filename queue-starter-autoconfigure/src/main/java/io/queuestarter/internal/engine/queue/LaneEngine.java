@@ -351,7 +351,7 @@ public final class LaneEngine {
 		}
 		catch (Throwable ex) {
 			// An exception would cancel the scheduled task.
-			LOGGER.error("Queue '{}' could not check all timeouts or start all workers; next check follows",
+			LOGGER.error("Queue '{}' could not check all timeouts or start all workers; it tries again",
 					this.settings.id(), ex);
 		}
 	}

@@ -97,7 +97,7 @@ public final class ListenerDecisions {
 		Throwable cause = Failures.unwrap(error);
 		this.applier.applyResult(attempt, () -> {
 			this.failedRecords.logFailure(attempt, failureOf(cause), recordFailure(attempt, cause),
-					"the recoverer of its error handler has taken it");
+					"the recoverer of its error handler has handled it");
 			this.outcomes.recovered(attempt, cause);
 			attempt.delivery().settle(DeliveryState.DECIDING);
 			attempt.concluded(AttemptOutcome.NACKED, cause);

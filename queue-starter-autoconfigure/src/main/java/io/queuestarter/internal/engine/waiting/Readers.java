@@ -37,7 +37,7 @@ public interface Readers {
 			reader.close(Duration.ofMillis(100));
 		}
 		catch (KafkaException ex) {
-			LoggerFactory.getLogger(Readers.class).debug("A consumer was not closed in order", ex);
+			LoggerFactory.getLogger(Readers.class).debug("A consumer was not closed cleanly", ex);
 		}
 	}
 

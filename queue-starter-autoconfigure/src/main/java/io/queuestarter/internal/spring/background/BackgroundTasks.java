@@ -49,7 +49,7 @@ public final class BackgroundTasks implements AutoCloseable {
 		this.scheduler.every("clock", Duration.ofSeconds(1), () -> {
 			if (clock.wasSetBack()) {
 				LOGGER.warn(
-						"The clock of this host was set back. Kafka's clients would stand still until it has caught up, so the queues replace theirs");
+						"The clock of this host was set back. Kafka's clients would do nothing until it has caught up, so the queues replace their clients");
 				queues.all().forEach(Queue::replaceConsumers);
 				this.runtime.clusters().replaceClients();
 			}

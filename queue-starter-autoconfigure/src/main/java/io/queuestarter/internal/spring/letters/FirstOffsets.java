@@ -119,7 +119,7 @@ final class FirstOffsets {
 			.anyMatch((end) -> !firstNew.containsKey(end.getKey())
 					&& this.skippedUpTo.getOrDefault(end.getKey(), 0L) < end.getValue())) {
 			throw new TimeoutException(
-					"The dead-letter listener is still passing over the letters from before its first deployment");
+					"The dead-letter listener is still skipping the letters from before its first deployment");
 		}
 	}
 

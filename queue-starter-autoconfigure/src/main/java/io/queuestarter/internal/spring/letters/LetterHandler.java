@@ -88,7 +88,7 @@ final class LetterHandler implements Handler {
 		}
 		if (method.includesOld() != this.methods.get(0).includesOld()) {
 			throw method.refusal("and " + this.methods.get(0).name() + " differ in 'includeOld'.",
-					"Set it alike, because they share their offsets.");
+					"Give them the same value, because they share their offsets.");
 		}
 	}
 

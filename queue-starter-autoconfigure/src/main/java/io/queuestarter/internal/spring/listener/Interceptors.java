@@ -85,7 +85,7 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 			LOGGER
 				.warn("Interceptor {} of queue '{}' gets decoded records, after the queue has read their keys and headers. "
 						+ "If it unwraps bytes or sets a lane, declare it as ConsumerInterceptor<byte[], byte[]>, "
-						+ "or set kafka-queue.compatibility.interceptors-see-bytes to true. With false, this warning ends",
+						+ "or set kafka-queue.compatibility.interceptors-see-bytes to true. Set it to false to silence this warning",
 						type.getName(), queue.id());
 		}
 	}
@@ -199,7 +199,7 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 	}
 
 	private void logFailure(Object interceptor, RuntimeException error) {
-		this.failures.warn(LOGGER, "Interceptor {} failed with {}; the queue goes on without its result",
+		this.failures.warn(LOGGER, "Interceptor {} failed with {}; the queue continues without its result",
 				interceptor.getClass().getName(), Errors.describe(error));
 	}
 

@@ -208,7 +208,7 @@ public final class OutboxRelay implements SmartLifecycle {
 			// The open sends then fail, which ends the run.
 			this.producer.close();
 			if (!awaitRun()) {
-				LOGGER.warn("The outbox stops within a round; its rows are sent again after {} s",
+				LOGGER.warn("The outbox stops while it is sending; those rows are sent again after {} s",
 						OutboxLease.DURATION.toSeconds());
 			}
 		}

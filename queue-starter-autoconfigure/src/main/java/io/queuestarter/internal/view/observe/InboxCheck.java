@@ -47,7 +47,7 @@ record InboxCheck(Duration retention) {
 					.add(Finding.of(Finding.Kind.INBOX_OUTLIVED, topic.topic(), queue.time().now(),
 							"a merge of old dead letters can repeat work: the inbox keeps ids for "
 									+ text(this.retention) + ", but " + excess
-									+ ". Raise kafka-queue.inbox.retention above the topic's retention.ms, or lower that.")));
+									+ ". Raise kafka-queue.inbox.retention above the topic's retention.ms, or lower retention.ms.")));
 			}
 			queue.findings().report(CHECK, findings);
 		}

@@ -187,7 +187,7 @@ public final class FreshFirst {
 			long expected = partition.reader().expectedPosition();
 			if (offset > split.gapStart() && end.getValue() >= expected && (position < 0 || position >= expected)) {
 				LOGGER.info(
-						"Queue '{}' is behind in '{}': it continues at offset {}, and catches up from {} beside that",
+						"Queue '{}' is behind in '{}': it continues at offset {}, and catches up from {} at the same time",
 						this.queue.id(), partition.id(), offset, split.gapStart());
 				this.intake.jump(partition, split, offset);
 				Objects.requireNonNull(this.trackers.get(partition)).jumped(offset, this.time.now());

@@ -229,7 +229,7 @@ public final class GapReader {
 		for (ConsumerRecord<byte[], byte[]> record : records) {
 			if (record.offset() < reader.next()
 					|| (record.offset() < end && record.leaderEpoch().orElse(-1) > laterEpoch)) {
-				LOGGER.warn("The log of '{}' went back; queue '{}' processes all records from offset {} on",
+				LOGGER.warn("The log of '{}' was truncated; queue '{}' processes all records from offset {} on",
 						partition.id(), this.queue.id(), record.offset());
 				this.intake.rewind(partition, record.offset());
 				return;

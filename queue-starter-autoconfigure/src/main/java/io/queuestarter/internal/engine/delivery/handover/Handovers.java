@@ -145,7 +145,7 @@ public final class Handovers {
 		}
 		if (isAnySilent) {
 			LOGGER.warn(
-					"Queue '{}' has heard nothing for {} s of the calls that a former owner of its partitions was finishing; their records run again",
+					"Queue '{}' has had no report for {} s about the calls that a former owner of its partitions was finishing; their records run again",
 					this.queue, TimeUnit.NANOSECONDS.toSeconds(AwaitedCalls.SILENCE_NANOS));
 		}
 	}
