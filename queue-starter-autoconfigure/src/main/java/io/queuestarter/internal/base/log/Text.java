@@ -18,7 +18,7 @@ public final class Text {
 		String cut = (text.length() > MAX_LENGTH) ? text.substring(0, MAX_LENGTH - 1) + "\u2026" : text;
 		for (int i = 0; i < cut.length(); i++) {
 			if (Character.isISOControl(cut.charAt(i))) {
-				return cut.replaceAll("\\p{Cntrl}", "?");
+				return cut.replaceAll("\\p{Cc}", "?");
 			}
 		}
 		return cut;
