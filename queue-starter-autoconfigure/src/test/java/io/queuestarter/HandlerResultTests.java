@@ -23,7 +23,6 @@ import org.springframework.messaging.MessageHandlingException;
 import org.springframework.messaging.support.GenericMessage;
 import reactor.core.publisher.Mono;
 
-import io.queuestarter.SuspendHandler;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;

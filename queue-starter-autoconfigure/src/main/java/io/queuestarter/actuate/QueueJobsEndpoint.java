@@ -123,7 +123,7 @@ public class QueueJobsEndpoint {
 	 * Carries out a command here if this instance has the job. Otherwise it sends the
 	 * command to the other instances, unless the job has ended. A result of 1 means done,
 	 * 0 means refused, and no result means no answer.
-	 * @param status HTTP status after a success
+	 * @param status the HTTP status after a success
 	 */
 	private WebEndpointResponse<?> command(String id, Action action, @Nullable SecurityContext user, int status,
 			Function<JobView, Problem> refusal) {

@@ -33,6 +33,8 @@ import io.queuestarter.internal.spring.listener.QueueSettingsSource;
  * runs, with the same rules and checks as at startup. It is used to replace push queues,
  * which deliver to HTTP or gRPC endpoints, when the proxy's configuration files have
  * changed.
+ *
+ * @since 0.1.0
  */
 public final class ConfigurationReload {
 

@@ -4,6 +4,8 @@ package io.queuestarter.autoconfigure.settings;
  * Describes the application's pool of database connections. A handler in a transaction
  * holds a connection, so the default {@code max-in-flight} of its queue is lowered to fit
  * the pool.
+ *
+ * @since 0.1.0
  */
 @FunctionalInterface
 public interface ConnectionPool {

@@ -41,6 +41,8 @@ import io.queuestarter.autoconfigure.settings.VariableNames.Match;
  * <p>
  * A variable that matches no setting is only logged, because Kubernetes sets such names
  * for a service called {@code kafka-queue}.
+ *
+ * @since 0.1.0
  */
 public final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAdvisor {
 

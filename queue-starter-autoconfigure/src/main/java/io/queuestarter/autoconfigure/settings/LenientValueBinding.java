@@ -31,6 +31,8 @@ import io.queuestarter.setting.QueueProperties;
  * <li>It takes an empty value, such as that of <code>${TIMEOUT:}</code>, for an unset
  * one.</li>
  * </ul>
+ *
+ * @since 0.1.0
  */
 public final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 

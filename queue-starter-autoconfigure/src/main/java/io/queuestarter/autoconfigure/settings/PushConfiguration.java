@@ -29,6 +29,7 @@ import io.queuestarter.setting.QueueProperties.Push;
  *
  * @param properties the bound {@code kafka-queue} properties
  * @param environment the environment from which they were bound
+ * @since 0.1.0
  */
 public record PushConfiguration(KafkaQueueProperties properties, Environment environment) {
 

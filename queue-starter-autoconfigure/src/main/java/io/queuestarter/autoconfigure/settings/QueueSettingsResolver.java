@@ -47,6 +47,8 @@ import io.queuestarter.setting.QueueProperties.Retry;
  * The lookup keeps the first value that it finds for a key. So all defaults are derived,
  * and all texts normalized, before the whole {@code QueueProperties} is resolved. An
  * "adopted" listener is a {@code KafkaListener} method that runs as a queue.
+ *
+ * @since 0.1.0
  */
 public final class QueueSettingsResolver implements QueueSettingsSource {
 

@@ -30,6 +30,7 @@ import io.queuestarter.setting.Setting;
  *
  * @param name its key below the prefix of a queue, such as {@code dispatch.grace}
  * @param path the record components that lead to it, the outermost first
+ * @since 0.1.0
  */
 public record SettingKey(String name, List<RecordComponent> path) {
 

@@ -19,6 +19,8 @@ import io.queuestarter.setting.QueueProperties;
 
 /**
  * Reports an unknown key under {@code kafka-queue} and suggests the closest valid one.
+ *
+ * @since 0.1.0
  */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 public final class UnknownQueuePropertyFailureAnalyzer

@@ -22,6 +22,7 @@ import io.queuestarter.internal.base.names.Spelling;
  * @param properties the bound {@code kafka-queue} properties
  * @param variables knows which keys come from environment variables
  * @param environment provides the file and line of a key
+ * @since 0.1.0
  */
 public record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables variables, Environment environment) {
 

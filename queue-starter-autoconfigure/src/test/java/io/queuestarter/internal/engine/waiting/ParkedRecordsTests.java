@@ -148,7 +148,7 @@ class ParkedRecordsTests {
 
 		this.parkedRecords.dispatchReady();
 
-		assertThat(this.parkedRecords).extracting("paused").isEqualTo(Map.of());
+		assertThat(this.parkedRecords).extracting("pausedByOutage").isEqualTo(Map.of());
 	}
 
 	private void hold(Delivery held, Circuit circuit) {
