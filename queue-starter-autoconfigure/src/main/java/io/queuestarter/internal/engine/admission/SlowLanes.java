@@ -10,9 +10,9 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 /**
  * Finds the slow lanes whose records fill the window or memory of a partition while
  * another lane has free slots. Lanes share their partitions, so the other lane's records
- * could not be read. Such records are <em>surplus</em>, and move to the side topic. This
- * class compares the lanes every 50 ms, and the {@link SurplusPolicy} decides for each
- * record. <em>Thread-safe.</em>
+ * could not be read. The slow lane's records are then <em>surplus</em>, and move to the
+ * side topic. This class compares the lanes every 50 ms, and the {@link SurplusPolicy}
+ * decides for each record. <em>Thread-safe.</em>
  */
 final class SlowLanes {
 
@@ -92,9 +92,11 @@ final class SlowLanes {
 			.filter((other) -> (this.policy.isMoving(other) || other.load.waiting() > 0)
 					&& load.isQuickerThan(other.load))
 			.toList();
-		return new Assessment(false, isLarge && delayed.stream().anyMatch((other) -> other.load.hadFreeSlots(nowNanos)),
-				this.policy.isMoving(lane) && load.waiting() > 0 && !delayed.isEmpty(), !slower.isEmpty(),
-				load.isBehind(), !slower.containsAll(active));
+		boolean delaysOthers = isLarge && delayed.stream().anyMatch((other) -> other.load.hadFreeSlots(nowNanos));
+		boolean followsMoved = this.policy.isMoving(lane) && load.waiting() > 0 && !delayed.isEmpty();
+		boolean isQuick = !slower.isEmpty();
+		boolean hasThirdParty = !slower.containsAll(active);
+		return new Assessment(false, delaysOthers, followsMoved, isQuick, load.isBehind(), hasThirdParty);
 	}
 
 	/** One lane. All consumer threads write its volatile fields; staleness is fine. */
