@@ -117,6 +117,7 @@ final class Consumers implements ConsumerHost {
 
 	/**
 	 * How often operators have ended the searches for a record that crashes the process.
+	 * The searches read this counter, and end when it has risen.
 	 */
 	private final AtomicInteger endedSearches = new AtomicInteger();
 
@@ -170,6 +171,10 @@ final class Consumers implements ConsumerHost {
 		return added;
 	}
 
+	/**
+	 * The role of a topic, such as source or side topic, with the queue's delay and the
+	 * priority of its source topic.
+	 */
 	private TopicRole roleOf(String topic) {
 		TopicRole role = this.topics.sideTopics().role(topic);
 		return role.withDelayAndRank(this.settings.properties().delay(),
@@ -303,12 +308,20 @@ final class Consumers implements ConsumerHost {
 		return this.settings.properties().shutdown().drainTimeout();
 	}
 
+	/**
+	 * How long a rebalance waits for running calls. An adopted listener takes this time
+	 * from its container.
+	 */
 	@Override
 	public Duration rebalanceTimeout() {
 		QueueSettings.Adopted adopted = this.settings.adopted();
 		return (adopted != null) ? adopted.rebalanceTimeout() : drainTimeout();
 	}
 
+	/**
+	 * Whether the application's rebalance listener runs before the last commit. It does
+	 * for an adopted listener, which may still acknowledge records there.
+	 */
 	@Override
 	public boolean revokesBeforeCommit() {
 		return this.settings.adopted() != null;
@@ -329,6 +342,10 @@ final class Consumers implements ConsumerHost {
 		return !this.settings.properties().isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
 	}
 
+	/**
+	 * Makes the consumer thread of a push queue wait until the workers that wait for a
+	 * processor have had their turn. For other queues, it returns at once.
+	 */
 	@Override
 	public void waitBehindWorkers(long maxNanos) {
 		CpuLimiter limiter = this.runtime.cpuLimiter(this.settings);
@@ -356,6 +373,10 @@ final class Consumers implements ConsumerHost {
 		return this.settings.properties().priority().applies() && !this.starvationGuard.isSuspended();
 	}
 
+	/**
+	 * The age from which {@code fresh-first} applies, or null. Any lane can answer,
+	 * because all lanes have the same value.
+	 */
 	@Override
 	public @Nullable Duration freshFirst() {
 		return this.lanes.engines().get(0).limits().freshFirst();
@@ -366,6 +387,7 @@ final class Consumers implements ConsumerHost {
 		return this.settings.properties().allowsFreshFirst() && roleOf(topic).allowsSkipping();
 	}
 
+	/** Whether all lanes are paused, so that no record can start. */
 	@Override
 	public boolean isHalted() {
 		return this.lanes.engines().stream().allMatch((engine) -> engine.parts().isPaused());
@@ -420,6 +442,10 @@ final class Consumers implements ConsumerHost {
 		this.partitionCounts.keySet().retainAll(subscription);
 	}
 
+	/**
+	 * Adapts the concurrency limits of the lanes if this instance's share of the
+	 * partitions has changed. Without partitions, the limits stay as they are.
+	 */
 	@Override
 	public synchronized void assignmentChanged() {
 		double share = share();
@@ -454,6 +480,11 @@ final class Consumers implements ConsumerHost {
 		return this.longestSilence;
 	}
 
+	/**
+	 * Pauses the partitions of a consumer that has lost contact with its group, because
+	 * another instance may own them by now. An empty set ends that pause. The finding
+	 * remains while any consumer is cut off.
+	 */
 	@Override
 	public void cutOff(Object consumer, Set<TopicPartition> partitions) {
 		LocalPauses cutOffPauses = this.pauses.cutOff();

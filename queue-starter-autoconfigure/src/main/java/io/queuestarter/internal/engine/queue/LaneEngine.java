@@ -79,7 +79,10 @@ public final class LaneEngine {
 
 	private final Rates rates;
 
-	/** Volatile; refills the rate limiter, or null if the lane has no rate limit. */
+	/**
+	 * Volatile; the task that refills the rate limiter, or null if the lane has no rate
+	 * limit.
+	 */
 	private volatile @Nullable Runnable refill;
 
 	/** Volatile; written under this object's lock. */
@@ -162,16 +165,26 @@ public final class LaneEngine {
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()));
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
 				this.freezeDetector);
+		// A push queue may get fewer slots than its settings say, so that its requests
+		// fit into the heap.
 		if (this.limits.maxInFlight() < this.dispatcher.size()) {
 			resize(this.limits.maxInFlight());
 		}
 	}
 
+	/**
+	 * How the dispatcher shares the slots between tenants, or null if no header
+	 * identifies them.
+	 */
 	private @Nullable Tenancy<Delivery> tenancy() {
 		return (this.settings.properties().sharingHeader() != null) ? new Tenancy<>(Delivery::tenant,
 				TenantSurplus.limitOf(this.settings.properties()), this.runtime.time()::nanoTime) : null;
 	}
 
+	/**
+	 * The batch settings, or null if records run singly. If the slots of an adopted
+	 * listener are derived from its concurrency, at most that many batches run at once.
+	 */
 	private @Nullable Batching<Delivery> batching() {
 		QueueProperties.Batch batch = this.settings.properties().batch();
 		int calls = this.settings.concurrency();
@@ -180,8 +193,8 @@ public final class LaneEngine {
 	}
 
 	/**
-	 * Sets the group id that Spring Kafka adds as a header. Done once per worker, because
-	 * doing it per record would slow down quick handlers.
+	 * Runs a worker with the group id that Spring Kafka adds as a header. The id is set
+	 * once per worker, because doing it per record would slow down quick handlers.
 	 */
 	private void runIn(String group, Runnable worker) {
 		KafkaUtils.setConsumerGroupId(group);
@@ -270,8 +283,9 @@ public final class LaneEngine {
 	}
 
 	/**
-	 * Schedules the periodic checks ten times per handler timeout, within the bounds
-	 * above.
+	 * Schedules the periodic checks ten times per handler timeout. The interval is at
+	 * least 10 ms and at most 500 ms; the maximum is lower with a rate limit or an
+	 * adaptive limit.
 	 */
 	private synchronized void startPeriodicChecks() {
 		stopPeriodicChecks();
@@ -320,6 +334,7 @@ public final class LaneEngine {
 			resize(next.maxInFlight());
 		}
 		ScheduledFuture<?> current = this.periodicChecks;
+		// The interval of the checks depends on the timeout and the rate.
 		if (current != null && !current.isCancelled()) {
 			startPeriodicChecks();
 		}
@@ -362,8 +377,9 @@ public final class LaneEngine {
 	}
 
 	/**
-	 * Pauses or continues for an operator. Time spent paused does not count as time in
-	 * which records fail. Must not be called concurrently.
+	 * Pauses or resumes the lane, for any reason but an outage. Time spent paused does
+	 * not count as time in which records fail. After the pause, the limit starts low and
+	 * rises with each success. Must not be called concurrently.
 	 */
 	void pause(boolean isPaused) {
 		if (isPaused == this.dispatcher.isPaused()) {

@@ -158,8 +158,9 @@ public final class Queue {
 	}
 
 	/**
-	 * Sets the container that polls for the queue. Call once, before the container
-	 * starts.
+	 * Sets the container that polls for the queue. If the queue is balanced between
+	 * instances, the container forces a rebalance whenever the queue must move. Call
+	 * once, before the container starts.
 	 * @param minBytes {@code fetch.min.bytes} of its consumers
 	 */
 	public void bind(MessageListenerContainer listenerContainer, int minBytes) {
@@ -176,10 +177,7 @@ public final class Queue {
 		}
 	}
 
-	/**
-	 * Whether the queue was ever started.
-	 * @return {@code false} before its first start
-	 */
+	/** Whether the queue was ever started. */
 	public boolean isStarted() {
 		return this.lifecycle.isStarted();
 	}
@@ -235,17 +233,19 @@ public final class Queue {
 		this.consumers.setHasRebalanceListener(hasOne);
 	}
 
-	/** Has each consumer replaced by a new one. Never blocks. */
+	/**
+	 * Has each Kafka consumer replaced by a new one, because Kafka's client stalls after
+	 * the clock was set back. Never blocks.
+	 */
 	public void replaceConsumers() {
 		this.consumers.retireAll();
 	}
 
 	/**
-	 * Adds a consumer.
+	 * Wraps a Kafka consumer in a poll loop of this queue.
 	 * @param readers creates further consumers with its settings
-	 * @param signal wakes the consumer thread while it waits for room
+	 * @param signal wakes the consumer thread while it waits because a buffer is full
 	 * @param reset where partitions without a committed offset start
-	 * @return the queue's view of the consumer
 	 */
 	public QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal,
 			OffsetReset reset) {
@@ -265,7 +265,10 @@ public final class Queue {
 		this.consumers.logs(bounds);
 	}
 
-	/** Sets the ends of the partitions that are not fetched. */
+	/**
+	 * Sets the end offsets of the partitions that are not fetched, so that their lag
+	 * still grows.
+	 */
 	public void ends(Map<TopicPartition, Long> offsets) {
 		this.consumers.ends(offsets);
 	}
@@ -286,8 +289,8 @@ public final class Queue {
 	}
 
 	/**
-	 * Whether the queue has ended for good.
-	 * @return {@code true} after it was removed, or the application has stopped
+	 * Whether the queue has ended for good, because it was removed or the application has
+	 * stopped.
 	 */
 	public boolean isClosed() {
 		return this.isClosed;
@@ -339,10 +342,7 @@ public final class Queue {
 		return this.consumers.partitions();
 	}
 
-	/**
-	 * Polled and unsettled records of this instance.
-	 * @return one element per partition
-	 */
+	/** Polled and unsettled records of this instance, with one element per partition. */
 	public List<OpenRecords> records() {
 		return this.consumers.records();
 	}
@@ -382,10 +382,7 @@ public final class Queue {
 		return this.consumers.topicIds();
 	}
 
-	/**
-	 * Limits per second.
-	 * @return the limits of all lanes
-	 */
+	/** The rate limits of all lanes. */
 	public Rates rates() {
 		return this.lanes.rates();
 	}
@@ -400,7 +397,6 @@ public final class Queue {
 	/**
 	 * Engines of the lanes that this instance serves, in index order. A queue without
 	 * lanes has one.
-	 * @return one engine per lane
 	 */
 	public List<LaneEngine> engines() {
 		return this.lanes.engines();
@@ -412,9 +408,9 @@ public final class Queue {
 	}
 
 	/**
-	 * Dead-letters all records of this instance that wait for the end of a pause.
+	 * Dead-letters all records of this instance that wait for the end of an outage pause,
+	 * and returns their number.
 	 * @param dryRun whether to only count them
-	 * @return the number of records
 	 */
 	public int deadLetterPaused(boolean dryRun) {
 		return this.lanes.sum((engine) -> engine.settler().interventions().deadLetterPaused(dryRun));
@@ -444,8 +440,9 @@ public final class Queue {
 	}
 
 	/**
-	 * How the records of a lane get their id.
-	 * @param lane name of the lane
+	 * The rule by which the records of a lane get the id that handlers and the inbox use
+	 * to recognize a repeat. The rule has the lane's name only if the consumer group
+	 * alone does not identify the lane.
 	 */
 	public IdentityRule identities(String lane) {
 		return new IdentityRule(this.group,
@@ -499,19 +496,25 @@ public final class Queue {
 	}
 
 	/**
-	 * Problems with the cluster.
+	 * The findings that checks have reported for this queue, such as a missing permission
+	 * or failing records.
 	 */
 	public ActiveFindings findings() {
 		return this.findings;
 	}
 
 	/**
-	 * Commits offsets again, although they have not changed. Waits for the broker.
+	 * Commits the offsets again although they have not changed, so that they do not
+	 * expire. Waits for the broker.
 	 */
 	public void renewCommits() {
 		this.consumers.renewCommits();
 	}
 
+	/**
+	 * The state on this instance. A running queue counts as paused if it is paused as a
+	 * whole, or if all its lanes are in an outage pause.
+	 */
 	public QueueState state() {
 		QueueState state = this.lifecycle.state(this.consumers);
 		boolean paused = figures().isPausedByOutage() || pausesAndLimits().isPaused("");

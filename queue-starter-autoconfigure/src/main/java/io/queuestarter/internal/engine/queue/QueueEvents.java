@@ -17,29 +17,35 @@ import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
  */
 public interface QueueEvents {
 
-	/** The queue starts or was assigned partitions, so it may have new topics. */
+	/**
+	 * The queue starts or was assigned partitions, so it may have new topics. The control
+	 * layer then reads the commands and checks the topics at once.
+	 */
 	default void topicsChanged() {
 	}
 
 	/**
 	 * A topic that matches the queue's pattern has delivered its first record that is
-	 * meant for this queue.
+	 * meant for this queue. That proves it to be a real source, so the control layer can
+	 * create its side and dead-letter topics.
 	 */
 	default void firstRecordOf(String source) {
 	}
 
 	/**
-	 * Finds the copies in side and schedule topics that are skipped when these source
-	 * topics start at their end. Only sources for which the group has no commit count.
-	 * Waits for the broker.
+	 * A consumer asks this when source topics are about to start at their end. The answer
+	 * names the old copies in their side and schedule topics that the consumer skips,
+	 * too. Sources for which the group has a committed offset are left out. Waits for the
+	 * broker.
 	 */
 	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
 		return List.of();
 	}
 
 	/**
-	 * Reports the commits from which partitions start. A partition without a commit has
-	 * no entry, or the value null.
+	 * A consumer reports the commits from which its new partitions start, before it
+	 * overwrites them. So the control layer can examine what earlier consumers of the
+	 * group have left. A partition without a commit has no entry, or the value null.
 	 */
 	default void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 	}

@@ -65,8 +65,8 @@ public final class QueueFigures {
 	}
 
 	/**
-	 * Error of the last poll.
-	 * @return the error, or {@code null} if the poll succeeded
+	 * The error of a consumer's last poll, or else why a consumer is being replaced. Null
+	 * if there is neither.
 	 */
 	public @Nullable String pollProblem() {
 		return this.consumers.pollProblem();
@@ -98,39 +98,38 @@ public final class QueueFigures {
 	}
 
 	/**
-	 * The backlog that is read beside new records.
-	 * @return the figures of this instance
+	 * The progress of {@code fresh-first} on this instance: the old records that are read
+	 * beside the new records.
 	 */
 	public BacklogFigures freshFirst() {
 		return BacklogFigures.of(this.consumers.partitions(), this.time.now());
 	}
 
-	/**
-	 * Whether the queue is paused because record after record failed.
-	 * @return {@code true} during such a pause
-	 */
+	/** Whether all lanes are in an outage pause. */
 	public boolean isPausedByOutage() {
 		return this.lanes.isPaused();
 	}
 
 	/**
-	 * Maximum number of records in flight, over all lanes.
+	 * The number of slots that may be used now, over all lanes. It is below
+	 * {@link #maxInFlight()} while the queue has lowered it, for example after timeouts.
 	 */
 	public int limit() {
 		return this.lanes.sum((engine) -> engine.concurrencyLimit().limit().tasks());
 	}
 
 	/**
-	 * Maximum number of records in flight, over all lanes, if no service is busy.
-	 * @return the configured number, or that of an operator
+	 * The {@code max-in-flight} in force, including changes by operators, summed over all
+	 * lanes.
 	 */
 	public int maxInFlight() {
 		return this.lanes.sum((engine) -> engine.limits().maxInFlight());
 	}
 
 	/**
-	 * Whether records wait only because all slots of a lane are in use.
-	 * @return {@code false} if more slots would start no further record
+	 * Whether more slots would start more records: in some lane that is not paused,
+	 * records wait for a slot, and at least 90% of {@code max-in-flight} is in use or
+	 * reserved for small tenants.
 	 */
 	public boolean isShortOfSlots() {
 		return this.lanes.engines()
@@ -145,8 +144,8 @@ public final class QueueFigures {
 	}
 
 	/**
-	 * Whether this instance has no work, and knows of none.
-	 * @return {@code true} also without partitions
+	 * Whether the partitions of this instance have no unfinished records, apart from
+	 * those scheduled for later. Also true without partitions.
 	 */
 	public boolean isIdle() {
 		return this.consumers.partitions().stream().allMatch((view) -> view.unfinished() == view.notDue());
@@ -176,16 +175,11 @@ public final class QueueFigures {
 		return this.lanes.limitReason();
 	}
 
-	/**
-	 * Records in flight.
-	 */
 	public int inFlight() {
 		return this.lanes.sum((engine) -> engine.dispatcher().inFlight());
 	}
 
-	/**
-	 * Buffered records, which wait for a thread.
-	 */
+	/** Number of polled records that wait for a slot. */
 	public int buffered() {
 		return this.lanes.sum((engine) -> engine.dispatcher().waiting());
 	}
@@ -199,16 +193,15 @@ public final class QueueFigures {
 	}
 
 	/**
-	 * Records waiting for retry or for the end of a pause.
+	 * Number of records that wait in memory for a retry, for the end of a pause, or
+	 * because a busy service's limit of concurrent calls is reached. Records that wait
+	 * for their scheduled time do not count.
 	 */
 	public int retryWaiting() {
 		return this.lanes.sum((engine) -> engine.parkedRecords().waiting());
 	}
 
-	/**
-	 * Circuit breakers of the queue.
-	 * @return one state per circuit breaker
-	 */
+	/** The state of each circuit breaker of the queue. */
 	public List<CircuitState> circuitStates() {
 		return this.lanes.circuitStates();
 	}

@@ -31,7 +31,9 @@ public final class QueueLane {
 		return this.engine.dispatcher().inFlight();
 	}
 
-	/** Maximum number of records in flight. */
+	/**
+	 * The number of slots that may be used now, which can be below {@code max-in-flight}.
+	 */
 	public int limit() {
 		return this.engine.concurrencyLimit().limit().tasks();
 	}
@@ -41,12 +43,16 @@ public final class QueueLane {
 		return this.engine.concurrencyLimit().limit().reason();
 	}
 
-	/** Buffered records, which wait for a thread. */
+	/** Number of polled records that wait for a slot. */
 	public int buffered() {
 		return this.engine.dispatcher().waiting();
 	}
 
-	/** Records waiting for retry or for the end of a pause. */
+	/**
+	 * Number of records that wait in memory for a retry, for the end of a pause, or
+	 * because a busy service's limit of concurrent calls is reached. Records that wait
+	 * for their scheduled time do not count.
+	 */
 	public int retryWaiting() {
 		return this.engine.parkedRecords().waiting();
 	}

@@ -74,6 +74,14 @@ public final class QueueLanes {
 	/** The expected headers of each lane, by the index of the lane. */
 	private final List<List<ExpectedHeader>> headersOfLanes = new ArrayList<>();
 
+	/**
+	 * Creates an engine for each served lane.
+	 * @param neighbours recognizes the copies of other consumer groups, which are skipped
+	 * @param capacityListener called when a full buffer can take records again
+	 * @param share this instance's part of the source partitions, by which a group-wide
+	 * rate is divided
+	 * @param fatal called with an error after which the queue must stop
+	 */
 	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, NeighbourRule neighbours,
 			QueueRuntime runtime, TimeSource time, KafkaCopyWriter copyWriter, Runnable capacityListener,
 			DoubleSupplier share, Consumer<Throwable> fatal) {
@@ -125,6 +133,10 @@ public final class QueueLanes {
 				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit, unblocker::dropIfBehindDropped);
 	}
 
+	/**
+	 * Notes whether a record has the expected headers, and returns whether it may run
+	 * now. A missing header does not affect the answer.
+	 */
 	private boolean checkAndAdmit(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		if (record != null && delivery.context().isServed()) {

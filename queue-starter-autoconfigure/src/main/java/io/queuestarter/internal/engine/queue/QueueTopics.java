@@ -92,7 +92,7 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Excludes from a topic pattern the topics that the queue writes to, since it would
+	 * Returns a topic pattern without the topics that the queue writes to, since it would
 	 * consume its own records in a loop.
 	 */
 	public Pattern sourcesOf(Pattern topics) {
@@ -144,8 +144,9 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Notes the source topics. With a pattern, the subscription names all matching
-	 * topics.
+	 * Notes the source topics, and stops the queue if its pattern matches a dead-letter
+	 * or forward topic of a new source. With a pattern, the subscription names all
+	 * matching topics.
 	 */
 	void assigned(Set<String> subscribed) {
 		this.current = OrderedCopy.of(subscribed);
@@ -197,9 +198,14 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Whether a target should be created before the first record needs it. That applies
-	 * only until it has existed once: if somebody deletes it, the next record creates it
-	 * again.
+	 * Whether a target should be created before the first record needs it. That holds for
+	 * side and dead-letter topics, unless:
+	 * <ul>
+	 * <li>the target has already existed; if somebody deletes it, the next record creates
+	 * it again,</li>
+	 * <li>all its sources may really be targets of a neighbour, or</li>
+	 * <li>it would be the dead-letter topic of a dead-letter topic.</li>
+	 * </ul>
 	 */
 	public boolean isNeededInAdvance(TargetTopic target) {
 		return !this.existingTargets.contains(target.name())
@@ -229,7 +235,10 @@ public final class QueueTopics {
 		return isUnproven(source) && SIDE_NAME.matcher(source).matches();
 	}
 
-	/** Whether the side and dead-letter topics of a source have been seen. */
+	/**
+	 * Whether the side and dead-letter topics of a source were found to exist since the
+	 * start.
+	 */
 	public boolean isPrepared(String source) {
 		return Stream.of(Destination.Kind.SIDE, Destination.Kind.DEAD_LETTER)
 			.flatMap((kind) -> names(kind, source))

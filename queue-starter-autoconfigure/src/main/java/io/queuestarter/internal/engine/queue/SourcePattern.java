@@ -21,6 +21,10 @@ final class SourcePattern {
 	/** Stands for any source in the name of a topic. */
 	static final String SOURCE = "{topic}";
 
+	/**
+	 * Matches the anchors in a regular expression, but not an escaped character or the
+	 * negation of a character class.
+	 */
 	private static final Pattern ANCHOR = Pattern.compile("(?<!\\\\)\\$|(?<![\\\\\\[])\\^|\\\\[AzZ]");
 
 	private static final Pattern NAMED_GROUP = Pattern.compile("\\(\\?<[a-zA-Z][a-zA-Z0-9]*>");

@@ -80,6 +80,11 @@ final class StarvationGuard {
 		return true;
 	}
 
+	/**
+	 * Finds the longest time by which a lower priority has waited longer than all
+	 * priorities above it, and suspends or resumes the priorities. If no record of a
+	 * higher priority waits, the whole wait counts.
+	 */
 	private void check(Instant now, long nowNanos, List<PartitionView> partitions) {
 		NavigableMap<Integer, Instant> oldest = new TreeMap<>();
 		for (PartitionView view : partitions) {
