@@ -71,7 +71,11 @@ public final class HeapShares {
 		return this.pushQueues.contains(queue.id());
 	}
 
-	/** Returns the share of a new queue. The other shares shrink until it is removed. */
+	/**
+	 * Returns the share of a new queue. The other shares shrink until it is removed. If
+	 * one of the queue's buffer sizes is configured, its share is unlimited, so that the
+	 * configured size applies.
+	 */
 	public synchronized HeapShare add(QueueSettings queue) {
 		boolean hasDefaultSizes = queue.isDefault("buffer.max-size") && queue.isDefault("buffer.partition.max-size");
 		HeapShare share = hasDefaultSizes ? new HeapShare(() -> this.shareBytes) : HeapShare.unlimited();
@@ -93,7 +97,8 @@ public final class HeapShares {
 
 	/**
 	 * Maximum number of records in flight of a queue or lane. Only the default of a push
-	 * queue is lowered to fit the heap.
+	 * queue is lowered to fit the heap, and not below 4. With a heap of 1,200 MB and 50
+	 * push queues, each has 3 MB for requests, which allows 96.
 	 */
 	int maxInFlight(QueueSettings lane) {
 		int configured = lane.properties().dispatch().maxInFlight();

@@ -82,6 +82,9 @@ public final class RateShare {
 	/**
 	 * Takes the loans of the other instances, and lends them the spare part in proportion
 	 * to what they lack. Returns what to report to them.
+	 * @param self id of this instance
+	 * @param ownNow its current share of the partitions
+	 * @param need the part of the whole rate that it has lately needed
 	 */
 	synchronized Use exchange(String self, double ownNow, double need, List<Peer> peers, long nowNanos) {
 		this.borrowed = (ownNow != this.own) ? List.of()
@@ -101,6 +104,8 @@ public final class RateShare {
 		double spare = Math.min(ownNow - wanted, lacking);
 		this.lent.removeIf((loan) -> !loan.isActive(nowNanos));
 		Map<String, Double> loans = new HashMap<>();
+		// A peer gets at most what the active loans to other peers leave over, because a
+		// loan cannot be recalled.
 		for (Peer peer : peers) {
 			List<Loan> others = this.lent.stream().filter((loan) -> !loan.instance().equals(peer.instance())).toList();
 			double part = Math.min(spare * peer.use().lack() / lacking, ownNow - wanted - sum(others, nowNanos));

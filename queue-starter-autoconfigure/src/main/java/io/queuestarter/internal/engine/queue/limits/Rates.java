@@ -60,6 +60,10 @@ public final class Rates {
 		return (limit != null) ? () -> refill(limit) : null;
 	}
 
+	/**
+	 * The limit for a lane. An existing limit is reused if it has the same owner and
+	 * rate, which is how lanes come to share a limiter.
+	 */
 	private Limit limitOf(Limits lane) {
 		Rate rate = lane.rate();
 		RateLimiter.Rate maxRate = new RateLimiter.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
@@ -124,6 +128,10 @@ public final class Rates {
 		groupWideLimits().forEach((limit) -> limit.loans().reported(this.time.nanoTime()));
 	}
 
+	/**
+	 * A rate with its limiter. {@code lane} is the lane that owns the rate, or empty for
+	 * the rate of the whole queue.
+	 */
 	private record Limit(Rate rate, String lane, RateLimiter<Delivery> limiter, RateShare loans) {
 
 		boolean isGroupWide() {
