@@ -21,12 +21,18 @@ public final class CpuLimiter {
 
 	private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
+	/**
+	 * A worker that has kept its turn this long counts as blocked, and loses the turn.
+	 */
 	private static final long STUCK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	/** Turns only save processor time, so a worker may as well continue without one. */
 	private static final long MAX_WAIT_MILLIS = 5000;
 
-	/** One for the urgent work, and one for the threads that take no turns. */
+	/**
+	 * A reservation takes one permit for the urgent work, and one for the threads that
+	 * take no turns.
+	 */
 	private static final int RESERVED_TURNS = 2;
 
 	/**

@@ -186,6 +186,13 @@ public class QueueRuntime implements AutoCloseable {
 		return WorkerThreads.of(settings, !this.shares.isPushQueue(settings), this.threads);
 	}
 
+	/**
+	 * Creates the writer of a queue's copies.
+	 * @param fallback returns where a record goes if a side or forward topic refuses it,
+	 * or null if there is no such topic
+	 * @param written called with the name of a side or schedule topic after a record was
+	 * written to it
+	 */
 	public KafkaCopyWriter newCopyWriter(QueueSettings settings, String group,
 			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterAccess cluster,
 			TimeSource clock) {

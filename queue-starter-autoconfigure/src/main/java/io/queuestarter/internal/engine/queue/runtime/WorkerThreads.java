@@ -28,7 +28,7 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 	private final Executor delegate;
 
 	/**
-	 * Checks timeouts. Each queue has its own thread, because slow circuit breaker
+	 * Checks timeouts. Each lane has its own thread, because slow circuit breaker
 	 * listeners may block it.
 	 */
 	private final ScheduledExecutorService timeoutScheduler;
