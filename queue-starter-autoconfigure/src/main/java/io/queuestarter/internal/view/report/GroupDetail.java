@@ -124,7 +124,8 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	 * Offsets and records of a partition.
 	 *
 	 * @param name its name
-	 * @param paused whether an operator has paused it
+	 * @param paused whether this partition is paused: by an operator, by the application,
+	 * or because its consumer has lost contact with the group
 	 * @param committed committed offset, -1 if unknown
 	 * @param unfinished records that are not settled, polled or not
 	 * @param scheduled how many of them are not due

@@ -29,6 +29,10 @@ public final class IdleInstanceCheck {
 		this.reports = reports;
 	}
 
+	/**
+	 * Runs one check. It sets or clears the finding only for the queues that the previous
+	 * check has found.
+	 */
 	public void check() {
 		List<Queue> behind = this.reports.queues()
 			.stream()

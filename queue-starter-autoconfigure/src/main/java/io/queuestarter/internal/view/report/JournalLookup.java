@@ -49,7 +49,8 @@ public final class JournalLookup {
 	private static final Duration PRODUCER_CLOCK_MARGIN = Duration.ofMinutes(1);
 
 	/**
-	 * For this long, only a success of every record ends the search. Afterwards, any
+	 * For this long, only a success of every record ends the search, because a record
+	 * that was delivered twice may have succeeded after another outcome. Afterwards, any
 	 * outcome is enough.
 	 */
 	private static final Duration SUCCESS_SEARCH_TIME = Duration.ofSeconds(1);
@@ -60,6 +61,7 @@ public final class JournalLookup {
 	 */
 	private static final int RECORDS_PER_PARSE = 500;
 
+	/** Pages are also parsed as soon as this many different pages are buffered. */
 	private static final int MAX_UNPARSED = 50;
 
 	private static final Set<RecordEvent.Kind> SUCCESSES = Set.of(RecordEvent.Kind.PROCESSED,
@@ -78,6 +80,10 @@ public final class JournalLookup {
 	/** The last version of each page that was read but not parsed, by its key. */
 	private final Map<ByteBuffer, byte[]> unparsed = new HashMap<>();
 
+	/**
+	 * The offsets that each partition had at the last read. The next read starts at their
+	 * end.
+	 */
 	private Map<TopicPartition, LogSpan> readSpans = Map.of();
 
 	private long scanned;
@@ -118,6 +124,12 @@ public final class JournalLookup {
 		}
 	}
 
+	/**
+	 * Reads in three steps: all pages with actions of operators, the other pages from the
+	 * time of the oldest record on, and then the earlier pages if an outcome is still
+	 * missing. The two kinds of pages share the partitions of the job reports and of the
+	 * samples.
+	 */
 	private void read(LetterScanner scanner, String topic, Deadline deadline) {
 		TopicPartition operatorPages = new TopicPartition(topic, ReportKey.Kind.JOB.partition);
 		TopicPartition ordinaryPages = new TopicPartition(topic, ReportKey.Kind.SAMPLE.partition);

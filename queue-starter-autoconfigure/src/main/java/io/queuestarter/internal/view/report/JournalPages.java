@@ -60,6 +60,11 @@ final class JournalPages {
 	@GuardedBy("this")
 	private long nextNumber;
 
+	/**
+	 * Adds events to the last page. If that page is full or an hour old, a new page
+	 * begins. Written pages then leave memory, and so do the oldest unwritten pages
+	 * beyond the limit.
+	 */
 	synchronized void add(List<JournalBlock> blocks, Instant now) {
 		for (JournalBlock block : blocks) {
 			if (this.drafts.isEmpty() || this.drafts.getLast().isFull(now)) {
@@ -152,6 +157,10 @@ final class JournalPages {
 			return this.writtenVersion != this.version;
 		}
 
+		/**
+		 * Estimated length of the page's text, with four characters for each offset
+		 * range.
+		 */
 		int size() {
 			return this.characters + 4 * this.ranges;
 		}
@@ -172,6 +181,10 @@ final class JournalPages {
 	 */
 	private record EntryKey(RecordEvent event, TopicPartition source, String topicId, int assignment) {
 
+		/**
+		 * Estimated length of the entry. Only the actions of operators have a time, and
+		 * they add details such as user and reason.
+		 */
 		int characters() {
 			return ENTRY_CHARACTERS + this.source.topic().length()
 					+ ((this.event.at() != null) ? 2 * this.event.toString().length() : 0);

@@ -56,7 +56,17 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 
 	/**
 	 * At most one verdict that is not urgent, but says that records are not processed as
-	 * usual.
+	 * usual. The first case that applies is used:
+	 * <ol>
+	 * <li>More than ten records and at least 5% have failed, or more have failed than
+	 * succeeded.</li>
+	 * <li>A listener has not acknowledged a record.</li>
+	 * <li>Most attempts end in a retry. While other records are processed, that counts
+	 * only with more than ten unfinished records.</li>
+	 * <li>No record was processed, and more than ten were passed over on purpose, for
+	 * example by a filter.</li>
+	 * <li>No record was processed, and there are unresolved dead letters.</li>
+	 * </ol>
 	 */
 	Stream<Verdict> advice(Status.Load load) {
 		OutcomeCounts counts = this.recent.counts();
@@ -90,7 +100,12 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 				this.recent.counts().leadingException());
 	}
 
-	/** The verdict if no problem was found. */
+	/**
+	 * The verdict if no problem was found. It says "All is well" only if there is nothing
+	 * to add, such as dead letters or records that wait for their time.
+	 * @param delayedRetries records of the backlog that wait for a retry delay which the
+	 * handler has requested or their copy stores, and so are not due
+	 */
 	Verdict good(Status.Load load, long delayedRetries) {
 		long later = load.scheduled() + delayedRetries;
 		String text = (load.backlog() > delayedRetries) ? "the queue keeps up." : "no record is due.";

@@ -16,7 +16,8 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param source the source partition whose owner reads it; for a source partition, its
  * own name
  * @param isScheduled whether it belongs to a schedule topic
- * @param isPaused whether an operator has paused it
+ * @param isPaused whether this partition is paused: by an operator, by the application,
+ * or because its consumer has lost contact with the group
  * @param committed committed offset, -1 if unknown
  * @param next offset after the last polled record
  * @param end end offset, -1 if unknown

@@ -99,6 +99,17 @@ final class PartitionStatuses {
 		return this.waiting;
 	}
 
+	/**
+	 * Describes one partition. When the budget of records is used up, the status still
+	 * has the first unsettled record, but no cells (the picture of its offsets) and no
+	 * gaps.
+	 * <p>
+	 * A search takes every offset below {@code listedTo} as settled unless a span
+	 * contains it. So {@code listedTo} must not pass any offset that may be unsettled and
+	 * is not listed: a span beyond the budget, an unread gap, or a record that its
+	 * listener has not acknowledged. If {@code fresh-first} has jumped meanwhile,
+	 * unsettled records may have left the ledger, so only the watermark is certain.
+	 */
 	private PartitionStatus describe(PartitionView view, OpenRecords open) {
 		TopicPartition partition = view.partition();
 		boolean hasDetail = this.recordsLeft > 0;
@@ -132,6 +143,7 @@ final class PartitionStatuses {
 				Math.min(listedTo, open.firstUnacknowledged()), gaps);
 	}
 
+	/** The name of the source partition whose owner reads this partition. */
 	private String sourceOf(TopicPartition partition) {
 		TopicPartition fallback = new TopicPartition(this.queue.topics().role(partition.topic()).source(),
 				partition.partition());

@@ -93,6 +93,11 @@ final class ReceivedReports {
 		}
 	}
 
+	/**
+	 * Keeps the sample of an instance, unless its time is no multiple of ten seconds or
+	 * is too far in the future. Drops the samples that are over an hour old, and the
+	 * oldest samples beyond the limit.
+	 */
 	synchronized void add(String run, Sample sample) {
 		Instant now = this.time.brokerNow();
 		Instant first = now.minus(Sample.HISTORY);

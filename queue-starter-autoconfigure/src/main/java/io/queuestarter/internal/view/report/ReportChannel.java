@@ -106,8 +106,13 @@ final class ReportChannel {
 		return (topic != null && topic.problem() == null) ? topic : null;
 	}
 
-	/** Writes the reports that are due. Waits for the broker. */
+	/**
+	 * Writes the reports that are due. Queues that share a rate limit with other
+	 * instances first read the statuses of these, to decide what they lend and borrow.
+	 * Waits for the broker.
+	 */
 	void write(Supplier<List<JobView>> jobs) {
+		// Kafka's client would stall until the clock has caught up.
 		if (this.clock.wasSetBack()) {
 			this.producers.reset();
 		}
@@ -201,6 +206,12 @@ final class ReportChannel {
 		}
 	}
 
+	/**
+	 * Handles the broker's answer to a report. After a success, the record's timestamp
+	 * updates the estimate of the brokers' clock. After a failure, the topic is not used
+	 * until its next check, unless the producers can avoid the cause in the next write,
+	 * for example with other settings.
+	 */
 	private void answered(Reporter reporter, ReportKey key, ReportTopic topic, long sentNanos,
 			@Nullable RecordMetadata written, @Nullable Exception error) {
 		if (written != null) {
@@ -267,6 +278,10 @@ final class ReportChannel {
 				: topic.problem();
 	}
 
+	/**
+	 * Passes a record to the reporter of its queue. Records of unknown queues are
+	 * ignored, and so are this instance's own statuses and samples.
+	 */
 	private void received(ReportTopic topic, ConsumerRecord<byte[], byte[]> record) {
 		Instant written = topic.toOwnClock(record.timestamp());
 		try {

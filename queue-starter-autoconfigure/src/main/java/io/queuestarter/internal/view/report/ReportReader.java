@@ -56,7 +56,10 @@ final class ReportReader implements AutoCloseable {
 	@GuardedBy("lock")
 	private @Nullable Consumer<byte[], byte[]> consumer;
 
-	/** When each partition was last read, or its position was set. */
+	/**
+	 * When each partition was last read. An unfinished read is backdated by
+	 * {@link #MIN_READ_INTERVAL}, so that the next request continues it at once.
+	 */
 	@GuardedBy("lock")
 	private final Map<TopicPartition, Instant> lastRead = new HashMap<>();
 

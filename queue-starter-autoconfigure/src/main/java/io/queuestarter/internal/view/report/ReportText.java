@@ -133,6 +133,10 @@ final class ReportText {
 		}
 	}
 
+	/**
+	 * Reads the value at a path. A list or map gets at most as many elements as there are
+	 * properties, whatever size a damaged report claims.
+	 */
 	private Object get(String path, Type type) {
 		if (type instanceof ParameterizedType generic) {
 			Type[] parts = generic.getActualTypeArguments();

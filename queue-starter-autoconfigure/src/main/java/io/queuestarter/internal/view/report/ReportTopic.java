@@ -33,6 +33,7 @@ final class ReportTopic {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ReportTopic.class);
 
+	/** One partition each for statuses, samples and jobs. */
 	private static final int PARTITIONS = 3;
 
 	private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -121,6 +122,9 @@ final class ReportTopic {
 		return this.offset.getAndSet(written) > written;
 	}
 
+	/**
+	 * Converts a timestamp of this topic to the time of {@link TimeSource#brokerNow()}.
+	 */
 	Instant toOwnClock(long timestamp) {
 		return Instant.ofEpochMilli(timestamp).minus(this.skew);
 	}
@@ -130,8 +134,9 @@ final class ReportTopic {
 	}
 
 	/**
-	 * Checks the topic if that is needed, at most every ten seconds, and creates it if it
-	 * is missing. Waits for the broker.
+	 * Checks the topic if that is needed, at most every ten seconds. A missing topic is
+	 * created if {@code dlq.create} allows it, and a source topic exists whose
+	 * replication it can copy. Waits for the broker.
 	 * @param queue one of the queues that report to it
 	 * @throws ClusterException if the broker does not answer
 	 */
@@ -168,7 +173,10 @@ final class ReportTopic {
 		}
 	}
 
-	/** Returns why the topic cannot be used, or null if it can. */
+	/**
+	 * Creates the topic if it is missing and may be created. Returns why the topic cannot
+	 * be used, or null if it can.
+	 */
 	private @Nullable String examine(Queue queue, KafkaCluster cluster) {
 		if (queue.topics().consumes(this.name) || queue.topics().deadLetters().contains(this.name)
 				|| queue.topics().sideAndScheduleTopics().contains(this.name)) {
@@ -202,6 +210,8 @@ final class ReportTopic {
 		}
 		List<AclOperation> missing = new ArrayList<>(List.of(AclOperation.READ, AclOperation.WRITE));
 		missing.removeAll(topic.allowed());
+		// Without any permission, the broker does not reveal whether the topic exists,
+		// so it may still have to be created.
 		if (topic.isDenied() && creates) {
 			missing.add(AclOperation.CREATE);
 		}

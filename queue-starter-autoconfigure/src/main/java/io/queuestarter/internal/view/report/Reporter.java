@@ -138,6 +138,10 @@ final class Reporter {
 		}
 	}
 
+	/**
+	 * Updates the journal pages and the recent outcomes, and takes a sample if a new step
+	 * of ten seconds has begun. Called every second.
+	 */
 	void sampleIfDue(Instant now) {
 		collectJournal();
 		this.outcomes.refresh();
@@ -154,10 +158,12 @@ final class Reporter {
 	}
 
 	/**
-	 * Whether to write a report now. One is due after a change of state or partitions,
-	 * and otherwise every two seconds. The interval is one second while a job runs or
-	 * rate is lacking or lent, and four seconds while the queue is idle. Intervals are
-	 * aligned to the clock, so that the reports of all queues share a request.
+	 * Whether to write a report now; after a true result, that report counts as written.
+	 * A report is due on request, after a change of state or partitions, and otherwise
+	 * every two seconds. The interval is one second while a job runs, or while this
+	 * instance lends or wants to borrow a part of a rate limit. It is four seconds while
+	 * the queue is idle. Intervals are aligned to the clock, so that the reports of all
+	 * queues share a request.
 	 */
 	boolean isDue(Instant now, List<JobView> jobs) {
 		int current = Objects.hash(this.queue.state(),
@@ -195,7 +201,11 @@ final class Reporter {
 						.toList());
 	}
 
-	/** The records to write now. */
+	/**
+	 * Returns the reports to write now: the status, the changed journal pages, a new
+	 * sample, and the jobs. An ended job is reported only once. A job's conditions on the
+	 * content of records are hidden, because reports must hold no keys or payloads.
+	 */
 	Map<ReportKey, Record> take(List<JobView> jobs) {
 		Map<ReportKey, Record> reports = new LinkedHashMap<>();
 		reports.put(statusKey(), status());
@@ -240,6 +250,10 @@ final class Reporter {
 			.toList();
 	}
 
+	/**
+	 * The current status. It changes no record: {@code deadLetterPaused(true)} only
+	 * counts.
+	 */
 	private Status status() {
 		Queue own = this.queue;
 		PartitionStatuses partitions = new PartitionStatuses(own);

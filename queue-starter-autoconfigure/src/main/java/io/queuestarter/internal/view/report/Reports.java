@@ -122,6 +122,10 @@ public final class Reports implements AutoCloseable {
 		});
 	}
 
+	/**
+	 * Creates the task that updates the outcomes and samples of all started queues every
+	 * second.
+	 */
 	public RecurringTask takeSamples() {
 		RecurringTask task = new RecurringTask(this::sample, () -> false);
 		task.wake();
@@ -156,6 +160,8 @@ public final class Reports implements AutoCloseable {
 		this.reporters.keySet().removeIf((queue) -> queue.isClosed() && !this.queues.all().contains(queue));
 		for (Queue queue : this.queues.all()) {
 			if (queue.isStarted()) {
+				// A queue with a running job is not idle, so it keeps reading commands,
+				// such as a cancellation, at the short interval.
 				if (this.jobs.active(queue.id()) > 0) {
 					QueueControl.of(queue).idle().markBusy();
 				}
@@ -187,6 +193,10 @@ public final class Reports implements AutoCloseable {
 			.toList();
 	}
 
+	/**
+	 * The channel and the writing task of a cluster; the first call creates them. The
+	 * writer runs every second, 50 ms after the sampling task.
+	 */
 	private Link link(KafkaCluster cluster) {
 		return this.links.computeIfAbsent(cluster, (added) -> {
 			ReportChannel channel = new ReportChannel(cluster,
@@ -201,6 +211,10 @@ public final class Reports implements AutoCloseable {
 		});
 	}
 
+	/**
+	 * Reads the end offsets of the partitions that are not fetched, so that their
+	 * reported lag still grows.
+	 */
 	public void readPausedEnds(KafkaCluster cluster) {
 		try {
 			LogBoundsReader.refreshPausedEnds(cluster, queuesOf(cluster));

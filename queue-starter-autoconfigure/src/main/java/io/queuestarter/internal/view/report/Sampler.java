@@ -81,6 +81,8 @@ final class Sampler {
 			.map(PartitionView::waitsSince)
 			.filter(Objects::nonNull)
 			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
+		// Each record is visited only while something is paused, because only then can a
+		// record wait for a pause.
 		if (!QueueControl.of(this.queue).commands().pauses().isEmpty()
 				|| !this.queue.pausesAndLimits().container().targets().isEmpty()
 				|| this.queue.figures().circuitStates().stream().anyMatch(CircuitState::paused)) {

@@ -55,6 +55,13 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		this(level, text, partition, null);
 	}
 
+	/**
+	 * Combines the reports into one verdict. Of the facts about the current state, the
+	 * most serious counts, and among equals the first in the list below. Advice on the
+	 * latest outcomes is given only if there are neither such facts nor serious failures.
+	 * The finding {@code RECORDS_FAILING} is not among the facts, because the verdict on
+	 * failures already names it.
+	 */
 	static Verdict of(Group group, Status.Load load, List<Command> pauses, @Nullable Long deadLetters) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
@@ -114,6 +121,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			}, null));
 	}
 
+	/**
+	 * The verdict while a circuit breaker is open. Without a backlog it is not bad,
+	 * because no record waits, and none can show whether the service is back.
+	 */
 	private static Stream<Verdict> outage(List<Status> all, Status.Load load) {
 		return all.stream()
 			.filter((status) -> !status.outages().isEmpty())
@@ -161,6 +172,10 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 					partition.name()));
 	}
 
+	/**
+	 * The verdict if the reports do not cover all source partitions, or if no source
+	 * partition is known at all.
+	 */
 	private static Stream<Verdict> unreported(Group group, List<Status> all) {
 		if (group.isComplete()) {
 			return Stream.empty();
@@ -192,6 +207,11 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 				: Stream.empty();
 	}
 
+	/**
+	 * Number of records that wait for a retry delay which the handler has requested or
+	 * their copy stores. They are part of the backlog, but do not mean that the queue is
+	 * behind.
+	 */
 	private static long delayedRetries(List<Status> all) {
 		return all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RETRY_AFTER, 0)).sum();
 	}
