@@ -102,10 +102,11 @@ final class ConcurrencyDemand {
 	/**
 	 * Records of a queue on this instance.
 	 *
-	 * @param finished records settled since the start
+	 * @param finished records processed or dead-lettered since the start
 	 * @param attempts attempts ended since the start
-	 * @param unfinished records that are due and not settled
-	 * @param runnable how many of them run, or would with more slots
+	 * @param unfinished records that are not settled, without those scheduled for later
+	 * @param runnable how many of them run, or would with more slots; unread records
+	 * count unless their partition is paused or waits for the queue's delay
 	 */
 	record Counts(long finished, long attempts, long unfinished, long runnable) {
 

@@ -68,11 +68,9 @@ public final class DeadLetterWatch {
 
 	/**
 	 * Creates a watch.
-	 * @param queues the queues
-	 * @param browser reads the dead letters
 	 * @param interval time between two counts
-	 * @param inboxRetention how long an inbox keeps ids
-	 * @param time the clock
+	 * @param inboxRetention how long an inbox keeps ids; dead letters that are kept
+	 * longer cause a finding
 	 */
 	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval, Duration inboxRetention,
 			TimeSource time) {
@@ -90,7 +88,7 @@ public final class DeadLetterWatch {
 			.forEach((ids) -> ids.remove(queue.id())));
 	}
 
-	/** Longest time between two counts. */
+	/** The regular time between two counts. It doubles while all queues are idle. */
 	public Duration interval() {
 		return this.interval;
 	}
@@ -129,12 +127,14 @@ public final class DeadLetterWatch {
 
 	/**
 	 * Counts for all queues, and waits for the broker. While all queues are idle, every
-	 * other count is skipped.
+	 * other count is skipped, unless it was requested or the last count has failed.
 	 */
 	public void count() {
 		try {
 			boolean isCounting = this.isUrgent.getAndSet(false)
 					|| !QueueControl.skips(this.queues.all(), "dead letters") || !this.failing.isEmpty();
+			// One call of the browser may leave a count unfinished, so it is called
+			// until all counts are complete.
 			while (isCounting && !Thread.currentThread().isInterrupted()) {
 				long startNanos = this.time.nanoTime();
 				List<Queue> all = List.copyOf(this.queues.all());
@@ -173,6 +173,10 @@ public final class DeadLetterWatch {
 		}
 	}
 
+	/**
+	 * Drops the queue's count, and warns once until a count succeeds again. It does not
+	 * warn of a missing permission or unreadable state, because a finding reports these.
+	 */
 	private void failed(Queue queue, Throwable error) {
 		this.depths.remove(queue.id());
 		boolean hasFinding = (error instanceof ClusterException cause && cause.isDenied())

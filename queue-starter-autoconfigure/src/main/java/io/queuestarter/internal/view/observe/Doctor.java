@@ -94,14 +94,19 @@ public final class Doctor {
 		}
 	}
 
+	/**
+	 * Notes how many slots each queue uses. From these samples, {@link #check()}
+	 * estimates the concurrency that autoscaling should provide.
+	 */
 	public void sampleDemand() {
 		this.queues.all()
 			.forEach((queue) -> demand(queue).sample(queue.figures().inFlight(), queue.figures().isShortOfSlots()));
 	}
 
 	/**
-	 * Reads the log offsets and retention for queues with a new gap. That cannot wait for
-	 * the next regular check, because retention may be about to delete the gap's records.
+	 * Reads the log offsets and retention for queues that have a gap in a partition whose
+	 * log start is still unknown. That cannot wait for the next regular check, because
+	 * retention may be about to delete the gap's records.
 	 */
 	public void checkNewGaps() {
 		List<Queue> behind = this.queues.all()

@@ -14,13 +14,16 @@ public enum LaneMeter {
 	/** Records in flight. */
 	IN_FLIGHT("in.flight", Kind.GAUGE, QueueLane::inFlight),
 
-	/** Maximum number of records in flight. */
+	/** Slots that may be used now. */
 	LIMIT("limit", Kind.GAUGE, QueueLane::limit),
 
-	/** Records buffered, waiting for a thread. */
+	/** Polled records that wait for a slot. */
 	BUFFERED("buffered", Kind.GAUGE, QueueLane::buffered),
 
-	/** Records waiting for retry. */
+	/**
+	 * Records that wait in memory for a retry, the end of a pause, or the limit of a busy
+	 * service.
+	 */
 	RETRY_WAITING("retry.waiting", Kind.GAUGE, QueueLane::retryWaiting),
 
 	/** Records polled but not settled. */
@@ -44,10 +47,7 @@ public enum LaneMeter {
 		this.measure = new Measure<>("kafka.queue.lane." + name, kind, null, value);
 	}
 
-	/**
-	 * Name of the meter.
-	 * @return the name, such as {@code kafka.queue.lane.in.flight}
-	 */
+	/** Name of the meter, such as {@code kafka.queue.lane.in.flight}. */
 	public String meterName() {
 		return this.measure.name();
 	}

@@ -38,6 +38,12 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 	/** Up to this number, records are too few to judge a queue by. */
 	public static final int FEW = 10;
 
+	/**
+	 * Classifies a block of records that have had the same event. A dead letter without
+	 * an exception was intended, and is no failure. A record whose header names no known
+	 * lane counts as failed, whether it was dead-lettered or passed over. Intermediate
+	 * events and those of jobs count for nothing.
+	 */
 	static OutcomeCounts of(JournalBlock block) {
 		JournalBlock.Key key = block.key();
 		double count = (double) block.offsets().count();

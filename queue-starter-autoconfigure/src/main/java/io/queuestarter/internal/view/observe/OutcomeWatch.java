@@ -131,9 +131,14 @@ public final class OutcomeWatch {
 	}
 
 	/**
-	 * Asks for a new count of the dead letters if the last count is outdated. After a job
-	 * has resolved letters, it waits two seconds, because the job commits within one. If
-	 * a count finds no letters, earlier dead letters no longer count as failures.
+	 * Asks for a new count of the dead letters in two cases:
+	 * <ul>
+	 * <li>New letters were written, and the queue is failing or its last count was 0.
+	 * This happens at most every five seconds.</li>
+	 * <li>A job has resolved letters, the last of them two seconds ago. The job has
+	 * committed by then, because it commits every second.</li>
+	 * </ul>
+	 * If a count finds no letters, earlier dead letters no longer count as failures.
 	 */
 	private void followDeadLetters(long now) {
 		boolean isTooLow = this.hasNewLetters && now >= this.nextCountSecond
@@ -151,6 +156,11 @@ public final class OutcomeWatch {
 		}
 	}
 
+	/**
+	 * Sets or clears the finding. If the queue has lanes or several topics, it names the
+	 * failing topic and lane with the most failures. If there is no such part, all
+	 * records are judged together.
+	 */
 	private void report(OutcomeCounts all, Map<TopicLane, OutcomeCounts> parts) {
 		double share = this.isFailing ? RECOVERED_SHARE : OutcomeCounts.BAD_SHARE;
 		Optional<String> text = parts.entrySet()
@@ -181,8 +191,9 @@ public final class OutcomeWatch {
 	}
 
 	/**
-	 * The number of retries if they have far outnumbered the ended records for some time,
-	 * otherwise 0.
+	 * The number of retries if, for 20 seconds, there have been more than three for each
+	 * record that has ended; otherwise 0. The count restarts when that ratio no longer
+	 * holds, or no record is unfinished.
 	 */
 	private long retriedInVain(long now) {
 		this.retried.update(this.queue.outcomes().retriedCount(), now);
@@ -194,6 +205,10 @@ public final class OutcomeWatch {
 		return (now - this.retried.firstSecond >= RETRYING_SECONDS) ? this.retried.count() : 0;
 	}
 
+	/**
+	 * The position of a record that an adopted listener has left unacknowledged for a
+	 * minute, such as {@code trips-0@42}, or null.
+	 */
 	private @Nullable String unacknowledged(long now) {
 		Map<String, Long> current = new TreeMap<>();
 		for (OpenRecords records : (this.queue.settings().adopted() != null) ? this.queue.records()

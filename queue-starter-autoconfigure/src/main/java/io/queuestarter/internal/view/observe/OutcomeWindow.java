@@ -70,7 +70,11 @@ final class OutcomeWindow {
 		}
 	}
 
-	/** Adds up the latest records, and removes the seconds that no longer count. */
+	/**
+	 * Adds up the latest records, and removes the seconds that no longer count. An older
+	 * second counts only in part if it has more records than are missing: with 15 records
+	 * in the last minute, a second with 50 records gets the weight 0.1.
+	 */
 	OutcomeCounts latest(long now) {
 		OutcomeCounts sum = OutcomeCounts.NONE;
 		Iterator<Map.Entry<Long, Second>> all = this.seconds.entrySet().iterator();

@@ -47,6 +47,11 @@ final class PartitionCheck {
 		return findings;
 	}
 
+	/**
+	 * Adds the findings on retention, commits and the watermark of one partition. If
+	 * retention threatens the old records that {@code fresh-first} has jumped over, that
+	 * replaces the warning about the head.
+	 */
 	static void examine(PartitionView view, DoctorSettings settings, Instant now, List<Finding> findings) {
 		OpenRecord head = view.head();
 		Duration retention = view.log().retention();
@@ -73,6 +78,10 @@ final class PartitionCheck {
 		}
 	}
 
+	/**
+	 * Describes why the watermark does not move. An open transaction is the cause only if
+	 * the consumer has reached it, or has read nothing yet.
+	 */
 	private static String cause(PartitionView view) {
 		if (view.head() != null) {
 			return state(view.head());
@@ -86,7 +95,10 @@ final class PartitionCheck {
 				: "no records are fetched";
 	}
 
-	/** The share of the retention after which an unsettled record is reported. */
+	/**
+	 * The age from which an unsettled record is reported: the configured share of the
+	 * retention.
+	 */
 	private static Duration warningAge(Duration retention, DoctorSettings settings) {
 		return Duration.ofMillis((long) (retention.toMillis() * settings.retentionShare()));
 	}

@@ -24,10 +24,10 @@ public enum QueueMeter {
 	/** Records in flight. */
 	IN_FLIGHT("in.flight", Kind.GAUGE, (queue) -> queue.figures().inFlight()),
 
-	/** Maximum number of records in flight. */
+	/** Slots that may be used now. */
 	LIMIT("limit", Kind.GAUGE, (queue) -> queue.figures().limit()),
 
-	/** Records buffered, waiting for a thread. */
+	/** Polled records that wait for a slot. */
 	BUFFERED("buffered", Kind.GAUGE, (queue) -> queue.figures().buffered()),
 
 	/** Records waiting for earlier records because of the queue's ordering. */
@@ -36,7 +36,10 @@ public enum QueueMeter {
 	/** Size of the records polled but not settled, without those of side topics. */
 	BUFFERED_BYTES("buffered.size", Kind.GAUGE, "bytes", (queue) -> queue.bytes().held()),
 
-	/** Records waiting for retry. */
+	/**
+	 * Records that wait in memory for a retry, the end of a pause, or the limit of a busy
+	 * service.
+	 */
 	RETRY_WAITING("retry.waiting", Kind.GAUGE, (queue) -> queue.figures().retryWaiting()),
 
 	/** Lag: end offset minus committed offset, without scheduled records. */
@@ -117,7 +120,10 @@ public enum QueueMeter {
 	/** Attempts cancelled by a rebalance or stop; their records run again. */
 	ABANDONED("abandoned", Kind.COUNTER, (queue) -> queue.outcomes().abandonedCount()),
 
-	/** Records that expired before they were polled. */
+	/**
+	 * Records that retention deleted before they were fetched, and waiting records that
+	 * compaction removed.
+	 */
 	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lostToRetention()),
 
 	/** Stuck handlers whose slot was released. */
@@ -142,10 +148,7 @@ public enum QueueMeter {
 		this.measure = new Measure<>("kafka.queue." + name, kind, unit, value);
 	}
 
-	/**
-	 * Name of the meter.
-	 * @return the name, such as {@code kafka.queue.in.flight}
-	 */
+	/** Name of the meter, such as {@code kafka.queue.in.flight}. */
 	public String meterName() {
 		return this.measure.name();
 	}

@@ -15,8 +15,8 @@ import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
  * Provides the status and details of each queue for the health endpoint, without requests
- * to the broker. A queue is down only if a failure has stopped it; findings appear in the
- * details.
+ * to the broker. A queue is down only if a failure has stopped it, or its group refuses a
+ * static member. Findings appear in the details.
  */
 public final class QueuesHealth {
 
