@@ -50,7 +50,9 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.DEAD_LETTERED);
 
 	/**
-	 * Judges a settled record.
+	 * Judges a settled record. Unless it has succeeded, it "may have run" if an event
+	 * shows a possible effect, if events may be missing, or if no event decides the
+	 * outcome.
 	 * @param problem why events may be missing, or {@code null}
 	 */
 	static RecordOutcome of(RecordStatus.State state, Set<RecordEvent> found, @Nullable String problem) {
@@ -120,6 +122,11 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 		return text;
 	}
 
+	/**
+	 * Derives the outcome of a record without an unresolved dead letter. An event has a
+	 * target only if it comes from a merge or replay, so a success with such an event is
+	 * {@code MERGED}. A merge to the handler without a success proves nothing.
+	 */
 	private static Kind kindOf(List<RecordEvent> events) {
 		List<String> targets = events.stream().flatMap((event) -> Stream.ofNullable(event.target())).toList();
 		for (Kind kind : DECIDED) {

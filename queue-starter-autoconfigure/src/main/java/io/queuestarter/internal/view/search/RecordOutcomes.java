@@ -98,6 +98,9 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 		}
 		Set<RecordEvent> events = new HashSet<>(found);
 		for (JobView job : silent.get()) {
+			// The merge may have reached the record if the record existed and was not
+			// yet purged when the merge began. If the journal has an event of that
+			// merge, no guess is needed.
 			if (record.timestamp() < job.created().plus(CLOCK_SKEW).toEpochMilli()
 					&& (isUnresolved || purged.filter(job.created()::isBefore).isPresent())
 					&& found.stream().noneMatch((event) -> job.id().equals(event.job()))) {
@@ -108,6 +111,10 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 		return events;
 	}
 
+	/**
+	 * Whether other instances run. If not, waiting is useless, because this instance's
+	 * unwritten pages are read from memory.
+	 */
 	private boolean hasOtherWriters(Queue queue) {
 		return this.reports.of(queue).fresh().size() > 1;
 	}

@@ -54,7 +54,11 @@ import io.queuestarter.internal.view.search.RecordStatus.State;
  * A settled record may have been processed, or copied to another topic. Its copy is
  * written before it settles. So each step first notes what is settled, then reads the
  * side, schedule and dead-letter topics to their ends, and only then the source topics,
- * from the latest records back. A settled record without a copy was processed.
+ * from the latest records back. A settled record without a copy is shown as processed,
+ * which includes skipped records.
+ *
+ * The scanner is that of the dead-letter browser, so it wraps the records of every topic
+ * in a DeadLetter.
  */
 public final class RecordSearch {
 
@@ -119,6 +123,11 @@ public final class RecordSearch {
 				(scanner, letters) -> search.run(scanner, letters, browser.settings().timeout()));
 	}
 
+	/**
+	 * Runs the step. Side and schedule partitions are searched from their committed
+	 * offset on, because the copies before it are settled. Source partitions are searched
+	 * whole, unless the query is only for waiting records or names one position.
+	 */
 	private Step run(LetterScanner scanner, Supplier<Map<TopicPartition, LetterLog>> letters, Duration timeout) {
 		Map<TopicPartition, LogSpan> sources = new HashMap<>();
 		Map<TopicPartition, LogSpan> copies = new HashMap<>();
@@ -257,6 +266,12 @@ public final class RecordSearch {
 				: Math.max(1, scan.scanned() / 2));
 	}
 
+	/**
+	 * Adds a hit for a matching record of a source, side or schedule topic. A null status
+	 * means that the record is settled. Such a record is a hit only in its source topic,
+	 * and only if no copy of it was found. It is shown as processed if no copy can have
+	 * been missed, and otherwise only as settled.
+	 */
 	private void visit(DeadLetter record) {
 		TopicRole role = this.queue.topics().role(record.partition().topic());
 		if (!this.query.matches(record, role, this.queue) || this.queue.topics().isOfNeighbour(record.record())) {
@@ -278,11 +293,19 @@ public final class RecordSearch {
 		}
 	}
 
+	/**
+	 * Whether a record waits for another attempt: its owner reports that, or it is a copy
+	 * with a stored retry state that is not running now.
+	 */
 	private static boolean isRetrying(RecordStatus status, @Nullable RetryState stored) {
 		return status.waitsFor() == WaitReason.RETRY || status.waitsFor() == WaitReason.RETRY_AFTER
 				|| status.waitsFor() == WaitReason.OUTAGE || (stored != null && status.state() != State.RUNNING);
 	}
 
+	/**
+	 * Adds a hit for a matching dead letter. Even a letter that does not match can show
+	 * that its original must not be decoded, or must not be shown as processed.
+	 */
 	private void visitLetter(DeadLetter letter, boolean isResolved) {
 		TopicRole role = TopicRole.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
 		if (ContentReader.isDangerous(letter)) {
@@ -333,6 +356,10 @@ public final class RecordSearch {
 		return hit;
 	}
 
+	/**
+	 * Adds a hit, and keeps only the first 50 in the order of the result. The cursor
+	 * remembers a copy, so that its original is not shown as well.
+	 */
 	private void add(Hit hit, boolean isCopy) {
 		String name = hit.name();
 		int position = name.hashCode();

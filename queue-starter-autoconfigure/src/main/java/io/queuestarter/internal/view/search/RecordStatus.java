@@ -48,7 +48,10 @@ public record RecordStatus(State state, @Nullable WaitReason waitsFor, @Nullable
 		 */
 		PROCESSED,
 
-		/** It is settled, but a topic that may hold its copy could not be searched. */
+		/**
+		 * It is settled, but the search cannot rule out a copy, for example because a
+		 * topic could not be searched.
+		 */
 		SETTLED,
 
 		/** Its dead letter is unresolved. */

@@ -69,6 +69,12 @@ final class SearchCursor {
 		this.window = window;
 	}
 
+	/**
+	 * Parses the text of a cursor. The sizes in it are capped, because it comes from the
+	 * client.
+	 * @throws InvalidParameterException if the text is damaged, or belongs to another
+	 * query
+	 */
 	static SearchCursor of(String text, Query query) {
 		try (DataInputStream in = new DataInputStream(
 				new InflaterInputStream(new ByteArrayInputStream(Base64.getUrlDecoder().decode(text))))) {
