@@ -37,7 +37,9 @@ public final class IdleTracker {
 	}
 
 	/**
-	 * Checks the queue for activity. Call it every few seconds.
+	 * Checks the queue for activity. Call it every few seconds. Besides work on records
+	 * and commands, these count as activity: a finding, a problem with polling, and
+	 * waiting for the stored commands to be read.
 	 * @return whether the queue had been idle for ten seconds, and is busy now
 	 */
 	boolean refresh(Commands commands) {

@@ -62,6 +62,7 @@ public final class QueueControl implements QueueEvents {
 		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics());
 		this.placeSidePartitions = new RecurringTask(placement::refresh, queue::isClosed);
 		this.topicMonitor = new TopicMonitor(queue, catalog, () -> {
+			// The placement does nothing before the first survey, so it can begin now.
 			if (placement.markSurveyed()) {
 				this.placeSidePartitions.wake();
 			}
@@ -110,6 +111,8 @@ public final class QueueControl implements QueueEvents {
 
 	@Override
 	public void firstRecordOf(String source) {
+		// With a topic pattern, the side and dead-letter topics of some sources are
+		// created only after their first record. The survey creates them.
 		if (!this.queue.topics().isPrepared(source)) {
 			this.idle.markBusy();
 			this.surveyTopics.wake();
