@@ -111,9 +111,10 @@ final class CommandCommits {
 	}
 
 	/**
-	 * Whether an unreadable line of a commit may be a pause. Only format version 2 writes
-	 * no heading, and it commits offset 0 of a source topic. Any other unreadable commit
-	 * without a heading may have lost anything, including a pause.
+	 * Whether an unreadable line of a commit may be a pause, in which case the queue
+	 * starts no record. That is so if the line contains the word PAUSE, or if the format
+	 * of the whole commit is unknown. A commit without a heading has a known format only
+	 * if it has offset 0 and is on a source topic, as format version 2 writes it.
 	 */
 	boolean mayHidePause(TopicPartition partition) {
 		Stored last = this.stored.get(partition);
@@ -198,6 +199,11 @@ final class CommandCommits {
 		recommit(ends, (last, end) -> last.commit().offset() != end || !last.metadata().isEmpty(this.time.brokerNow()));
 	}
 
+	/**
+	 * Commits the stored metadata again, with the end of its partition as the offset.
+	 * @param isDue gets a stored commit and its new offset, and decides whether to write
+	 * it
+	 */
 	private void recommit(Map<TopicPartition, Long> ends, BiPredicate<Stored, Long> isDue) {
 		Map<TopicPartition, OffsetAndMetadata> due = new HashMap<>();
 		this.stored.forEach((partition, last) -> {
@@ -210,8 +216,9 @@ final class CommandCommits {
 				due.put(partition, new OffsetAndMetadata(offset, last.commit().metadata()));
 			}
 			else if (isUnchangedFor(partition, STABLE_AFTER)) {
-				// An empty commit gets a heading here. It might overwrite a concurrent
-				// change, and that is repaired only if the commit has a heading.
+				// An empty commit gets a heading here. This write might overwrite
+				// another instance's change, and that instance repeats its change only
+				// if it finds a heading.
 				due.put(partition, new OffsetAndMetadata(offset,
 						CommandMetadata.emptyOf(this.commandPartitions.queue()).text(false)));
 			}

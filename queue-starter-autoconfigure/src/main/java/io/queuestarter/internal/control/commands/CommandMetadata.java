@@ -105,6 +105,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 			Command command = read(line);
 			if (HEADING.matcher(line).lookingAt()) {
 				if (command == null || !command.target().equals(VERSION)) {
+					// The heading is damaged or has another version, so no line can be
+					// trusted.
 					return new CommandMetadata(null, null, Map.of(), List.of(), lines);
 				}
 				queue = command.by();
@@ -147,6 +149,10 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		}
 	}
 
+	/**
+	 * Restores a wrapped command, whose target is, for example, {@code LIMIT 50 /rate}.
+	 * Returns null if the line is no valid wrapped command.
+	 */
 	private static @Nullable Command unwrap(Command line) {
 		String[] parts = line.target().split(" ", 3);
 		if (line.action() != Command.Action.RETRY || parts.length != 3) {
@@ -299,9 +305,9 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	/**
-	 * Whether this metadata was written with knowledge of a writer's change. If the list
-	 * of writers is full, a change that is no newer than all listed changes counts as
-	 * known.
+	 * Whether this metadata was written with knowledge of a writer's change. A full list
+	 * of writers drops its oldest entry. So if the writer is missing from a full list,
+	 * its change counts as known unless it is newer than the oldest listed change.
 	 */
 	boolean includesChange(String writer, long revision) {
 		Long last = this.writers.get(writer);

@@ -57,9 +57,12 @@ final class CommandMigration {
 	 * broker.
 	 */
 	void proceed() {
+		// Commands are never changed while an unreadable commit may hold a pause.
 		if (this.store.mayHidePause()) {
 			return;
 		}
+		// An instance repeats an overwritten change on top of the existing commit. So an
+		// empty commit stays for as long as changes are remembered.
 		Map<TopicPartition, CommandMetadata> empty = onSources(CommandStore.REMEMBER_CHANGES_FOR);
 		empty.values().removeIf((metadata) -> !metadata.isEmpty(this.time.brokerNow()));
 		delete(empty.keySet());
@@ -95,9 +98,13 @@ final class CommandMigration {
 		}
 		CommandMetadata.Source source = this.commandPartitions.source(side.get(0).topic());
 		this.store.read();
+		// Stop if the commits have just needed a repair or become unreadable, or if the
+		// command has ended meanwhile. The next call starts over.
 		if (this.store.repair() || this.store.mayHidePause() || !commandsAt(from).contains(command)) {
 			return;
 		}
+		// A newer command for the same target also counts as the copy, because it must
+		// not be overwritten.
 		Optional<TopicPartition> copy = side.stream()
 			.filter((partition) -> commandsAt(partition).stream()
 				.anyMatch(
@@ -118,6 +125,8 @@ final class CommandMigration {
 	 */
 	private void undoIfEnded(TopicPartition from, TopicPartition to, Command command) {
 		this.store.read();
+		// A missing commit or a stable copy may mean that another instance has completed
+		// the move. The copy must stay then.
 		if (this.store.metadataByPartition().containsKey(from) && commandsAt(from).stream().noneMatch(command::isSame)
 				&& commandsAt(to).stream().anyMatch(command::isSame)
 				&& !this.store.commits().isUnchangedFor(to, CommandCommits.STABLE_AFTER)) {

@@ -93,6 +93,7 @@ public final class CommandStore {
 
 	private long revision;
 
+	/** When the last successful read began. */
 	private long readNanos;
 
 	CommandStore(String group, CommandPartitions commandPartitions, TimeSource time, Randomness randomness) {
@@ -152,7 +153,10 @@ public final class CommandStore {
 		return metadataByPartition.getOrDefault(partition, CommandMetadata.EMPTY);
 	}
 
-	/** Reads the commands, in a background check. */
+	/**
+	 * Reads the commits, and restores lost changes in memory (step 2). If the request was
+	 * denied recently, it fails without being sent again.
+	 */
 	void read() {
 		read(true);
 	}
@@ -173,6 +177,11 @@ public final class CommandStore {
 			.forEach(this.unsaved::add);
 	}
 
+	/**
+	 * Corrects the metadata that was just read for the first two kinds of loss: a
+	 * revision that has fallen, and a recent change of this instance that is not listed.
+	 * Such a change is not applied again if its target has got a newer command since.
+	 */
 	private void restoreOverwritten(Map<TopicPartition, CommandMetadata> metadataByPartition) {
 		this.recentChanges.removeIf((change) -> isTooOldToRemember(change.nanos())
 				|| at(metadataByPartition, change.partition()).queue() == null);
@@ -194,7 +203,12 @@ public final class CommandStore {
 		return this.time.nanoTime() - nanos >= REMEMBER_CHANGES_FOR.toNanos();
 	}
 
-	/** A pause or limit outlives the topic that held it. */
+	/**
+	 * Adds the pauses and limits of vanished commits to the metadata of another
+	 * partition, unless their target has a command there or elsewhere. Kafka deletes
+	 * commits together with their topic, but deleting the side topic must not end a
+	 * pause.
+	 */
 	private void restoreVanished(Map<TopicPartition, CommandMetadata> metadataByPartition) {
 		metadataByPartition.replaceAll((partition, metadata) -> metadata.equals(this.replaced.get(partition))
 				? signed(metadata.with(List.of())) : metadata);
@@ -217,8 +231,11 @@ public final class CommandStore {
 	}
 
 	/**
-	 * Whether this instance has missed that {@link CommandMigration} deleted a commit
-	 * after its commands had ended.
+	 * Whether a vanished commit may have been deleted on purpose, so that its commands
+	 * must not be restored. {@link CommandMigration} deletes a commit on a source topic
+	 * after it has been empty for a minute. So this instance can have missed the end of
+	 * the commands only if its last read is at least that old. The topic must also still
+	 * be the same, because otherwise the commit has vanished with its topic.
 	 */
 	private boolean wasCleanedUp(TopicPartition partition, CommandMetadata metadata) {
 		return isTooOldToRemember(this.readNanos) && !this.unsaved.contains(partition)
@@ -239,6 +256,10 @@ public final class CommandStore {
 						? metadata.forSource(this.commandPartitions.source(source.topic())) : metadata;
 	}
 
+	/**
+	 * Applies a lost change again in memory, for {@link #repair()} to commit. A commit
+	 * that may hold an unreadable pause is never overwritten.
+	 */
 	private void redo(Map<TopicPartition, CommandMetadata> metadataByPartition, TopicPartition partition, String target,
 			List<Command> added) {
 		if (!this.commits.mayHidePause(partition)) {
@@ -248,7 +269,10 @@ public final class CommandStore {
 		}
 	}
 
-	/** Revisions follow the clock, so that they also rise after a commit has expired. */
+	/**
+	 * Lists this instance in the metadata with a new revision. Revisions follow the
+	 * brokers' clock in milliseconds, so that they also rise after a commit has expired.
+	 */
 	private CommandMetadata signed(CommandMetadata metadata) {
 		this.revision = Math.max(this.time.brokerNow().toEpochMilli(),
 				Math.max(this.revision, metadata.revision()) + 1);
@@ -286,7 +310,11 @@ public final class CommandStore {
 
 	/**
 	 * Throws if an instance of format version 2 has overwritten a change. Nothing repairs
-	 * that, because it may have been on purpose.
+	 * that, because it may have been on purpose. Call it after a read.
+	 * <p>
+	 * A removal is lost if unsigned metadata has a command for the target. A new command
+	 * is lost if the target has no command, and the read has dropped the remembered
+	 * change, as it does when it finds the commit unsigned.
 	 */
 	void requireKept(String target, List<Command> added) {
 		boolean isLost = added.isEmpty()
@@ -310,7 +338,7 @@ public final class CommandStore {
 		repair();
 	}
 
-	/** Replaces the commands for a target. */
+	/** Replaces the commands for a target (step 1). An empty list ends them. */
 	void change(String target, List<Command> added) {
 		List<TopicPartition> candidates = this.commandPartitions.candidates(target);
 		CommandMetadata.Source source = this.commandPartitions.source(candidates.get(0).topic());
@@ -328,7 +356,9 @@ public final class CommandStore {
 		}
 		else if (!former.isEmpty() && !former.contains(candidates.get(0))
 				&& this.commandPartitions.exists(candidates.get(0))) {
-			// Another instance may be copying the command to this partition.
+			// CommandMigration on another instance may be copying the ended command to
+			// this partition. So the removal is stored and remembered here too, and the
+			// next read repeats it if the copy overwrites it.
 			put(candidates.subList(0, 1), source, target, added)
 				.ifPresent((partition) -> rememberChange(partition, target, added));
 		}
@@ -352,7 +382,8 @@ public final class CommandStore {
 		for (TopicPartition partition : candidates) {
 			CommandMetadata metadata = signed(
 					at(this.known, partition).forSource(source).with(target, added, this.time.brokerNow()));
-			// A pause of the whole queue can always use this partition.
+			// Other commands leave space on partition 0 of the source, so that a pause
+			// of the whole queue, whose target is empty, always fits there.
 			boolean reservesPause = !target.isEmpty() && partition.equals(new TopicPartition(source.topic(), 0));
 			try {
 				if (write(partition, metadata, reservesPause)) {
@@ -407,10 +438,15 @@ public final class CommandStore {
 		}
 	}
 
+	/**
+	 * A write of this instance, which is repeated if another instance overwrites it. If
+	 * {@code added} is empty, the write has ended the commands for the target.
+	 */
 	private record Change(TopicPartition partition, String target, List<Command> added, long revision, long nanos) {
 
 		/**
-		 * Whether somebody gave a later command for the target.
+		 * Whether somebody gave a later command for the target. The revision serves as
+		 * the time of this change.
 		 */
 		boolean isOutdatedBy(List<Command> stored) {
 			return stored.stream()

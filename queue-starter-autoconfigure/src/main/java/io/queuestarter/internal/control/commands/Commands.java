@@ -32,6 +32,7 @@ import io.queuestarter.internal.engine.queue.QueueTopics;
  * The instance that receives a command writes it to the {@link CommandStore}, which keeps
  * it as commit metadata in Kafka. All instances read the store every few seconds. No
  * record starts before the stored commands are read, because they may contain a pause.
+ * But if the broker denies that read or does not support it, the queue runs without them.
  * <em>Thread-safe.</em>
  */
 public final class Commands {
@@ -131,8 +132,8 @@ public final class Commands {
 	}
 
 	/**
-	 * Sets the listener that is called after this instance has applied changed commands.
-	 * The listener must not block.
+	 * Sets the listener that is called after this instance has applied changed commands,
+	 * so that it can send its report at once. The listener must not block.
 	 */
 	public void onChange(Runnable changed) {
 		this.listener = changed;
@@ -178,6 +179,11 @@ public final class Commands {
 				+ "'; this command may not be in force", null);
 	}
 
+	/**
+	 * Waits a moment, and reads the commands back. Returns false if something was
+	 * overwritten and had to be written again, because that write needs a confirmation
+	 * too.
+	 */
 	private boolean isConfirmed(String target, List<Command> added) {
 		// The wait is random, so that two instances do not repair at the same time.
 		this.time.sleep(this.queue.randomness().millisBetween(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS));
@@ -254,7 +260,8 @@ public final class Commands {
 	/**
 	 * The end offsets of this instance's partitions that store commands. Their commits
 	 * are moved there, so that they show no lag. Between renewals, only the owner of a
-	 * partition does that.
+	 * partition does that. An idle queue, or a queue that cannot read its commands, saves
+	 * the request.
 	 */
 	private Map<TopicPartition, Long> ownEnds() {
 		return (this.isIdle.getAsBoolean() || !this.isReadable) ? Map.of()
@@ -273,7 +280,11 @@ public final class Commands {
 		}
 	}
 
-	/** Keeps the stored commands from expiring. Waits for the broker. */
+	/**
+	 * Keeps the stored commands from expiring, and continues to move them from source
+	 * topics to side topics. Does nothing if the queue is known to have no such commits.
+	 * Waits for the broker.
+	 */
 	public void renew() {
 		synchronized (this.store) {
 			if (!this.isReadable || !this.store.metadataByPartition().isEmpty()) {
@@ -289,6 +300,7 @@ public final class Commands {
 	 */
 	private @Nullable TopicPartition partitionOfTarget(String target) {
 		TopicPartition partition = Command.partitionOf(target);
+		// The name of a lane, such as eu-1, can look like a partition.
 		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
 			return partition;
 		}

@@ -46,8 +46,8 @@ public final class OneTimeCommands {
 
 	/**
 	 * Sets the handler of commands for jobs.
-	 * @param handler returns 1 if it did, 0 if the job refused, or {@code null} if this
-	 * instance does not have the job
+	 * @param handler returns 1 if it has carried out the command, 0 if the job refused,
+	 * or {@code null} if this instance does not have the job
 	 */
 	public void setJobHandler(Function<Command, @Nullable Integer> handler) {
 		this.jobHandler = handler;
@@ -74,6 +74,8 @@ public final class OneTimeCommands {
 					LOGGER.warn("Queue '{}': {}", this.queue.id(), command);
 				}
 			}
+			// This is repeated at each read, because the command also applies to
+			// partitions that are assigned later.
 			if (command.action() == Command.Action.RETRY_ALL) {
 				this.retryAll.proceed();
 			}

@@ -43,6 +43,10 @@ public final class RetryAll {
 	 */
 	private static final Duration MAX_FRESH_AGE = Duration.ofSeconds(15);
 
+	/**
+	 * A cut-off also has a latest timestamp, because a recreated topic reuses offsets.
+	 * This margin is added to it for writers whose clocks are ahead.
+	 */
 	private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
 	/**
@@ -127,6 +131,11 @@ public final class RetryAll {
 		}
 	}
 
+	/**
+	 * Ends the retry delays of one partition's records in memory, and returns their
+	 * number. The cut-off applies only to copies, and not to records of a source topic,
+	 * to which the queue has added no headers.
+	 */
 	private int endDelays(OpenRecords records, boolean includesAttempted) {
 		RetryCutOff cutOff = this.queue.admission().retryCutOff(records.partition());
 		AtomicInteger count = new AtomicInteger();
