@@ -135,11 +135,14 @@ final class FormerTopicSearch {
 	 */
 	Optional<TopicRole> roleOf(TopicState topic) {
 		TopicSample sample = this.catalog.sample(this.cluster, topic).orElse(null);
+		// The topic is empty, so only its name can decide.
 		if (sample == null) {
 			return Optional.ofNullable(this.retired.get(topic.name())).map(TopicRole::side);
 		}
 		boolean isNamed = this.named.contains(topic.name());
 		boolean isCommitted = this.committed.contains(topic.name());
+		// A topic that is not named like a side topic may hold dead letters or an
+		// application's records, which must not run.
 		if (!isNamed && !sample.isOnlyWaiting(isCommitted)) {
 			return Optional.empty();
 		}

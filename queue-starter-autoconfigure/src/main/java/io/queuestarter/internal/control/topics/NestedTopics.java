@@ -134,6 +134,10 @@ final class NestedTopics {
 		return this.catalog.sample(this.queue.cluster(), topic);
 	}
 
+	/**
+	 * Whether the queue skips a copy, because another group has made it of a record that
+	 * the queue reads from its source anyway.
+	 */
 	private boolean isSkipped(TopicSample.Copy copy) {
 		return !copy.group().equals(this.queue.group()) && this.queue.topics().isSubscribed(copy.source());
 	}
@@ -154,6 +158,7 @@ final class NestedTopics {
 		Set<String> groups = new HashSet<>(Set.of(this.queue.group()));
 		sample(topic).ifPresent((sample) -> sample.copies().forEach((copy) -> groups.add(copy.group())));
 		commits.get().forEach((group, offsets) -> {
+			// A control group reads nothing; its commits only store commands.
 			if (!group.endsWith(CommandStore.groupOf(""))
 					&& !Collections.disjoint(offsets.keySet(), topic.partitions())) {
 				groups.add(group);

@@ -43,13 +43,19 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * copies to keep. <em>Not thread-safe.</em>
  */
 /*
- * A record that waits for its due time moves through schedule partitions and then to the
- * side topic, and leaves a copy in each partition. Only its latest copy is kept, so that
- * it runs once. For example, a record has copies from 9:00 and 10:00, and is due at
- * 12:00. A start at 10:30 skips the first copy and keeps the second.
+ * A "wait" is one period in which a record waits for a due time: for its schedule, or for
+ * one retry. During a wait, the record moves through schedule partitions and then to the
+ * side topic, and leaves a copy in each partition. At most the latest copy of a wait is
+ * kept, so that the record runs once. For example, a record has copies from 9:00 and
+ * 10:00, and is due at 12:00. A start at 10:30 skips the first copy and keeps the second.
  *
- * A latest copy in the schedule topic is also kept if it became due while no instance
- * ran. If the record had run, it would have a later copy in the side topic.
+ * If the latest copy is in the side topic, it is kept only if it may not be due yet.
+ * Records run from that topic, so nothing shows whether a copy that is due, or has no due
+ * time, has run. It is skipped like the old records of the source.
+ *
+ * If the latest copy is in the schedule topic, it is kept even if it is overdue, because
+ * a record that had run would have a later copy in the side topic. LATE_MILLIS describes
+ * the exception.
  *
  * Copies that cannot be examined within the limits of time and memory are kept.
  */
@@ -60,16 +66,21 @@ public final class OldCopies {
 	private static final Duration MIN_SCAN_TIME = Duration.ofSeconds(1);
 
 	/**
-	 * A scheduled copy that was due this long before the last write to its topic counts
-	 * as finished, even if retention has deleted the record's next copy.
+	 * A copy in the schedule topic counts as finished if it was due at least this long
+	 * before the last write to that topic. The queue was still running after the due
+	 * time, and retention may have deleted the record's next copy. For example, if the
+	 * last write was at 12:00, a copy that was due at 10:50 is skipped, and a copy that
+	 * was due at 11:10 is kept.
 	 */
 	private static final long LATE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
+	/** Maximum number of waits that are tracked in memory. */
 	private static final int MAX_RECORDS = 100_000;
 
 	/**
-	 * Orders the copies of one record. With equal timestamps, the copy in the partition
-	 * with the longer wait is the earlier.
+	 * Orders the copies of one wait. With equal timestamps, the copy in the partition
+	 * with the longer delay is the earlier, because a record moves to ever shorter
+	 * delays.
 	 */
 	private static final Comparator<Copy> EARLIEST_FIRST = Comparator.comparingLong(Copy::timestamp)
 		.thenComparing(Copy::waitMillis, Comparator.reverseOrder())
@@ -91,6 +102,7 @@ public final class OldCopies {
 	/** For each partition, the offset from which all copies are kept. */
 	private final Map<TopicPartition, Long> ends = new HashMap<>();
 
+	/** Number of copies that were examined. */
 	private long count;
 
 	private boolean isComplete = true;
@@ -174,6 +186,11 @@ public final class OldCopies {
 			.orElse(this.nowMillis);
 	}
 
+	/**
+	 * Notes a copy, if it is the latest of its wait so far.
+	 * @param finishedUntil copies that were due up to this time, in epoch milliseconds,
+	 * count as finished
+	 */
 	private void note(ConsumerRecord<byte[], byte[]> record, boolean isScheduleTopic, long finishedUntil) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
 		Wait wait = new Wait(Origin.ofCopy(record), HeaderHistory.number(record, HeaderHistory.MERGES),
@@ -233,13 +250,16 @@ public final class OldCopies {
 				new AckedSetCodec().encode(first, new AckedSet(open.build().missing(first, end), first)).text());
 	}
 
-	/** One wait of a record: for its schedule, or for a retry. */
+	/**
+	 * Identifies a wait. Each attempt or merge of the original record begins a new wait.
+	 */
 	private record Wait(Origin origin, int merges, int attempts) {
 	}
 
 	/**
-	 * A copy. {@code waitMillis} is the wait of its schedule partition, or -1 in the side
-	 * topic.
+	 * A copy. {@code partitionDelayMillis} is how long its schedule partition holds
+	 * records, or -1 in the side topic. {@code mayRun} is false if the copy counts as
+	 * finished.
 	 */
 	private record Copy(TopicPartition partition, long offset, long timestamp, long waitMillis, boolean mayRun) {
 	}

@@ -58,6 +58,8 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 			.flatMap((member) -> member.assignment().topicPartitions().stream())
 			.map(TopicPartition::topic)
 			.toList();
+		// Without any assignment, as during a rebalance, it is unknown what the group
+		// reads, so nothing is reported.
 		return sources.stream()
 			.filter((source) -> !assigned.isEmpty() && !assigned.contains(source))
 			.flatMap((source) -> topicsOf(source).filter(isUsed.negate())
@@ -78,6 +80,11 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 			.distinct();
 	}
 
+	/**
+	 * Returns a finding if the group has uncommitted copies of the source in this topic.
+	 * The topic is searched only if the group has offsets in it, or if a sample of its
+	 * records has such a copy.
+	 */
 	private Optional<Finding> examine(String source, String name) {
 		KafkaCluster cluster = this.queue.cluster();
 		TopicState topic = cluster.topics().withDenialBackoff().state(name);

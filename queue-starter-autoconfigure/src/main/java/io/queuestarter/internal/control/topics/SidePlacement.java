@@ -122,6 +122,8 @@ public final class SidePlacement {
 			.collect(Collectors.toSet());
 		this.topics.orphans(orphans);
 		Set<TopicPartition> assignedByGroup = assigned();
+		// The group is rebalancing, so the placement stays. Only an instance that has
+		// partitions needs to try again soon.
 		if (assignedByGroup == null) {
 			return this.queue.partitions().isEmpty();
 		}
@@ -131,6 +133,8 @@ public final class SidePlacement {
 			TopicState found = states.get(topic);
 			return (found != null && found.description() != null) ? found.partitions().size() : 0;
 		}, assignedByGroup);
+		// A side partition that a member has needs a new reader as soon as that member
+		// leaves.
 		return assignedByGroup.isEmpty();
 	}
 

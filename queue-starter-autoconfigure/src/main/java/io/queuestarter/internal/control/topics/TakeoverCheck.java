@@ -37,6 +37,7 @@ public final class TakeoverCheck {
 
 	TakeoverCheck(Queue queue) {
 		this.queue = queue;
+		// Adopted listeners and dead-letter listeners are never checked.
 		this.isDone = queue.settings().adopted() != null || queue.settings().readsLetters();
 	}
 

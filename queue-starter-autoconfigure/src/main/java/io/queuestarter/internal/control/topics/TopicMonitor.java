@@ -19,10 +19,11 @@ import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Runs the recurring checks of one queue's topics, and reports their findings. The main
- * check is the {@link TopicSurvey}, which creates missing topics and checks permissions.
- * The others search for topics and copies that an earlier version, configuration or group
- * has left, and for mistakes in replacing a plain listener. <em>Confined to its
- * task</em>, except {@link #searchSoon()} and {@link #startsFrom}.
+ * check is the {@link TopicSurvey}, which creates side and dead-letter topics in advance,
+ * and checks permissions. The others search for topics and copies that an earlier
+ * version, configuration or group has left, and for mistakes in replacing a plain
+ * listener. <em>Confined to its task</em>, except {@link #searchSoon()} and
+ * {@link #startsFrom}.
  */
 public final class TopicMonitor {
 
@@ -48,7 +49,10 @@ public final class TopicMonitor {
 
 	private final LeftCopies leftCopies;
 
-	/** Runs in each survey, once missing topics are created. */
+	/**
+	 * Runs in each survey, once it is known which topics the queue can use.
+	 * {@link SidePlacement} assigns no reader to a side partition before the first call.
+	 */
 	private final Runnable onPrepared;
 
 	/**

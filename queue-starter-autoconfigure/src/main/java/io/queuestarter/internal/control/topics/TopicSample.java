@@ -134,6 +134,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	 */
 	record Copy(String group, String source, CopyKind kind) {
 
+		/** Classifies a record by its headers. Returns nothing if no queue wrote it. */
 		static Optional<Copy> of(DeadLetter copy) {
 			String group = copy.group();
 			String source = copy.originTopic();

@@ -34,10 +34,14 @@ import io.queuestarter.internal.engine.deadletter.TargetTopic;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**
- * One check of a queue's topics and permissions. It creates missing "targets", the topics
- * that the queue writes to, and finds the side and schedule topics that hold records. It
- * also collects missing permissions, and findings on targets that are unusable or less
- * safe than their source. <em>Not thread-safe.</em>
+ * One check of a queue's topics and permissions. Of the "targets", the topics that the
+ * queue writes to, it creates only the side and dead-letter topics that are needed in
+ * advance, if the queue may create topics. Other targets, such as the schedule topic or a
+ * topic that was deleted, are left until a record needs them.
+ * <p>
+ * It also finds the side and schedule topics that hold records, and collects missing
+ * permissions, and findings on targets that are unusable or less safe than their source.
+ * <em>Not thread-safe.</em>
  */
 final class TopicSurvey {
 
@@ -149,10 +153,16 @@ final class TopicSurvey {
 		return this.targets.stream().anyMatch((target) -> target.kind() == Destination.Kind.DEAD_LETTER);
 	}
 
+	/** The sources of a target that exist, and that the application may describe. */
 	private List<TopicState> visibleSources(TargetTopic target) {
 		return target.sources().stream().map(this::state).filter((source) -> source.description() != null).toList();
 	}
 
+	/**
+	 * Checks that an existing target is usable, or creates a missing target that is
+	 * needed in advance and has a visible source. Then tells the queue whether it may use
+	 * the target.
+	 */
 	private void prepare(TargetTopic target) {
 		TopicState state = state(target.name());
 		try {
@@ -212,6 +222,10 @@ final class TopicSurvey {
 						"records may wait in this topic, but its leader does not answer; the queue keeps trying")));
 	}
 
+	/**
+	 * Adds a finding for each dead-letter topic whose list of resolved letters is
+	 * unreadable.
+	 */
 	private void checkResolved(Map<TopicPartition, OffsetAndMetadata> commits) {
 		List<TopicState> letters = this.targets.stream()
 			.filter((target) -> target.kind() == Destination.Kind.DEAD_LETTER)
@@ -255,6 +269,8 @@ final class TopicSurvey {
 			return;
 		}
 		this.grants.needed(topic, AclOperation.WRITE, target.consequence());
+		// The broker does not say whether a denied topic exists, so it may have to be
+		// created too.
 		if (topic.isDenied() && this.topics.createsTargets()) {
 			this.grants.needed(topic, AclOperation.CREATE, target.consequence());
 		}
