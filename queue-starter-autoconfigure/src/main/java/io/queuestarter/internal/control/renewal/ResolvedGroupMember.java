@@ -51,7 +51,11 @@ public final class ResolvedGroupMember {
 	@GuardedBy("this")
 	private boolean isClosed;
 
-	/** Only the thread that calls {@link #joinIfNeeded()} uses it. */
+	/**
+	 * Whether the group had no commits at the last check. Nothing can expire then, so an
+	 * idle queue skips every other check. Only the thread that calls
+	 * {@link #joinIfNeeded()} uses it.
+	 */
 	private boolean hadNoCommits;
 
 	ResolvedGroupMember(Queue queue, String instance) {
@@ -60,7 +64,9 @@ public final class ResolvedGroupMember {
 	}
 
 	/**
-	 * Joins the group if it has offsets and no member. Waits for the broker.
+	 * Joins the group if it has offsets and no member. First stops the member of this
+	 * instance if its topics or cluster have changed, or if it would do harm. Waits for
+	 * the broker.
 	 * @throws KafkaException if the previous member has failed; the next call starts a
 	 * new member
 	 */
@@ -97,8 +103,8 @@ public final class ResolvedGroupMember {
 	}
 
 	/**
-	 * Whether this instance has a running member with this cluster and these topics.
-	 * Otherwise it stops the current member, and throws that member's error, if any.
+	 * Keeps the member of this instance and returns true, if it is running with this
+	 * cluster and these topics. Otherwise stops the member, and throws its error, if any.
 	 */
 	private synchronized boolean isMember(KafkaCluster cluster, Set<String> topics) {
 		Member current = this.member;
