@@ -171,7 +171,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		notifyListeners((listener) -> listener.ended(job.view()));
 	}
 
-	/** Exceptions of listeners, which are user code, do not affect the job. */
+	/** An exception of a listener is only logged, so that it does not affect the job. */
 	private void notifyListeners(Consumer<JobListener> event) {
 		for (JobListener listener : this.listeners) {
 			try {

@@ -3,8 +3,10 @@ package io.queuestarter.internal.control.jobs;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
- * Receives events of jobs. Called on the thread that starts or cancels the job, or on the
- * job's thread.
+ * Is informed by {@link DeadLetterJobs} about the jobs of this instance. {@code
+ * QueueAudit} implements it to publish audit events. It is called on the thread that
+ * starts or cancels the job, or on the job's thread. Its exceptions are logged, and do
+ * not affect the job.
  */
 public interface JobListener {
 
