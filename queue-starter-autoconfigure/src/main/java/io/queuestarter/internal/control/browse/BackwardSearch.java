@@ -122,6 +122,8 @@ final class BackwardSearch<T> {
 				tail.matches.clear();
 			}
 			else {
+				// If the buffer is full, older matches of this chunk may have been
+				// dropped. So the offsets below the oldest buffered match stay unread.
 				tail.unread = tail.unread
 					.below((tail.matches.size() < this.search.limit()) ? start : tail.matches.getFirst().offset());
 			}
@@ -140,6 +142,7 @@ final class BackwardSearch<T> {
 								? SingletonSupplier.of(result.get())::obtain : result));
 			}
 		}
+		// One page needs no more matches than this, so the oldest is dropped.
 		if (tail.matches.size() > this.search.limit()) {
 			tail.matches.remove();
 		}

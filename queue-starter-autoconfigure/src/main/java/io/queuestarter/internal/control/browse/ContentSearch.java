@@ -84,11 +84,15 @@ public final class ContentSearch {
 				return value != null;
 			}
 			DecodedText decoded = (this.reader != null) ? this.reader.payload(letter.record()) : DecodedText.AS_STORED;
+			// Without a mask and a decoded text, there are only the stored bytes, which
+			// did not match above.
 			if (!checkReadable(letter, "payloads", value, decoded) || (this.mask == null && decoded.text() == null)) {
 				return false;
 			}
 			boolean matches = isShownIn(
 					(decoded.text() != null) ? decoded.text() : new String(value, StandardCharsets.UTF_8), bytes);
+			// The letter has matched even if decoding failed, so decoding it later
+			// cannot add a match.
 			if (matches) {
 				this.undecoded.remove(positionOf(letter.record()));
 			}
@@ -106,7 +110,11 @@ public final class ContentSearch {
 		return matches;
 	}
 
-	/** Returns whether there is a text to compare, and notes it if there is none. */
+	/**
+	 * Returns whether there is a text to compare, and notes it if there is none. Stored
+	 * text can stand in for the decoded text, unless decoding was left out because of its
+	 * size, time or risk. It is then unknown what the handler would see.
+	 */
 	private boolean checkReadable(DeadLetter letter, String parts, byte[] content, DecodedText decoded) {
 		DecodedText.Cause problem = decoded.problem();
 		if ((problem == DecodedText.Cause.FAILED || problem == DecodedText.Cause.TOO_SLOW)

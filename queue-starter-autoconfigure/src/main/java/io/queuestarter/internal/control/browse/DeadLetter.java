@@ -151,8 +151,7 @@ public final class DeadLetter {
 	}
 
 	/**
-	 * When the record was dead-lettered.
-	 * @return timestamp in the dead-letter topic
+	 * When the record was dead-lettered, which is its timestamp in the dead-letter topic.
 	 */
 	public Instant timestamp() {
 		return Instant.ofEpochMilli(this.record.timestamp());

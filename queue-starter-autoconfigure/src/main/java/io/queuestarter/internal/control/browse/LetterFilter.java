@@ -84,7 +84,6 @@ public final class LetterFilter {
 	 * Parses conditions. Blank values are ignored.
 	 * @param parameters values by name of the condition; see {@link #PARAMETERS}
 	 * @param rules determine the lane of a dead letter from its headers
-	 * @return the filter
 	 * @throws InvalidParameterException if a name is unknown or a value is invalid
 	 */
 	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules) {
@@ -163,17 +162,14 @@ public final class LetterFilter {
 		return (this.offsets != null) ? this.offsets.highest(candidate) : OptionalLong.empty();
 	}
 
-	/**
-	 * Topic condition.
-	 * @return the dead-letter topic, or {@code null} without such a condition
-	 */
+	/** The dead-letter topic that the filter names, or {@code null} if it names none. */
 	public @Nullable String topic() {
 		return this.topic;
 	}
 
 	/**
-	 * Earliest timestamp that can match.
-	 * @return the time, or {@code null} without a {@code from} condition
+	 * The earliest timestamp that can match, or {@code null} without a {@code from}
+	 * condition.
 	 */
 	public @Nullable Instant from() {
 		return this.from;

@@ -55,7 +55,8 @@ final class LetterLogs {
 
 	/**
 	 * Asks the brokers.
-	 * @param isQuiet whether to leave out requests that were denied lately
+	 * @param isQuiet whether this is a background count, which leaves out requests that
+	 * were denied recently, and reads no commits for a queue whose topics are empty
 	 */
 	LetterLogs(ReadAccess access, Collection<LetterSource> sources, Duration requestedTimeout, boolean isQuiet) {
 		KafkaCluster cluster = access.cluster();

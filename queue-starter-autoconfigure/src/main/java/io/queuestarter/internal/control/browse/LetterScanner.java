@@ -105,14 +105,13 @@ public final class LetterScanner implements AutoCloseable {
 	}
 
 	/**
-	 * Reads dead letters until the end offsets, the visitor or a limit stops the scan.
+	 * Reads records until the end offsets, the visitor or a limit stops the scan.
 	 * @param positions start offsets by partition
 	 * @param ends end offsets by partition, exclusive
 	 * @param maxScan maximum number of records to read
 	 * @param timeout maximum duration, checked between polls
-	 * @param visitor called on this thread for each dead letter, in offset order within a
+	 * @param visitor called on this thread for each record, in offset order within a
 	 * partition
-	 * @return the progress of the scan
 	 * @throws BrowseException if the broker returned an error
 	 */
 	public Scan scan(Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends, long maxScan,

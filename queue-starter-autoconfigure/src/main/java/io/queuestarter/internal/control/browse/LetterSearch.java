@@ -3,12 +3,14 @@ package io.queuestarter.internal.control.browse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parameters of a search.
+ * Parameters of a search for dead letters.
  *
  * @param filter selects dead letters
  * @param resolvedToo whether to include resolved dead letters
  * @param limit maximum number of matches
- * @param cursor cursor of the next page, or {@code null} for the first page
+ * @param cursor the cursor that the previous page has returned; for the first page,
+ * {@code null} to search in offset order, or {@code newest} to get the newest letters
+ * first
  */
 public record LetterSearch(LetterFilter filter, boolean resolvedToo, int limit, @Nullable String cursor) {
 

@@ -45,6 +45,9 @@ final class PartitionCount {
 		this.log = log;
 		if (earlier != null && earlier.log.topicId().equals(log.topicId())) {
 			earlier.blocks.forEach((start, block) -> {
+				// A block is dropped if it lies below the first unresolved letter,
+				// reaches beyond the end of the log, or has had a letter resolved or
+				// deleted.
 				if (start + BLOCK_SIZE > log.firstUnresolved() && block.next <= log.span().end()
 						&& block.fingerprint == log.fingerprint(start, block.next)) {
 					this.blocks.put(start, block);

@@ -37,7 +37,6 @@ public record Resolved(long watermark, OffsetRanges above) {
 	 * {@link UnreadableCommits} first.
 	 * @param commit the committed offset, or {@code null} if there is none
 	 * @param end end offset of the partition
-	 * @return the resolved dead letters
 	 */
 	public static Resolved of(@Nullable OffsetAndMetadata commit, long end) {
 		return of(commit, null, end);

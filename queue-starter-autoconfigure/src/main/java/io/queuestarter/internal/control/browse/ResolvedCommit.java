@@ -50,6 +50,10 @@ public record ResolvedCommit(long watermark, OffsetRanges listed, @Nullable LogS
 			.map((text) -> new ResolvedCommit(commit.offset(), text.set().settled(), notes, text.stamp()));
 	}
 
+	/**
+	 * Whether a later version wrote the metadata. The codec alone would also say so of a
+	 * commit with notes, because it does not know that prefix.
+	 */
 	static boolean isNewer(String metadata) {
 		return AckedSetText.isNewer(metadata) && !metadata.startsWith(MARK);
 	}

@@ -70,9 +70,7 @@ public final class ResolvedNotes {
 	/**
 	 * Creates notes of about 4 KB each.
 	 * @param group consumer group of the queue
-	 * @param partition partition of the letters
 	 * @param offsets the resolved offsets, all above 0
-	 * @return records for that partition
 	 */
 	public static List<ProducerRecord<byte[], byte[]>> of(String group, TopicPartition partition,
 			OffsetRanges offsets) {
@@ -153,6 +151,7 @@ public final class ResolvedNotes {
 	}
 
 	/**
+	 * Whether a consumer with this isolation level can read up to the given offsets.
 	 * Notes belong to no transaction. But with {@code read_committed}, an open
 	 * transaction of another producer hides all records behind it.
 	 */

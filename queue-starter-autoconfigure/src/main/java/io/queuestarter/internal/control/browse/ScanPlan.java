@@ -20,6 +20,12 @@ import org.apache.kafka.common.TopicPartition;
 record ScanPlan(Map<TopicPartition, LetterLog> logs, Map<TopicPartition, Long> positions,
 		Map<TopicPartition, Long> ends) {
 
+	/**
+	 * Starts each partition at the highest of these offsets: its first unresolved letter
+	 * (or its start, if resolved letters are wanted), the filter's lowest offset, the
+	 * cursor, and its first record since the filter's {@code from}. If it has no record
+	 * since then, it is not read.
+	 */
 	static ScanPlan of(Map<TopicPartition, LetterLog> logs, LetterSearch search, ToLongFunction<TopicPartition> cursor,
 			LetterScanner scanner, Deadline deadline) {
 		LetterFilter filter = search.filter();

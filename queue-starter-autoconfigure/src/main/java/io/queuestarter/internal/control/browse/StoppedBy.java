@@ -13,7 +13,9 @@ public enum StoppedBy {
 	/** The timeout was reached. */
 	TIMEOUT,
 
-	/** The maximum number of records was read. */
+	/**
+	 * The maximum number of records was read or, in a search, compared with the filter.
+	 */
 	MAX_SCAN,
 
 	/** All records up to the end offsets were read. */

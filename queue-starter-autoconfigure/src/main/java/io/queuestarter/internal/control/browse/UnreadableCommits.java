@@ -26,11 +26,10 @@ import io.queuestarter.internal.base.cluster.UnreadableException;
 public record UnreadableCommits(String topic, List<Integer> partitions, boolean isNewer) {
 
 	/**
-	 * Checks commits.
+	 * Returns one entry for each topic with unreadable commits.
 	 * @param topics dead-letter topics; denied ones are left out
 	 * @param commits commits of the {@linkplain Resolved#group group for resolved
 	 * letters}
-	 * @return one entry for each topic with unreadable commits
 	 */
 	public static List<UnreadableCommits> find(Collection<TopicState> topics,
 			Map<TopicPartition, OffsetAndMetadata> commits) {
