@@ -76,6 +76,8 @@ public final class JobGuard {
 			if (this.job.isCancelled()) {
 				return false;
 			}
+			// The assignment lacks partitions. If no other job is in the group, a later
+			// rebalance may still bring them.
 			if (this.lock.hasAssignment()) {
 				JobLock.Owner owner = owner();
 				if (owner != null) {
