@@ -162,8 +162,8 @@ public final class Job {
 
 	/**
 	 * Counts a record that was read.
-	 * @param isPurgedButKept whether a purge of all can only mark it as resolved, because
-	 * letters of other queues come before it
+	 * @param isPurgedButKept whether a purge of whole topics cannot delete the letter,
+	 * but only mark it as resolved, because letters of other queues come before it
 	 */
 	public synchronized void scanned(boolean isPurgedButKept) {
 		this.scanned++;

@@ -71,8 +71,8 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	}
 
 	/**
-	 * Whether the job covers whole topics.
-	 * @return {@code false} if a filter or a maximum limits it
+	 * Whether the job covers whole topics: it has no maximum, and filters by nothing but
+	 * the topic.
 	 */
 	public boolean isOfAll() {
 		return Set.of("topic").containsAll(this.filter.parsedValues().keySet()) && this.max == Long.MAX_VALUE;
