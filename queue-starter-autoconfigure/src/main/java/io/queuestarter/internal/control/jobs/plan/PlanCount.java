@@ -21,8 +21,9 @@ import io.queuestarter.internal.control.jobs.run.LetterSelector;
 
 /**
  * Counts what a job would do, for its {@link Plan} (dry run). The count can continue over
- * several requests, because one request may be too short to read all dead letters.
- * <em>Not thread-safe.</em>
+ * several requests, because one request may be too short to read all dead letters. A
+ * "purge of all" covers whole topics, and is the only job that deletes records. <em>Not
+ * thread-safe.</em>
  */
 final class PlanCount {
 
@@ -58,6 +59,10 @@ final class PlanCount {
 	 */
 	private long notDeleted;
 
+	/**
+	 * Letters to move that are so old that services may have forgotten their idempotency
+	 * keys.
+	 */
 	private long old;
 
 	/**
@@ -79,6 +84,7 @@ final class PlanCount {
 
 	private void add(DeadLetter letter, boolean isResolved) {
 		boolean isKept = this.selector.keeps(letter);
+		// Resolved letters count here too, because a purge of all also deletes them.
 		this.unseenByListener += (!isKept && this.awaitsListener.test(letter)) ? 1 : 0;
 		if (isResolved || !this.selector.selects(letter)) {
 			return;

@@ -52,6 +52,8 @@ public final class Planner {
 		this.unfinished.values().removeIf((other) -> other.expires().isBefore(queue.time().now()));
 		Unfinished earlier = this.unfinished.remove(key);
 		PlanCount count = (earlier != null) ? earlier.count() : null;
+		// The count starts over if letters were resolved, or a topic was created again,
+		// since the earlier request.
 		if (count == null || !this.browser.advance(source, count.pass())) {
 			count = new PlanCount(request, new LetterSelector(queue, request, this.rules, source),
 					awaitsListener(queue, request));
@@ -63,6 +65,7 @@ public final class Planner {
 				.forEach((partition, obstacle) -> obstacles.put(partition.toString(), obstacle));
 		}
 		Plan plan = count.plan(obstacles);
+		// The key does not include the edit, so the count of a replay cannot be reused.
 		if (!plan.complete() && request.edit() == null) {
 			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PARTIAL_COUNT_LIFETIME)));
 		}
