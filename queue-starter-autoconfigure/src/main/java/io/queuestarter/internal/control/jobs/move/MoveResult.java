@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.deadletter.WriteErrors;
 
 /**
- * Result of moving a dead letter.
+ * The result that a {@link Mover} reports for a dead letter. The job resolves the letter
+ * after {@code DONE} or {@code FAILED_AGAIN}. Repeated {@code FAILED} results stop the
+ * job, but {@code UNFIT} results do not, because they concern only one record.
  *
  * @param end kind of result
  * @param error the error, or {@code null}

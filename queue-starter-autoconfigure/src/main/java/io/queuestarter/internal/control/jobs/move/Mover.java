@@ -13,12 +13,15 @@ import io.queuestarter.internal.control.browse.DeadLetter;
  */
 public interface Mover extends AutoCloseable {
 
-	/** What currently blocks all moves, or null. */
+	/**
+	 * What currently blocks all moves, such as a paused queue, or null. Meanwhile the job
+	 * starts no move, and shows this text to operators.
+	 */
 	@Nullable String obstacle();
 
 	/**
 	 * What the oldest dead letter in flight waits for, if no result has come for a while;
-	 * or null.
+	 * or null. The job only shows this text, and continues.
 	 */
 	default @Nullable String stallReason() {
 		return null;
@@ -39,10 +42,16 @@ public interface Mover extends AutoCloseable {
 	/** Number of dead letters in flight. */
 	int inFlight();
 
-	/** Cancels moves that have not started. */
+	/**
+	 * Cancels the moves that have not started, because the job ends. The job then waits a
+	 * while for the results of the others.
+	 */
 	void stop();
 
-	/** Cancels all moves in flight. */
+	/**
+	 * Cancels the moves in flight as far as possible: a write that was sent may still
+	 * arrive. Letters without a result stay unresolved.
+	 */
 	@Override
 	void close();
 

@@ -89,8 +89,9 @@ public final class Redelivery implements AutoCloseable {
 	}
 
 	/**
-	 * Whether another dead letter can be delivered now. Limits the number that wait for a
-	 * slot and the offsets tracked per partition.
+	 * Whether another dead letter can be delivered now. It cannot if as many letters wait
+	 * in a lane as that lane has slots, if the queue's buffer is full, or if a ledger is
+	 * half full.
 	 */
 	boolean hasCapacity() {
 		for (List<TaskQueue<Delivery>> lanes : this.tasks.values()) {

@@ -42,7 +42,10 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
  */
 public final class TopicMover implements Mover {
 
-	/** Minimum number of writes in flight, and the step by which the limit grows. */
+	/**
+	 * The lowest value of the limit for writes in flight, and the step by which that
+	 * limit grows.
+	 */
 	private static final int MIN_LIMIT = 100;
 
 	/** Factor by which latency may exceed its average before the limit shrinks. */
@@ -54,6 +57,9 @@ public final class TopicMover implements Mover {
 	 */
 	private static final int MAX_ATTEMPTS = 5;
 
+	/**
+	 * Limits the bytes in flight, whereas {@link #limit} limits the number of writes.
+	 */
 	private final WriteWindow window;
 
 	private final CopyProducers producers;
@@ -156,7 +162,11 @@ public final class TopicMover implements Mover {
 			.requireNonNull((this.target.kind() == JobTarget.Kind.SOURCE) ? letter.originTopic() : this.target.topic());
 	}
 
-	/** Keeps the original partition, so that records with the same key stay in order. */
+	/**
+	 * The original partition, so that records with the same key stay in order. Returns
+	 * null, so that the producer chooses, if the target is not the source topic, or if
+	 * that partition is unknown or does not exist.
+	 */
 	private @Nullable Integer partitionOf(DeadLetter letter) {
 		Integer origin = letter.originPartition();
 		if (origin == null || this.target.kind() != JobTarget.Kind.SOURCE) {
