@@ -85,7 +85,8 @@ public final class ResolvedLog implements AutoCloseable {
 	/**
 	 * Reads the offsets that earlier jobs resolved.
 	 * @param starts start offsets of the partitions
-	 * @param check throws if this job must no longer commit
+	 * @param check throws if this job must no longer commit, because it has lost its
+	 * lock, or a topic was deleted or created again; it waits for the broker
 	 */
 	public ResolvedLog(LetterSource source, Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts,
 			Runnable check) {
@@ -126,7 +127,11 @@ public final class ResolvedLog implements AutoCloseable {
 		return this.unsaved;
 	}
 
-	/** Commits changes, unless a commit is in flight. */
+	/**
+	 * Starts to commit the changes, unless a commit is in flight. After a temporary
+	 * failure, the next call tries again. Throws if an earlier commit has failed for
+	 * good.
+	 */
 	public void commit() {
 		if (this.fatal != null) {
 			throw this.fatal;

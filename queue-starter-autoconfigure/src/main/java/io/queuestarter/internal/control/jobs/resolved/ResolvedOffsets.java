@@ -48,9 +48,7 @@ public final class ResolvedOffsets {
 	/** Where the notes are in the partition, or null if there are none. */
 	private @Nullable LogSpan notes;
 
-	/**
-	 * Records between the first and the last note that this job did not write.
-	 */
+	/** Records between the first and the last note, other than the notes of this job. */
 	private long recordsBetweenNotes;
 
 	private boolean changed;
@@ -68,6 +66,8 @@ public final class ResolvedOffsets {
 		this.stamp = stamp;
 		this.watermark = before.watermark();
 		OffsetRanges listed = before.above();
+		// The next commit refers to the same notes. So it must list only what the
+		// earlier commit listed itself, as far as those offsets still exist.
 		if (commit != null && commit.notes() != null && !listed.isEmpty()) {
 			this.noted = listed;
 			this.notes = commit.notes();
@@ -123,6 +123,8 @@ public final class ResolvedOffsets {
 		if (!this.changed) {
 			return null;
 		}
+		// Once the watermark has passed all that the notes list, readers no longer need
+		// them.
 		if (this.noted.isEmpty() || this.noted.last(this.noted.size() - 1) < this.watermark) {
 			this.notes = null;
 		}
