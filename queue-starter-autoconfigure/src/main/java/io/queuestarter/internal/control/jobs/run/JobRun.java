@@ -170,6 +170,8 @@ public final class JobRun implements Runnable {
 	}
 
 	private static String describe(Throwable error) {
+		// When the clock is set back, all Kafka clients are replaced, which wakes up the
+		// job's consumer.
 		if (NestedExceptionUtils.getMostSpecificCause(error) instanceof WakeupException) {
 			return "The clock of its instance was set back. Start the job again.";
 		}

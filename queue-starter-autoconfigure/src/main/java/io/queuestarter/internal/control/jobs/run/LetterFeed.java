@@ -24,8 +24,9 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 /**
  * Reads the dead letters of a job up to given end offsets, and merges the partitions by
  * timestamp, oldest first. To know which letter is the oldest, it waits until each
- * unfinished partition has a polled record. While its buffer is full, it does not wait,
- * and supplies the oldest letter that it has. <em>Job thread only.</em>
+ * unfinished partition has a polled record. If its buffer is full, or the job needs no
+ * order, it does not wait, and supplies the oldest letter that it has. <em>Job thread
+ * only.</em>
  */
 final class LetterFeed {
 
@@ -189,7 +190,8 @@ final class LetterFeed {
 
 	/**
 	 * For each completely read partition, reports the offsets between its last record and
-	 * its end offset, such as transaction markers.
+	 * its end offset, such as transaction markers. The job marks them as resolved, so
+	 * that its watermark can reach the end.
 	 * @param sink receives the partition and the first and last of these offsets
 	 */
 	void forEachTail(TailSink sink) {

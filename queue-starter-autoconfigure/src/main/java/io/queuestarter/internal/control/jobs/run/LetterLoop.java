@@ -26,15 +26,18 @@ import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
  */
 /*
  * After a crash, the next job repeats all dead letters that were in flight or resolved
- * but not committed. The batch size limits their number. A dead letter is resolved only
- * after its handler succeeded, or after the broker acknowledged its copy or its new dead
- * letter.
+ * but not committed. The batch size limits their number. A merge or replay resolves a
+ * dead letter only after the queue has processed or skipped it, or after the broker has
+ * acknowledged its copy or its new dead letter. A purge resolves it at once.
  */
 final class LetterLoop {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LetterLoop.class);
 
-	/** The job fails after this many consecutive failures. */
+	/**
+	 * The job fails after this many consecutive moves with the result {@code FAILED}. A
+	 * letter that the handler fails again, or that the target refuses, does not count.
+	 */
 	private static final int MAX_FAILURES_IN_A_ROW = 20;
 
 	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
@@ -250,6 +253,8 @@ final class LetterLoop {
 
 	private void commitIfDue() {
 		long now = this.time.nanoTime();
+		// No move starts while a whole batch is uncommitted, so the commit begins at
+		// half a batch.
 		if (now - this.nextCommit >= 0 || this.resolved.unsaved() >= this.batch / 2) {
 			this.nextCommit = now + COMMIT_INTERVAL.toNanos();
 			this.resolved.commit();

@@ -76,6 +76,8 @@ public final class LetterSelector {
 	 * may need. Call it for each record, in order.
 	 */
 	public boolean keeps(DeadLetter letter) {
+		// In a shared topic, a letter that names no group belongs to the other queue
+		// too.
 		if (this.deletes && (!this.source.mayDelete(letter)
 				|| (letter.group() == null && this.sharedTopics.contains(letter.record().topic())))) {
 			this.firstKept.putIfAbsent(letter.partition(), letter.offset());
@@ -94,7 +96,10 @@ public final class LetterSelector {
 	}
 
 	/**
-	 * Why a letter must not reach the handler of this instance, or null.
+	 * Why a letter must not reach the handler of this instance, or null. The job counts
+	 * such a letter as failed, and leaves it unresolved. A letter that has become due
+	 * since the plan was made is refused too, because the plan has not counted it as a
+	 * letter to move.
 	 */
 	public @Nullable String refusal(DeadLetter letter) {
 		if (this.request.action() == JobAction.PURGE || this.request.target().kind() != JobTarget.Kind.HANDLER) {
@@ -114,6 +119,8 @@ public final class LetterSelector {
 
 	/** Why a dead letter must be skipped, or {@code null} if it need not be. */
 	public @Nullable SkipReason skipReason(DeadLetter letter) {
+		// A purge of all deletes the start of a partition, so it cannot leave out single
+		// letters.
 		if (!CopyFormat.isReadable(letter.record()) && !this.deletes) {
 			return SkipReason.UNREADABLE;
 		}
