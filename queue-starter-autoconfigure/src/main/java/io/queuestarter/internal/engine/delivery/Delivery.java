@@ -20,12 +20,15 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * <em>Thread-safe.</em>
  * <p>
  * Every state change is a compare-and-set. So if a result, a timeout and a revocation
- * race, exactly one of them takes effect. A settled delivery drops its record at once, to
- * free memory.
+ * race, exactly one of them takes effect. An attempt is <em>open</em> until one of them
+ * has. A settled delivery drops its record at once, to free memory.
  * <p>
  * A delivery ends in one of two ways. If it is <em>settled</em>, the watermark may pass
- * it. If it is <em>released</em>, Kafka delivers it again. While it waits, its content
- * can be <em>dropped</em> from memory, and is then fetched again.
+ * it. If it is <em>released</em>, Kafka delivers it again.
+ * <p>
+ * Between attempts, a record is <em>queued</em> for a slot, or <em>parked</em>: it waits
+ * in memory for something else, such as its retry. Meanwhile its content can be
+ * <em>dropped</em> from memory, and is then fetched again.
  */
 public final class Delivery extends DeliveryHistory {
 
@@ -70,12 +73,11 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Starts the next attempt.
-	 * @param resultListener receives the result
-	 * @param slot slot that the attempt occupies
-	 * @param timeout maximum duration of the attempt
-	 * @param circuit counts the outcome
-	 * @return the attempt, or {@code null} if the delivery is no longer queued
+	 * Starts the next attempt of a queued record. If its content was dropped, the record
+	 * is parked until it is fetched again.
+	 * @param circuit the circuit breaker that counts the outcome
+	 * @return the attempt, or {@code null} if the delivery is no longer queued, or must
+	 * be fetched first
 	 */
 	public @Nullable Attempt start(AttemptResultListener resultListener, int slot, TimeSource time, Duration timeout,
 			Circuit circuit) {
@@ -285,8 +287,10 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Whether nothing is lost if the record is read again: it has had no attempt, and
-	 * waits for no time.
+	 * Whether the record can be released and read again later without losing any state,
+	 * as {@code fresh-first} does when it jumps ahead. The record must have had no
+	 * attempt since it was polled, and must be queued or wait for the end of a pause or
+	 * outage.
 	 */
 	public boolean isReturnable() {
 		return isWaitingWithoutAttempt() && !this.begun && (this.state == DeliveryState.QUEUED

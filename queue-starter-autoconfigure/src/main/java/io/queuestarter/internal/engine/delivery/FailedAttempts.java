@@ -168,7 +168,10 @@ public final class FailedAttempts {
 		this.refused = true;
 	}
 
-	/** Whether the record was refused, and has no counted failure. */
+	/**
+	 * Whether the record was refused, and has no counted failure. Such a record is not
+	 * dead-lettered for blocking its partition.
+	 */
 	public boolean isOnlyRefused() {
 		return this.refused && !isCounted();
 	}
@@ -192,7 +195,10 @@ public final class FailedAttempts {
 		return this.outages > 0;
 	}
 
-	/** Whether the record has no failure in this queue yet. */
+	/**
+	 * Whether the record has not failed since it was polled. Failures before a move do
+	 * not count here.
+	 */
 	public boolean isEmpty() {
 		return this.lastError == null;
 	}
