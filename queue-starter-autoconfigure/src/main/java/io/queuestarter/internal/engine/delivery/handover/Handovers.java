@@ -97,7 +97,10 @@ public final class Handovers {
 		return added;
 	}
 
-	/** Whether a new owner may still wait for a result of this instance. */
+	/**
+	 * Whether a new owner may still wait for a result of this instance. A shutdown waits
+	 * for these results, up to its timeout.
+	 */
 	public boolean owesResults() {
 		return this.kept.stream().anyMatch(KeptCalls::isAnnounced);
 	}

@@ -24,8 +24,9 @@ import io.queuestarter.internal.engine.ledger.HandoverMark;
  * The former owner's side of a handover, in which partitions move to a new owner while
  * their slow handler calls continue here (ADR 15). This class reports the calls in
  * notices, which list the records that still run and those that are settled. It writes a
- * notice after each change, and every two seconds. A record that fails is left out of
- * both lists, so that the new owner retries it.
+ * notice after each change, and every two seconds. A record that needs a retry is left
+ * out of both lists, so that the new owner runs it. A record whose dead letter is being
+ * written counts as running.
  * <p>
  * <em>Thread-safe</em>; one thread at a time calls {@link #report}.
  */
@@ -103,7 +104,12 @@ public final class KeptCalls {
 		return (isAnnounced() && last.isPresent()) ? new HandoverMark((int) this.position, last.getAsLong()) : null;
 	}
 
-	/** Runs an action once all calls have ended, or else after a minute. */
+	/**
+	 * Runs an action once all calls have ended, or else a minute after the handover
+	 * began. The search for a record that crashes the process waits for this, so that it
+	 * does not blame its suspect for a crash in one of these calls. The wait is limited,
+	 * because the suspect's partition is stopped meanwhile.
+	 */
 	public void onEndOrAfterAMinute(Runnable action) {
 		Future<?> unused = this.end.thenRun(action);
 	}
@@ -124,7 +130,8 @@ public final class KeptCalls {
 		if (!names((state) -> state == DeliveryState.IN_FLIGHT).isEmpty()) {
 			this.lastRunningNanos = nowNanos;
 		}
-		// Limits the wait for Kafka to store a dead letter, or the last notice.
+		// Ten seconds after the last handler has ended, stop waiting for Kafka to store
+		// a dead letter or the last notice. The new owner then runs those records again.
 		boolean isOverdue = this.lastNotice != null && nowNanos - this.lastRunningNanos >= AwaitedCalls.SILENCE_NANOS;
 		if (isOverdue) {
 			cancel();
@@ -137,10 +144,13 @@ public final class KeptCalls {
 		if (current.running().isEmpty() || nowNanos - this.startNanos >= MAX_END_WAIT_NANOS) {
 			this.end.complete(null);
 		}
+		// If no notice was ever sent, no new owner waits for the results.
 		if (current.running().isEmpty() && (isStored || isOverdue || this.lastNotice == null)) {
 			return true;
 		}
 		boolean isDue = !isStored || nowNanos - this.sentNanos >= RENEWAL_NANOS;
+		// Only one write is in progress at a time. The channel is checked only before
+		// the first notice, because a new owner may be waiting for the later ones.
 		if (isDue && this.lastWrite.isDone() && (this.lastNotice != null || channel.isUsable(this.isLeaving))) {
 			this.lastNotice = current;
 			this.sentNanos = nowNanos;
