@@ -113,8 +113,8 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	/**
-	 * Whether the attempt was ended without its handler's result.
-	 * @return {@code true} if a result that arrives now is late
+	 * Whether the attempt was ended without its handler's result, so that a result that
+	 * arrives now is late.
 	 */
 	public boolean isCutOff() {
 		return this.cutOff;
@@ -211,7 +211,6 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/**
 	 * Whether the handler was called with several records. A failure or timeout then says
 	 * nothing about this record.
-	 * @return {@code false} if the handler was called with this record only
 	 */
 	public boolean isInSharedCall() {
 		return this.inSharedCall;
@@ -225,19 +224,19 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	/**
-	 * Whether the deadline has passed without a result.
+	 * Whether the attempt must time out, because its deadline has passed without a
+	 * result.
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
-	 * @return {@code true} if the attempt must time out
 	 */
 	public boolean isOverdue(long nowNanos) {
 		return nanosLeft(nowNanos) <= 0 && !isDecided();
 	}
 
 	/**
-	 * Whether the handler still runs after its deadline although the attempt is decided
-	 * and was not cancelled.
+	 * Whether the handler must be cancelled although the attempt has its result. For
+	 * example, a handler acknowledges its record and then hangs beyond the deadline. The
+	 * record stays settled, but the handler still holds the slot.
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
-	 * @return {@code true} if the handler must be cancelled
 	 */
 	public boolean isOverdueAfterResult(long nowNanos) {
 		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasLeft();

@@ -6,13 +6,16 @@ package io.queuestarter.internal.engine.delivery.attempt;
  */
 public enum AttemptOutcome {
 
-	/** The record was processed. */
+	/** The record was processed, or skipped by a filter or as a duplicate. */
 	ACKED("acked"),
 
 	/** The attempt failed, and the record is retried. */
 	RETRIED("retried"),
 
-	/** The attempt failed, and the record is dead-lettered. */
+	/**
+	 * The attempt failed for good: the record is dead-lettered, or an adopted listener's
+	 * error handler has recovered it.
+	 */
 	NACKED("nacked"),
 
 	/** The attempt timed out. */

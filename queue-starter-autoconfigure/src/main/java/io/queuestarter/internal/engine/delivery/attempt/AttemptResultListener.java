@@ -12,7 +12,8 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 public interface AttemptResultListener {
 
 	/**
-	 * A worker starts the handler. Called by the worker; must not block.
+	 * A worker starts the handler. Together with {@link #left}, this shows which handlers
+	 * still run, so that stuck ones can be found. Called by the worker; must not block.
 	 * @param attempt the attempt, which owns its slot
 	 */
 	default void entered(Attempt attempt) {

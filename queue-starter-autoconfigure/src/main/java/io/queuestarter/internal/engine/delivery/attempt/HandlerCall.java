@@ -21,7 +21,10 @@ public interface HandlerCall {
 	 */
 	void omit(Attempt attempt);
 
-	/** Notes that the handler's work was rolled back as a whole. Worker thread only. */
+	/**
+	 * Notes that the handler's work was rolled back as a whole. If a batch then fails for
+	 * one record, its other records must not count as processed. Worker thread only.
+	 */
 	void markUndone();
 
 	/**
@@ -32,14 +35,16 @@ public interface HandlerCall {
 
 	/**
 	 * Whether the call already has a result other than success: the handler asked for a
-	 * retry or rejected the record, or the attempt timed out or was cancelled. Worker
-	 * thread only.
-	 * @return {@code true} if the handler's work must be rolled back
+	 * retry or rejected the record, or the attempt timed out or was cancelled. The
+	 * inbox's transaction and the handler's transactional sends are then rolled back. A
+	 * batch always returns {@code false}. Worker thread only.
 	 */
 	boolean hasEndedWithoutSuccess();
 
 	/**
-	 * Confirms that the arguments were converted and the handler was called.
+	 * Confirms that the arguments were converted and the handler was called. That
+	 * distinguishes a record that cannot be converted from a handler that throws the same
+	 * type of exception.
 	 */
 	void called();
 

@@ -86,7 +86,10 @@ public abstract class Interruptible {
 		return granted >= nanos;
 	}
 
-	/** Whether at least half of the time from the start to the deadline has passed. */
+	/**
+	 * Whether at least half of the time from the start to the deadline has passed. Only
+	 * then may a running record be cancelled for blocking its partition.
+	 */
 	public boolean isHalfOver(long nowNanos) {
 		return nowNanos - this.startedNanos >= (this.deadlineNanos - this.startedNanos) / 2;
 	}
@@ -121,7 +124,7 @@ public abstract class Interruptible {
 		this.batchRunner = Thread.currentThread();
 	}
 
-	/** The thread has finished the batch that contains this task. */
+	/** Notes that the handler has returned, for this task alone or for its batch. */
 	void leftBatch() {
 		this.left = true;
 	}
