@@ -40,6 +40,9 @@ public final class AfterCommit {
 	public static void run(Runnable acknowledgement, Runnable rolledBack) {
 		PendingAcknowledgement pending = new PendingAcknowledgement(acknowledgement, rolledBack);
 		OpenTransaction innermost = innermost();
+		// A synchronization would miss the rollback of a nested transaction, and needs
+		// an active transaction that supports it. In these cases, only the listener is
+		// used.
 		if ((innermost != null && innermost.transaction.isNested())
 				|| !TransactionSynchronizationManager.isSynchronizationActive()
 				|| !TransactionSynchronizationManager.isActualTransactionActive()) {
@@ -124,8 +127,9 @@ public final class AfterCommit {
 
 	/**
 	 * Whether the caller is an {@code afterCommit} callback of this thread's transaction,
-	 * which Spring still shows as active. Only the call stack distinguishes such a
-	 * callback from JPA's last flush during the commit.
+	 * which Spring still shows as active. The outbox refuses records then, because it is
+	 * too late to commit them. Only the call stack distinguishes such a callback from
+	 * JPA's last flush during the commit.
 	 */
 	public static boolean isInAfterCommitCallback() {
 		OpenTransaction innermost = innermost();
