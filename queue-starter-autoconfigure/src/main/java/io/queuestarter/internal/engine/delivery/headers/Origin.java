@@ -60,7 +60,8 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 
 	/**
 	 * Whether the record is known to be from another topic than the one with this short
-	 * id.
+	 * id, such as a deleted topic of the same name. It is {@code false} if either id is
+	 * unknown.
 	 */
 	public boolean isFromOtherTopicThan(String id) {
 		return !id.isEmpty() && !this.topicId.isEmpty() && !id.equals(this.topicId);

@@ -62,10 +62,14 @@ public record Provenance(Origin origin, int merges) {
 	}
 
 	/**
-	 * Reads a record of format version 2, which had no seal. Records that this version
-	 * merged to their source topic or forwarded keep their origin, and so their ids. At
-	 * most one merge is counted, so that no producer can use up the limit of merges with
-	 * a header.
+	 * Reads a record of format version 2, which had no seal. The record keeps the origin
+	 * in its header, and so its id, in two cases:
+	 * <ul>
+	 * <li>It was merged: the origin names the record's own topic. At most one merge is
+	 * counted, so that no producer can use up the limit of merges with a header.</li>
+	 * <li>It was forwarded to another lane: the header with the original timestamp, which
+	 * forwarding adds, matches the origin.</li>
+	 * </ul>
 	 */
 	private static Provenance unsealed(ConsumerRecord<?, ?> record, Origin position, Origin claimed) {
 		if (claimed.topic().equals(position.topic())) {
