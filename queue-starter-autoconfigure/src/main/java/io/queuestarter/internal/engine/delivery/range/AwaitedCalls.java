@@ -105,7 +105,10 @@ public final class AwaitedCalls {
 				|| this.running.values().stream().anyMatch((calls) -> calls.names().contains(name));
 	}
 
-	/** Sets what happens if a covered record runs here after all. */
+	/**
+	 * Sets an action that runs if a record for which {@link #covers} was true starts here
+	 * after all. Only then is the record counted as redelivered.
+	 */
 	public synchronized void beforeRepeat(Delivery delivery, Runnable action) {
 		this.beforeRepeat.put(delivery.offset(), action);
 	}
@@ -135,6 +138,7 @@ public final class AwaitedCalls {
 		return false;
 	}
 
+	/** Position of the next notice to read, in the log that the instances share. */
 	public synchronized long position() {
 		return this.position;
 	}
@@ -190,6 +194,10 @@ public final class AwaitedCalls {
 		return !this.areNoticesKnown || !this.running.isEmpty();
 	}
 
+	/**
+	 * The running records in the latest notice of one handover, and when that notice was
+	 * read.
+	 */
 	private record Running(Set<String> names, long readNanos) {
 	}
 

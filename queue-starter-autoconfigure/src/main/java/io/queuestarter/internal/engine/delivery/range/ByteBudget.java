@@ -10,8 +10,10 @@ import java.util.function.LongSupplier;
 public final class ByteBudget {
 
 	/**
-	 * Bytes above the limit from which partitions without a record in memory may take one
-	 * record each. The reserve does not grow with the number of partitions.
+	 * The number of bytes by which the limit may be exceeded, so that each partition
+	 * without unsettled records can still take one record. Records that are stuck in one
+	 * partition then do not stop another. The reserve does not grow with the number of
+	 * partitions.
 	 */
 	private static final long RESERVE = 32L * 1024 * 1024;
 
@@ -26,7 +28,6 @@ public final class ByteBudget {
 
 	/**
 	 * Creates a budget.
-	 * @param limit maximum number of bytes
 	 * @param belowLimitListener called when the bytes held fall below the limit; runs on
 	 * the releasing thread and must not block
 	 */
@@ -35,10 +36,8 @@ public final class ByteBudget {
 	}
 
 	/**
-	 * Creates a budget with a second limit.
-	 * @param limit maximum number of bytes
-	 * @param heapShare returns this budget's share of the heap; the lower limit applies
-	 * @param belowLimitListener called when the bytes held fall below the limit
+	 * Creates a budget that is also limited to a share of the heap. The lower limit
+	 * applies.
 	 */
 	public ByteBudget(long limit, LongSupplier heapShare, Runnable belowLimitListener) {
 		this.limit = limit;
@@ -51,10 +50,7 @@ public final class ByteBudget {
 		return Math.min(this.limit, this.heapShare.getAsLong());
 	}
 
-	/**
-	 * Whether the limit is reached.
-	 * @return {@code true} if no more records should be added
-	 */
+	/** Whether the limit is reached, so that no more records should be added. */
 	public boolean isSpent() {
 		return isSpent(1);
 	}
@@ -66,7 +62,7 @@ public final class ByteBudget {
 
 	/**
 	 * Whether the limit is exceeded by 32 MB, or by half of the heap share if that is
-	 * less. Not even single records may be added then.
+	 * less. Even a partition without unsettled records may then add only a small record.
 	 */
 	public boolean isReserveSpent() {
 		return this.held.get() - limit() >= Math.min(RESERVE, this.heapShare.getAsLong() / 2);

@@ -63,8 +63,8 @@ public final class PartitionRange {
 	private final Runnable headListener;
 
 	/**
-	 * Records in the queue by lane index. The last element counts records of lanes that
-	 * this instance does not serve.
+	 * Number of records that are neither settled nor released, by lane index. The last
+	 * element counts records of lanes that this instance does not serve.
 	 */
 	private final AtomicIntegerArray outstanding;
 
@@ -175,9 +175,10 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Whether the range is a gap whose first fetch may still reveal a truncated log.
-	 * Consumer thread only.
-	 * @return {@code false} once reading has passed its start, or without a leader epoch
+	 * Whether the range is a gap of which nothing has been read yet. Its first fetch lets
+	 * Kafka's client check whether the log was truncated. Until then, commits must keep
+	 * the gap's leader epoch. Without a known epoch there is no such check. Consumer
+	 * thread only.
 	 */
 	public boolean isUnconfirmed() {
 		return this.isGap && this.leaderEpoch >= 0 && this.ledger.next() == this.start;
@@ -218,6 +219,8 @@ public final class PartitionRange {
 	public void settled(Delivery delivery) {
 		this.ledger.settle(delivery.sequence);
 		released(delivery);
+		// The consumer may be waiting for the watermark to advance before it adds
+		// records.
 		if (this.ledger.isHead(delivery.sequence) && (this.ledger.isFull() || this.memory.isSpent())) {
 			this.headListener.run();
 		}
@@ -235,7 +238,10 @@ public final class PartitionRange {
 		}
 	}
 
-	/** Stops counting a record, and frees its memory. The ledger does not change. */
+	/**
+	 * Stops counting a record, and frees its memory. The ledger does not change, so a
+	 * record that is only released stays unsettled, and Kafka delivers it again.
+	 */
 	public void released(Delivery delivery) {
 		this.outstanding.decrementAndGet(counterOf(delivery));
 		delivery.clear();
@@ -311,7 +317,7 @@ public final class PartitionRange {
 
 	/**
 	 * Whether a handler may have been called with the record at an offset before this
-	 * assignment. Consumer thread only.
+	 * assignment, so that the record counts as redelivered. Consumer thread only.
 	 */
 	public boolean isBegunBefore(long offset) {
 		return offset < this.begunBefore;

@@ -159,7 +159,10 @@ public final class PartitionRanges {
 		return first().ledger().watermark();
 	}
 
-	/** Whether a watermark has passed an offset. If not, its record may be unsettled. */
+	/**
+	 * Whether a watermark has passed an offset, so that its record is certainly settled.
+	 * Otherwise the record may or may not be settled.
+	 */
 	public boolean isPassed(long offset) {
 		return this.all.stream().noneMatch((range) -> range.ledger().watermark() <= offset && offset < range.end());
 	}
@@ -232,6 +235,8 @@ public final class PartitionRanges {
 				.missing(range.ledger().watermark(), Math.min(range.end(), reach)))
 			.toList();
 		List<Long> gapEnds = gaps().stream().map(PartitionRange::end).toList();
+		// Unsettled records below this offset count as redelivered for the next owner.
+		// Ranges after the first gap are left out, or the whole unread gap would count.
 		long begun = this.all.stream()
 			.filter((range) -> gapEnds.isEmpty() || range.ledger().watermark() < gapEnds.get(0))
 			.mapToLong(PartitionRange::begun)
@@ -335,6 +340,7 @@ public final class PartitionRanges {
 
 	/**
 	 * Whether the metadata of the last commit was too small to list all settled offsets.
+	 * The next owner would run the missing ones again.
 	 */
 	public boolean isTruncated() {
 		return this.isTruncated;
@@ -357,7 +363,10 @@ public final class PartitionRanges {
 
 	/**
 	 * The used fraction of the space that a range has in the commit metadata; above 1, it
-	 * is full.
+	 * is full. With several ranges, the bitmap or the run lengths count, whichever is
+	 * smaller. Run lengths must fit both the share of three quarters and the whole space.
+	 * For example, if the last range needs 0.6 and a gap 0.1, the last range has the load
+	 * 0.6 / 0.75 = 0.8, and the gap has the total, 0.7.
 	 * @param open returns the number of entries that a range may need
 	 */
 	double metadataLoad(PartitionRange range, ToIntFunction<PartitionRange> open) {

@@ -11,12 +11,15 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
- * The dispatcher's queues in which the records of one partition wait for a slot. Each
- * list has one queue for each lane, at the lane's index. <em>Immutable.</em>
+ * The dispatcher's queues in which the records of one partition, or of one of its gaps,
+ * wait for a slot. Each list has one queue for each lane, at the lane's index.
+ * <em>Immutable.</em>
  *
  * @param own records of this instance's zone, or without a zone
- * @param remote records of other zones; empty if zones are not separated
- * @param failed records that failed before they were moved; empty for a source topic
+ * @param remote records of other zones, which run only while no regular record waits;
+ * empty if zones are not separated
+ * @param failed records that had an attempt before they were moved, which share the quota
+ * of slots for retries; empty for a source topic
  */
 public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Delivery>> remote,
 		List<TaskQueue<Delivery>> failed) {
@@ -36,7 +39,9 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 
 	/**
 	 * Number of records that count towards the buffer limit, in the lane that has the
-	 * fewest. Records of other zones, and of tenants at their limit, do not count.
+	 * fewest. So the partition is still fetched while any lane needs records, even if
+	 * another lane has many. Records of other zones, and of tenants at their limit, do
+	 * not count.
 	 */
 	public int buffered() {
 		return fewest(TaskQueue::buffered);
@@ -66,7 +71,10 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 		this.failed.forEach((queue) -> queue.pause(isPaused));
 	}
 
-	/** Whether an operator has paused the partition. */
+	/**
+	 * Whether the partition is paused. {@link #pause} changes all its queues, so the
+	 * first one stands for all.
+	 */
 	public boolean isPaused() {
 		return this.own.get(0).isPaused();
 	}

@@ -10,10 +10,10 @@ import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
 /**
  * Splits a partition for {@code fresh-first}, so that reading can jump ahead to the new
- * records. It ends the partition's last range, the span of offsets that is being read.
- * Records that have started, or that wait for a certain time, stay in that range. The
- * others are "returnable": they are released, so that they hold no memory that new
- * records need, and are read again with the gap.
+ * records. It ends the partition's last range, the span of offsets that is being read. A
+ * record is "returnable" if it has had no attempt, and waits only for a slot or the end
+ * of a pause. Such records are released, so that they hold no memory that new records
+ * need, and are read again with the gap. All other records stay in the range.
  * <p>
  * For example, the offsets 100 to 109 run, 110 to 199 wait for a slot, and the new
  * records begin at 5000. The range keeps 100 to 109, and the gap is 110 to 4999.
@@ -53,8 +53,9 @@ public final class RangeSplit {
 	}
 
 	/**
-	 * Whether the commit metadata has enough space for the split.
-	 * @return {@code false} if returnable and other records alternate too often
+	 * Whether the commit metadata has enough space for the split. It has not if
+	 * returnable and other records alternate too often. Runs of settled offsets from an
+	 * earlier commit, which reading has not reached yet, take space too.
 	 */
 	public boolean fits() {
 		int runs = this.range.ledger().restoredRangesAhead();

@@ -10,7 +10,11 @@ package io.queuestarter.internal.engine.delivery.range;
  * unsettled record may need an entry. Its "load" is the used fraction in the smaller
  * form. So ten slow records among 100,000 settled ones have a low load. Waiting records
  * whose content was dropped from memory cannot finish, so a run of consecutive dropped
- * records shares an entry. <em>Consumer thread only.</em>
+ * records shares an entry.
+ * <p>
+ * A full window stops the partition. The lower thresholds let the queue act before that,
+ * by moving waiting records to another topic or dropping their content. <em>Consumer
+ * thread only.</em>
  *
  * @param range the range
  */
@@ -37,29 +41,38 @@ public record RangeWindow(PartitionRange range) {
 	}
 
 	/**
-	 * Whether the unsettled records may need more than half of the commit metadata.
+	 * Whether the unsettled records may need more than half of the commit metadata. From
+	 * then on, the queue may drop the content of waiting records, so that they share
+	 * entries and the records behind them can be read.
 	 */
 	public boolean isMetadataHalfFull() {
 		return this.range.ranges().metadataLoad(this.range, RangeWindow::neededEntries) > 0.5;
 	}
 
 	/**
-	 * Whether the commit metadata is so full that {@link #mayFetch} is about to refuse.
+	 * Whether {@link #mayFetch} is about to refuse: with the extra third of entries that
+	 * it demands, the load exceeds 90%. The paused records of a side partition are then
+	 * moved to its end, where they have consecutive offsets and need few entries.
 	 */
 	public boolean isMetadataNearlyFull() {
 		return this.range.ranges().metadataLoad(this.range, (each) -> neededEntries(each) / 3 * 4) > NEARLY_FULL;
 	}
 
 	/**
-	 * Whether the offsets above the watermark need more than half of a bitmap.
+	 * Whether the offsets above the watermark need more than half of a bitmap, so about
+	 * 12,000. Below that, the number of records in memory needs no limit, because a
+	 * bitmap has space for any order. The huge number of entries rules out the list, so
+	 * that only the bitmap is measured.
 	 */
 	public boolean exceedsHalfBitmap() {
 		return this.range.ranges().metadataLoad(this.range, (each) -> Integer.MAX_VALUE) > 0.5;
 	}
 
 	/**
-	 * Estimated number of records that can be tracked. It assumes that records waiting
-	 * for their first attempt are settled soon.
+	 * Estimates how many records the window can track, up to the ledger's capacity. For
+	 * example, 6,000 tracked records at a load of 0.25 give 24,000. Records that are
+	 * queued for a slot get no entry in this estimate, because they are expected to be
+	 * settled soon.
 	 */
 	public int size() {
 		double load = this.range.ranges()
@@ -70,15 +83,18 @@ public record RangeWindow(PartitionRange range) {
 	}
 
 	/**
-	 * Whether the window is nearly full.
+	 * Whether 90% of the estimated {@link #size()} are used. The queue then tries to move
+	 * the records that block the partition to another topic.
 	 */
 	public boolean isNearlyFull() {
 		return this.range.ledger().tracked() >= NEARLY_FULL * size();
 	}
 
 	/**
-	 * Whether the window or the memory will soon be full, or waiting records keep {@code
-	 * fresh-first} from splitting the range.
+	 * Whether the range will soon stop reading, so that a tenant or lane that delays
+	 * others should move its waiting records to the side topic. That is so if three
+	 * quarters of the memory or ledger are used, or half of the commit metadata. It is
+	 * also so if waiting records keep {@code fresh-first} from jumping ahead.
 	 */
 	public boolean isSoonFull() {
 		return this.range.memory().isSpent(SOON_FULL) || isMetadataHalfFull() || this.range.ranges().awaitsSplit()
@@ -86,12 +102,14 @@ public record RangeWindow(PartitionRange range) {
 	}
 
 	/**
-	 * Whether a dropped record may be fetched again in order to run. It may if the commit
-	 * metadata has space for a third more unsettled records than there are. Otherwise it
-	 * must be the first or last of its run of dropped records, so that it adds no run,
-	 * and few others may be about to run. That exception ensures that the partition
+	 * Whether a dropped record may be fetched again in order to run. A fetched record
+	 * needs an entry of its own again, and may split its run in two.
+	 * <p>
+	 * So the commit metadata must have space for a third more entries than are needed
+	 * now, such as 400 for 300. Otherwise the record must be the first or last of its
+	 * run, and few others may be about to run. That exception ensures that the partition
 	 * always makes progress.
-	 * @param hasFewFetched whether hardly any other fetched record is about to run
+	 * @param hasFewFetched whether only a few other fetched records are about to run
 	 */
 	public boolean mayFetch(long offset, boolean hasFewFetched) {
 		// While the range's offsets fit into a bitmap, there is space for any order.
