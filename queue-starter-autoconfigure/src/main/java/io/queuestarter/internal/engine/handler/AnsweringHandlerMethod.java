@@ -55,6 +55,8 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		Object result = (this.transactions != null)
 				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
 				: invoke(call, message, providedArgs);
+		// A @Transactional method that is marked rollback-only returns normally,
+		// although its work is lost. That is a failure, unless the call already has one.
 		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.hasEndedWithoutSuccess();
 		ResultKind actualKind = this.kind.refinedBy(result);
 		switch (actualKind) {
@@ -102,7 +104,10 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	/**
 	 * Whether an exception was thrown while the arguments were resolved. The stack trace
-	 * decides, because the handler itself may throw the same types.
+	 * decides, because the handler itself may throw the same types. The frames are read
+	 * from the innermost out to this class. The last frames of Spring's handler method
+	 * must be {@code getMethodArgumentValues} and {@code invoke}. An exception of the
+	 * handler passes through {@code doInvoke} instead.
 	 */
 	private static boolean isArgumentFailure(Exception error) {
 		boolean arguments = false;
@@ -118,6 +123,11 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		return false;
 	}
 
+	/**
+	 * Reports the result when the stage completes. If the method also takes an {@code
+	 * Acknowledgment}, a successful stage does not settle the record; only the
+	 * acknowledgment does.
+	 */
 	private void await(HandlerCall call, CompletionStage<?> stage, boolean isRolledBack, QueueThreads threads) {
 		if (stage instanceof Future<?> future) {
 			// Cancelling may run user code, which must not block the timer or consumer

@@ -59,9 +59,10 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 	}
 
 	/**
-	 * Whether the return of a method always settles its record.
-	 * @param method a method that passes the check
-	 * @return {@code false} if a later event may settle it
+	 * Whether the return of a method always settles its record, as an inbox requires.
+	 * That is not so for a return type such as {@code Object}, because the value may be a
+	 * future.
+	 * @param method a method that passes {@link #check}
 	 */
 	public static boolean isDoneOnReturn(Method method) {
 		return ResultKind.of(method) == ResultKind.RETURN

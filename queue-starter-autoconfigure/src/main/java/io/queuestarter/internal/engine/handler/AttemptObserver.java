@@ -13,8 +13,9 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 public interface AttemptObserver {
 
 	/**
-	 * Prepares a listener before its first call.
-	 * @param listener the listener that calls the handler method
+	 * Lets the observer configure Spring Kafka's listener adapter before its first call,
+	 * for example so that the adapter can record the failures that an error handler
+	 * swallows.
 	 */
 	default void prepare(Object listener) {
 	}

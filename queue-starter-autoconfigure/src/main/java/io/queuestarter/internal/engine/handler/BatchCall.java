@@ -270,6 +270,12 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		return this.rolledBack;
 	}
 
+	/**
+	 * Gives each record its result. A record that the exception names has failed, and if
+	 * it names none, the batch has failed as a whole. Any other record is processed if
+	 * the handler has reached it and nothing was rolled back. Otherwise it runs again,
+	 * and this attempt is not counted.
+	 */
 	@Override
 	public void failed(Throwable error) {
 		List<Attempt> records = this.passedToHandler;

@@ -85,6 +85,10 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		return ended;
 	}
 
+	/**
+	 * Starts the attempt of a record, or returns null. In an ordered queue, a record
+	 * returns to its queue if it would overtake a record that was left out of this batch.
+	 */
 	private @Nullable Attempt open(TaskInSlot<Delivery> taken, List<Delivery> leftOut) {
 		if (this.opener.startCondition().isHeldBack(taken.task(), leftOut)) {
 			this.opener.startCondition().giveBack(taken.task());

@@ -74,7 +74,7 @@ public final class HandlerEnvironment {
 
 	/**
 	 * Prepares the calling thread for a batch. All its records belong to one lane.
-	 * Records that the handler sends get the headers of the first record.
+	 * Records that the handler sends get the lane and zone headers of the first record.
 	 * @return restores the thread; the same thread must run it after reporting the result
 	 */
 	Runnable begin(List<Attempt> attempts) {

@@ -53,6 +53,13 @@ enum ResultKind {
 	private static final boolean REACTOR = ClassUtils.isPresent("reactor.core.publisher.Mono",
 			ResultKind.class.getClassLoader());
 
+	/**
+	 * Finds the kind from a method's signature. The type inside a collection or
+	 * asynchronous result is checked too: a {@code List} of {@code CompletableFuture}s is
+	 * {@link #ALL}, and a {@code Mono} of a {@code Flux} is refused. That inner type is
+	 * ignored if the method takes an {@link Acknowledgment}, because the acknowledgment
+	 * then settles the record.
+	 */
 	static ResultKind of(Method method) {
 		// For a suspend function, this is the type that Kotlin declares.
 		ResolvableType declared = ResolvableType.forMethodReturnType(method);
@@ -82,6 +89,11 @@ enum ResultKind {
 		return takesAcknowledgment(method) ? ACKNOWLEDGMENT : RETURN;
 	}
 
+	/**
+	 * Refuses a type that stands for unfinished work which the queue cannot await. A
+	 * thread, disposable or job is allowed with an {@link Acknowledgment}, by which that
+	 * work can report its end.
+	 */
 	private static void requireAwaitable(Class<?> type, Method method) {
 		if (isMono(type) || CompletionStage.class.isAssignableFrom(type) || Coroutines.canAwait(type)) {
 			return;

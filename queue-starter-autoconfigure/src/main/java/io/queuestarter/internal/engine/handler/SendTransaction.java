@@ -75,7 +75,11 @@ final class SendTransaction implements InvocationHandler {
 		this.call = call;
 	}
 
-	/** Calls the handler. Its sends are committed only if it has succeeded. */
+	/**
+	 * Calls the handler, and commits its sends only if it has succeeded. If the thread is
+	 * already in a transaction, no further one is begun, and the sends are left to that
+	 * transaction.
+	 */
 	@Nullable Object run(Callable<@Nullable Object> handler) throws Exception {
 		if (TransactionSynchronizationManager.isActualTransactionActive()
 				|| TransactionSynchronizationManager.hasResource(this.producers)) {
@@ -127,6 +131,11 @@ final class SendTransaction implements InvocationHandler {
 		}
 	}
 
+	/**
+	 * Commits the sends and returns {@code true}, unless the call has already failed,
+	 * timed out or been cancelled. Its records may then run again, which would repeat the
+	 * sends.
+	 */
 	private boolean commit(boolean isRollbackOnly) {
 		if (this.call.hasEndedWithoutSuccess() || this.call.attempts().stream().allMatch(Attempt::isCutOff)) {
 			return false;

@@ -25,10 +25,8 @@ public interface StartCondition {
 
 	/**
 	 * Whether a record must stay out of a batch in order to keep the order of its key or
-	 * partition.
-	 * @param delivery the record
+	 * partition. That is never so in an unordered queue.
 	 * @param leftOut records before it that did not start
-	 * @return {@code false} if the queue is unordered
 	 */
 	default boolean isHeldBack(Delivery delivery, List<Delivery> leftOut) {
 		return false;

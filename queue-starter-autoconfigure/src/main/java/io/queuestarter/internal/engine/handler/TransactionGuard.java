@@ -49,7 +49,8 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 	/**
 	 * Whether the transaction of a {@code @Transactional} method that has just returned
-	 * was rolled back.
+	 * was rolled back. Spring names such a transaction after its method. So a rollback in
+	 * another method, or in a {@code TransactionTemplate}, does not count.
 	 */
 	static boolean isRolledBack(Object bean, Method method) {
 		String name = hasTransactionManager ? ROLLED_BACK.get() : null;
@@ -152,7 +153,10 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		/** Whether all its attempts were ended by a timeout or cancellation. */
 		boolean isCutOff();
 
-		/** A transaction of this call has ended. */
+		/**
+		 * A transaction of this call has ended. After a rollback, a batch that fails for
+		 * one record no longer counts its other records as processed.
+		 */
 		default void transactionEnded(boolean committed) {
 		}
 
