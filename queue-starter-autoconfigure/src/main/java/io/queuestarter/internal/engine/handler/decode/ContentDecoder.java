@@ -70,10 +70,12 @@ public final class ContentDecoder {
 	}
 
 	/**
-	 * Decodes a key or payload.
+	 * Decodes a key or payload. Plain text, raw bytes, JSON and XML are shown as stored.
+	 * Kafka's simple deserializers, such as that for numbers, cannot hang, and so run on
+	 * the calling thread. All other decoding has a limit on size and time.
 	 * @param topic the topic to which the record was sent
-	 * @param obstacle returns why the application's code must not get this record, or
-	 * {@code null}
+	 * @param obstacle returns why the application's code must not get this record, for
+	 * example because it may have crashed the process before; or {@code null}
 	 */
 	public DecodedText decode(String topic, Headers headers, byte[] content, Supplier<@Nullable Cause> obstacle) {
 		if (this.protobuf == null
@@ -138,6 +140,10 @@ public final class ContentDecoder {
 		return DecodedText.missing(Cause.FAILED);
 	}
 
+	/**
+	 * Turns the decoded value into text. If the value is null or still binary, or its
+	 * text equals the stored bytes, decoding has added nothing.
+	 */
 	private static DecodedText print(@Nullable Object value, byte[] content) {
 		if (value == null || value instanceof ByteBuffer || value instanceof Bytes
 				|| (value instanceof byte[] bytes && !StoredText.isText(bytes))) {

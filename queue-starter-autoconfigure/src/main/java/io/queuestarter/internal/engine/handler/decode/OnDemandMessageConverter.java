@@ -176,7 +176,11 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 		return (value instanceof String text) ? text.getBytes(StandardCharsets.UTF_8) : (byte[]) value;
 	}
 
-	/** Whether a value is text or bytes, and the handler takes an object. */
+	/**
+	 * Whether to read a value as JSON: it is text or bytes, and the handler takes an
+	 * object. Simple types such as numbers are left to Spring's conversion. The context
+	 * and the headers are no payloads.
+	 */
 	private static boolean isJson(@Nullable Object value, Type type) {
 		if (!(value instanceof String || value instanceof byte[])) {
 			return false;

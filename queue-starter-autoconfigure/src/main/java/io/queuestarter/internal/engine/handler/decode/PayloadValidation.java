@@ -63,6 +63,7 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 
 	/** Adds the validation to a handler method, and returns that method. */
 	public InvocableHandlerMethod addTo(InvocableHandlerMethod method) {
+		// A method without parameter annotations has no @Valid.
 		if (isNeeded() && Stream.of(method.getMethodParameters()).anyMatch(MethodParameter::hasParameterAnnotations)) {
 			var resolvers = (HandlerMethodArgumentResolverComposite) PrivateField.ARGUMENT_RESOLVERS.required(method);
 			Validator validator = validator();
