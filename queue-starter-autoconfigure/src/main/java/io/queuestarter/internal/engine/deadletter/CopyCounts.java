@@ -80,24 +80,22 @@ public final class CopyCounts {
 	}
 
 	/**
-	 * Failed and foreign records that wait to be written or for the broker's
-	 * acknowledgement.
+	 * Number of copies that wait for their write or its acknowledgement: those of failed
+	 * records, and of records whose lane this instance does not serve.
 	 */
 	public int waiting() {
 		return this.waiting.get();
 	}
 
 	/**
-	 * Records that have not failed, and wait for their move to a side or schedule topic.
+	 * Number of records that wait for their move to a side or schedule topic, without a
+	 * new failure.
 	 */
 	public int moving() {
 		return this.moving.get();
 	}
 
-	/**
-	 * Dead letters written for one reason.
-	 * @param reason why they were dead-lettered
-	 */
+	/** Dead letters written for one reason. */
 	public long published(DeadLetterReason reason) {
 		return Objects.requireNonNull(this.published.get(reason)).sum();
 	}
@@ -109,16 +107,14 @@ public final class CopyCounts {
 		return this.published.values().stream().mapToLong(LongAdder::sum).sum();
 	}
 
-	/**
-	 * Records written to topics of one type.
-	 * @param kind type of the topic
-	 */
+	/** Records written to topics of one type. */
 	public long copied(Destination.Kind kind) {
 		return Objects.requireNonNull(this.copied.get(kind)).sum();
 	}
 
 	/**
-	 * Number of failed writes. Every failed write is repeated.
+	 * Number of failed writes. It also rises by one when the writes to a topic have been
+	 * unanswered for 15 seconds.
 	 */
 	public long failures() {
 		return this.failures.sum();

@@ -15,10 +15,10 @@ import io.queuestarter.setting.TooLarge;
  *
  * @param queueId id of the queue
  * @param group its consumer group
- * @param fallback returns where a record goes if a side topic or another lane refuses it
- * or finds it too large, or {@code null} if there is no such topic
+ * @param fallback returns the dead-letter topic, to which a record goes if another topic
+ * refuses it or finds it too large; with {@code null}, the record waits in memory
  * @param onWritten called with the name of a side or schedule topic after a record was
- * written to it; must be quick
+ * written to it, so that the queue starts to read that topic; must be quick
  * @param onTooLarge action for a record that is too large for the dead-letter topic
  * @param hasExceptionDetails whether copies store the message and stack trace of their
  * failure

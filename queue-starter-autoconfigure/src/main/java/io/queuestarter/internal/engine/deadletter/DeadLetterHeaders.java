@@ -61,7 +61,9 @@ public final class DeadLetterHeaders {
 	public static final String DROPPED_BYTES = "kafka_queue-dropped-bytes";
 
 	/**
-	 * Group of the queue's dead-letter listener; text, absent without one.
+	 * Group of the queue's dead-letter listener; text, absent without one. A listener
+	 * without committed offsets uses it to skip the letters from before its first
+	 * deployment.
 	 */
 	public static final String NOTIFY = "kafka_queue-notify";
 
@@ -130,6 +132,8 @@ public final class DeadLetterHeaders {
 	static Headers withoutFailure(CopyDetails details, String group) {
 		List<Header> kept = headersOf(details);
 		Map<String, byte[]> queueHeaders = originHeaders(kept, details, group);
+		// The format is kept if the producer has used that header name, because join()
+		// would otherwise add an empty value, which is no readable version.
 		if (kept.stream().noneMatch((header) -> header.key().equals(CopyFormat.HEADER))) {
 			queueHeaders.remove(CopyFormat.HEADER);
 		}
@@ -155,6 +159,7 @@ public final class DeadLetterHeaders {
 		if (details.isFromOwnTopic()) {
 			Map<String, byte[]> before = removeQueueHeaders(kept);
 			before.keySet().removeIf((name) -> !queueHeaders.containsKey(name) && !name.equals(Origin.TOPIC_ID));
+			// A copy without a timestamp type had the usual one; see withoutFailure().
 			if (before.containsKey(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)) {
 				before.putIfAbsent(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, USUAL_TIMESTAMP_TYPE);
 			}
@@ -171,6 +176,10 @@ public final class DeadLetterHeaders {
 		return queueHeaders;
 	}
 
+	/**
+	 * Appends the queue's headers. If the queue has no value for a name that the producer
+	 * has used, an empty header hides the producer's value.
+	 */
 	private static Headers join(List<Header> kept, Map<String, byte[]> queueHeaders) {
 		Headers headers = new RecordHeaders(kept);
 		for (String name : QUEUE_HEADERS) {

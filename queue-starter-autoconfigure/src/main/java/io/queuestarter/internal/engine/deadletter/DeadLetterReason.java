@@ -24,7 +24,10 @@ public enum DeadLetterReason {
 	/** It failed for too long, apparently because of an outage. */
 	OUTAGE,
 
-	/** It would have blocked its partition, and the queue has no side topic. */
+	/**
+	 * It would have blocked its partition, and the queue has no side topic. Copies that
+	 * wait for a retry in a side or schedule topic carry this reason, too.
+	 */
 	BLOCKING,
 
 	/** An operator dead-lettered the records that waited during a pause. */

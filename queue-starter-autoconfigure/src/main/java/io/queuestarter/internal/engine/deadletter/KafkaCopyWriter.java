@@ -44,8 +44,13 @@ import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.setting.TooLarge;
 
 /**
- * Writes the dead letters of one queue, and its records for side topics and other lanes.
- * Queues of one cluster share the producers. <em>Thread-safe.</em>
+ * Writes the copies of one queue to its dead-letter, side and schedule topics, and to the
+ * topics of other lanes. A record is settled only when the broker has acknowledged its
+ * copy. Queues of one cluster share the producers.
+ * <p>
+ * Each topic has a {@link TopicBacklog}. There, a copy is "queued" while the "window" of
+ * unacknowledged bytes is full, and "held" while the topic fails. A "pause" is the
+ * topic's retry delay. <em>Thread-safe.</em>
  */
 /*
  * Threads: one writer thread does all writes, retries and topic checks. It may block in
@@ -92,7 +97,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	/** By topic; only the writer thread adds entries. */
 	private final Map<String, TopicBacklog> backlogs = new ConcurrentHashMap<>();
 
-	/** Writer thread only. */
+	/**
+	 * The topics that were checked or created, and have not failed since. Writer thread
+	 * only.
+	 */
 	private final Set<String> ensured = new HashSet<>();
 
 	private final ProducerRenewal renewal;
@@ -104,21 +112,15 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	/** Volatile; set before the queue starts. */
 	private volatile @Nullable String listenerGroup;
 
-	/**
-	 * Creates a writer. Its thread starts with the first task.
-	 * @param producers supplies the producer; called on the writer thread
-	 * @param topics checks and creates topics
-	 */
+	/** Creates a writer. Its thread starts with the first task. */
 	public KafkaCopyWriter(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time) {
 		this(settings, producers, topics, time, QueueThreads.SHARED, null);
 	}
 
 	/**
-	 * Creates a writer of an application or a simulation.
-	 * @param producers supplies the producer
-	 * @param topics checks and creates topics
-	 * @param threads creates its own thread
-	 * @param timer runs its tasks one after the other, or {@code null} for an own thread
+	 * Creates a writer that may share its thread.
+	 * @param timer runs its tasks one after the other; if it is {@code null}, the writer
+	 * creates a thread of its own
 	 */
 	public KafkaCopyWriter(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time,
 			QueueThreads threads, @Nullable ScheduledExecutorService timer) {
@@ -194,6 +196,8 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 
 	private void send(PendingCopy copy, Form form, Compression compression) {
 		Delivery delivery = copy.delivery();
+		// The record was only moving in order to wait, and that wait is over. So it runs
+		// on this instance instead of waiting for a failing topic.
 		if (isFailing(copy.destination().topic()) && copy.isDue(this.time)) {
 			copy.runHereInstead();
 			return;
@@ -264,7 +268,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		}
 	}
 
-	/** Repeats itself while a topic has unanswered writes. */
+	/**
+	 * Checks every second whether a topic's writes are overdue, which they are after 15
+	 * seconds without an answer. It repeats itself while there are unanswered writes.
+	 */
 	private void checkUnanswered(TopicBacklog backlog, String source, Destination.Kind kind) {
 		UnansweredWrites writes = backlog.unanswered();
 		boolean wasOverdue = writes.isOverdue();
@@ -274,6 +281,8 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		if (!writes.isEmpty()) {
 			schedule(() -> checkUnanswered(backlog, source, kind), UnansweredWrites.INTERVAL, null);
 		}
+		// Copies that are held because of overdue writes have no retry delay whose end
+		// would send them, so they are checked here.
 		if ((wasOverdue || writes.isOverdue()) && !backlog.isPausing()) {
 			resume(backlog);
 		}
@@ -306,7 +315,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		return this.backlogs.computeIfAbsent(copy.destination().topic(), (topic) -> new TopicBacklog(topic, this.time));
 	}
 
-	/** Producer thread. */
+	/** Settles the record whose copy the broker has stored. Producer thread. */
 	private void acknowledged(PendingCopy copy, Form form) {
 		if (copy.destination().kind().isRead) {
 			this.settings.onWritten().accept(copy.destination().topic());
@@ -314,7 +323,8 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		if (!copy.settle()) {
 			return;
 		}
-		// Runs the action that ends the copy.
+		// Runs the action that publish() has set, so that the copy no longer counts as
+		// pending.
 		copy.delivery().runReleaseAction();
 		backlog(copy).written();
 		this.counts.countWritten(copy);
@@ -328,6 +338,20 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 					copy.failure().reason().tag(), Errors.describe(copy.failure().error())));
 	}
 
+	/**
+	 * Decides what follows a failed write. The first case that applies decides:
+	 * <ol>
+	 * <li>If another compression may help, it is tried at once.</li>
+	 * <li>If the copy is too large or refused, an optional copy (see {@link #offer}) is
+	 * withdrawn. For other copies, see {@link #tooLarge} and
+	 * {@link #refused(PendingCopy, Throwable)}.</li>
+	 * <li>If another record of its batch was refused, the copy is repeated after the
+	 * shortest delay.</li>
+	 * <li>Otherwise all copies for the topic wait for its retry delay. The topic is
+	 * reported as failing, unless the producers can avoid the cause in the next
+	 * write.</li>
+	 * </ol>
+	 */
 	private void failed(PendingCopy copy, Form form, Compression compression, Throwable error) {
 		Compression next = compression.after(error);
 		if (next != null) {
@@ -398,9 +422,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 
 	/**
 	 * Writes a copy that is too large with less content. If a record for a side topic or
-	 * another lane is still too large, it is dead-lettered. A dead letter may be written
-	 * as a stub without its value. A merged dead letter never becomes a stub, because the
-	 * full dead letter would then count as resolved.
+	 * another lane is still too large, it is dead-lettered, provided that the queue has a
+	 * dead-letter topic. A dead letter may be written as a stub without its value. A
+	 * merged dead letter never becomes a stub, because the full dead letter would then
+	 * count as resolved. If nothing helps, the record waits in memory.
 	 */
 	private void tooLarge(PendingCopy copy, Form form, Throwable error) {
 		String topic = copy.destination().topic();
@@ -428,7 +453,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 					form.text, advice, pause, error));
 	}
 
-	/** If a side topic or another lane refuses a record, it is dead-lettered. */
+	/**
+	 * Dead-letters a record that a side topic or another lane has refused. If the
+	 * dead-letter topic has refused it, or there is none, the record waits in memory.
+	 */
 	private void refused(PendingCopy copy, Throwable error) {
 		Destination fallback = copy.isDeadLetter() ? null : this.settings.fallback().apply(copy.delivery());
 		if (fallback != null) {
@@ -443,6 +471,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 					pause));
 	}
 
+	/**
+	 * Repeats one copy after the maximum retry delay, which it returns. Other copies for
+	 * the topic do not wait.
+	 */
 	private Duration holdAlone(PendingCopy copy, RefusedCopies held, String advice) {
 		Duration pause = this.settings.maxPause();
 		held.add(copy.delivery(), copy.destination().topic(), advice);
@@ -457,6 +489,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		return pause;
 	}
 
+	/**
+	 * Ends a topic's retry delay and tries each held copy once, until a failure starts
+	 * the next delay.
+	 */
 	private void resume(TopicBacklog backlog) {
 		backlog.resume();
 		try {
@@ -498,8 +534,9 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	}
 
 	/**
-	 * Whether the last write to a topic has failed.
-	 * @return {@code false} also once no record waits for it
+	 * Whether the last write to a topic has failed because of the topic, or its writes
+	 * have been unanswered for 15 seconds. A failure is forgotten once no record waits
+	 * for the topic.
 	 */
 	public boolean isFailing(String topic) {
 		TopicBacklog backlog = this.backlogs.get(topic);
@@ -507,8 +544,8 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	}
 
 	/**
-	 * Describes the last failed write and the number of records that are held because
-	 * they are too large or refused.
+	 * Describes the error of one failing topic, and the number of records that are held
+	 * because they are too large or refused.
 	 * @return the description, or {@code null} if there is no problem
 	 */
 	public @Nullable String problem() {
@@ -534,6 +571,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		return this.listenerGroup;
 	}
 
+	/**
+	 * Adds the group of the dead-letter listener to a dead letter. The listener can then
+	 * distinguish it from the letters that were written before its first deployment.
+	 */
 	void markIfListened(PendingCopy copy, Headers headers) {
 		String group = this.listenerGroup;
 		if (group != null && copy.isDeadLetter()) {

@@ -132,7 +132,11 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 		return false;
 	}
 
-	/** Whether the record can run here, now or later, if it cannot be written. */
+	/**
+	 * Whether the record may run on this instance, now or later, if its copy cannot be
+	 * written. That applies to a move to a side or schedule topic for which a fallback
+	 * time was set, such as the time at which the record is due.
+	 */
 	boolean mayRunHere() {
 		return this.destination.kind().isRead && this.delivery.waitedFor(WaitReason.MOVE) && !isOver()
 				&& this.delivery.waitsUntil() != Delivery.NOT_KNOWN;

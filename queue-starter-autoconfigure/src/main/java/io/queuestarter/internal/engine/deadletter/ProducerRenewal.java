@@ -34,6 +34,10 @@ final class ProducerRenewal {
 		this.producers = producers;
 	}
 
+	/**
+	 * Notes a failed write. A missing permission, or a problem that the queue itself has
+	 * found, such as a missing topic, is not the producer's fault.
+	 */
 	void failed(Throwable error) {
 		if (!(error instanceof AuthorizationException || error instanceof QueueException)) {
 			this.possibleProducerError = error;
@@ -52,6 +56,10 @@ final class ProducerRenewal {
 		}
 	}
 
+	/**
+	 * Replaces the producers if a topic's writes have been overdue for a minute without
+	 * progress, although the cluster has no outage.
+	 */
 	void renewIfStuck(TopicBacklog backlog, long nowNanos) {
 		if (backlog.unanswered().isProducerStuck(() -> this.producers.hasOutage(backlog.topic()), nowNanos)) {
 			LOGGER.warn(

@@ -81,8 +81,9 @@ final class TopicBacklog {
 	}
 
 	/**
-	 * Queues a copy if it must wait for the window or behind others, and returns whether
-	 * it was queued.
+	 * Queues a copy if others are queued before it, or the window is full, and returns
+	 * whether it was queued. During a retry delay, a full window does not count, because
+	 * the caller then holds the copy.
 	 */
 	boolean queue(PendingCopy copy) {
 		return (!this.queued.isEmpty() || !(this.pausing || windowAllowsWrite())) && this.queued.add(copy);
@@ -93,6 +94,11 @@ final class TopicBacklog {
 		return (!this.queued.isEmpty() && !this.pausing && windowAllowsWrite()) ? this.queued.remove() : null;
 	}
 
+	/**
+	 * Whether a copy may pass the window. The window is ignored for a minute after a
+	 * failure. It is also ignored while writes are overdue (unanswered for 15 seconds),
+	 * because {@link #holdsBack} decides then.
+	 */
 	private boolean windowAllowsWrite() {
 		return this.window.maySend() || this.unanswered.isOverdue()
 				|| this.time.nanoTime() - this.pausedNanos < UNLIMITED_NANOS;

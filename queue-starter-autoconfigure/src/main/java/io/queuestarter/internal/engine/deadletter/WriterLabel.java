@@ -61,7 +61,9 @@ public record WriterLabel(String group, String source) {
 
 	/**
 	 * Derives the label from a default topic name and the origin headers, or returns
-	 * null.
+	 * null. For example, if the headers name the source {@code trips} and the queue
+	 * {@code billing}, a record in {@code trips-dlq} is a dead letter, and a record in
+	 * {@code trips-billing-retry} is internal.
 	 */
 	private static @Nullable WriterLabel implied(String topic, Headers headers) {
 		String source = text(headers, KafkaHeaders.DLT_ORIGINAL_TOPIC);
