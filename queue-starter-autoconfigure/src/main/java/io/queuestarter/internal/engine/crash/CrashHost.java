@@ -8,18 +8,26 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
  * What the search for a record that crashes the process needs from its queue, and the
- * limits of that search. A <em>suspect</em> is a record that may have caused the crash,
- * and that starts only when the search chooses it.
+ * limits of that search.
+ * <p>
+ * After repeated crashes, the owner of a partition admits records in <em>portions</em>,
+ * and commits after each. So the cause of a further crash is among the first unsettled
+ * records after the last commit. The next owner parks these <em>suspects</em> in memory,
+ * and starts them one at a time at first. With 250 slots, a portion has 125 records, and
+ * the search covers 250 + 2 * 125 = 500 suspects.
  *
  * @param queue id of the queue
- * @param slots number of records that may be in flight, in all lanes
+ * @param slots number of slots in all lanes when the queue was created; later changes of
+ * {@code max-in-flight} do not affect it
  * @param commitNanos the commit interval; the work of up to one interval is unknown after
  * a crash
  * @param suspectLock lets a suspect run alone; shared by all queues of the application
  * @param deadLetter dead-letters a record with a reason, or returns {@code false} if the
  * record has no dead-letter topic
- * @param isOutOfMemory whether the queue is stopping for an {@link OutOfMemoryError}
- * @param endedSearches how often operators have ended the searches
+ * @param isOutOfMemory whether the queue is stopping for an {@link OutOfMemoryError},
+ * which counts as a crash
+ * @param endedSearches a counter that the operator's command {@code end-search}
+ * increases; each search notes the value at its start, and ends when the value changes
  */
 public record CrashHost(String queue, int slots, long commitNanos, SuspectLock suspectLock,
 		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier endedSearches) {
@@ -30,18 +38,25 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 	private static final int MIN_SEARCH_INTERVALS = 40;
 
 	/**
-	 * Number of records that may wait for a slot while the search admits records in
-	 * portions, with a commit after each.
+	 * Size of a portion: while records are admitted in portions, at most this many wait
+	 * for a slot.
 	 */
 	int portion() {
 		return Math.max(MIN_PORTION, this.slots / 2);
 	}
 
 	/**
-	 * Whether enough suspects have run without a crash to end the search, or none has
-	 * arrived for a long time. The search also has a minimum duration, because many quick
-	 * records may have run after the last commit.
-	 * @param passed number of suspects that have run
+	 * Whether the suspects need not be searched further, because none has crashed the
+	 * process. With a commit interval of 500 ms, that is so in two cases:
+	 * <ul>
+	 * <li>No suspect has waited or run for 20 seconds.</li>
+	 * <li>{@link #maxSuspects()} have run, and the search has lasted 20 seconds. The time
+	 * matters because many quick records may have run after the last commit.</li>
+	 * </ul>
+	 * <p>
+	 * Twice as many suspects must run in a partition that {@code fresh-first} has split,
+	 * because the cause may be in the gap or among the new records.
+	 * @param passed number of suspects that have run without a crash
 	 * @param elapsedNanos duration of the search so far
 	 * @param idleNanos time since a suspect last waited or ran
 	 */
@@ -62,8 +77,9 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 	}
 
 	/**
-	 * Number of records that may have caused the crash: those in flight or waiting at the
-	 * last commit, and one more portion.
+	 * Number of records that may have caused the crash: those in flight at the last
+	 * commit, the portion that was waiting then, and the portion that was admitted after
+	 * that commit.
 	 */
 	private long maxSuspects() {
 		return this.slots + 2L * portion();

@@ -54,7 +54,7 @@ public final class CrashSearch {
 	 */
 	private static final int WATCHES_PER_MILLI = 50;
 
-	/** Null if the consumer belongs to no queue, or the search is off. */
+	/** Null if the search is off. */
 	private final @Nullable CrashHost host;
 
 	private final Map<PartitionRanges, Watch> watches = new LinkedHashMap<>();
@@ -90,6 +90,10 @@ public final class CrashSearch {
 		}
 	}
 
+	/**
+	 * Chooses the phase for the step that this owner must take.
+	 * @param plan the mark that follows the previous owner's mark
+	 */
 	private static CrashSearchPhase firstPhase(CrashHost host, SearchedPartition partition, CrashMark plan,
 			long nowNanos) {
 		return switch (plan.step()) {
@@ -156,6 +160,10 @@ public final class CrashSearch {
 		});
 	}
 
+	/**
+	 * Returns a partition to normal operation: no mark, no suspects and no limit on its
+	 * records.
+	 */
 	private static void finish(CrashHost host, SearchedPartition partition) {
 		host.suspectLock().leave(partition);
 		partition.suspects().mark(CrashMark.NONE);

@@ -10,12 +10,12 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
  * The last phase of the search for a record that crashes the process: it dead-letters
- * that record without running it. The mark in the commit metadata names the record until
- * it is settled.
+ * that record, the <em>culprit</em>, without running it. The mark in the commit metadata
+ * names the culprit until it is settled.
  * <p>
- * The other records of the partition wait at first. If the record has no dead-letter
+ * The other records of the partition wait at first. If the culprit has no dead-letter
  * topic, or is not settled within ten seconds, they run once the new count of crashes is
- * committed. <em>Consumer thread only.</em>
+ * committed. From nine crashes on, they keep waiting. <em>Consumer thread only.</em>
  */
 final class DeadLetterPhase implements CrashSearchPhase {
 
@@ -101,9 +101,9 @@ final class DeadLetterPhase implements CrashSearchPhase {
 	}
 
 	/**
-	 * Lets the other records run, unless the process keeps crashing. The partition then
-	 * stops, because the mark can name only one record, so a second crashing record
-	 * cannot be found.
+	 * Sets the mark after whose commit the other records run, unless the process keeps
+	 * crashing. The partition then stops, because the mark can name only one record, so a
+	 * second crashing record cannot be found.
 	 */
 	private void decideOnOthers() {
 		if (this.isDecided) {

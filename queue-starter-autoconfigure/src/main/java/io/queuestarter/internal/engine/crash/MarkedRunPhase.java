@@ -67,8 +67,10 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	private final CrashMark mark;
 
 	/**
-	 * The offsets that the previous owner had started, and as many again up to the number
-	 * of slots, in each range of the partition.
+	 * The offsets that the previous owner may have started, in each range of the
+	 * partition: those that its commit shows as started, and as many again, up to the
+	 * number of slots. If the commit shows 100 to 139 as started and there are 250 slots,
+	 * these are 100 to 179.
 	 */
 	private final OffsetRanges possiblyStarted;
 
@@ -114,14 +116,19 @@ final class MarkedRunPhase implements CrashSearchPhase {
 
 	@Override
 	public @Nullable CrashSearchPhase advance(long nowNanos) {
+		// The mark is set only when there are records, so an idle partition gets none.
 		if (this.state == State.IDLE && (this.partition.hasArrivals() || hasRecords())) {
 			this.partition.suspects().mark(this.mark);
 			enter(State.MARKING, nowNanos + MAX_MARK_WAIT_NANOS);
 		}
+		// If all records of the log are settled, none is left that could crash the
+		// process.
 		if ((this.state != State.IDLE || isDue(nowNanos, this.host.commitNanos())) && this.partition.isCaughtUp()) {
 			return null;
 		}
 		boolean isOver = nowNanos - this.untilNanos >= 0;
+		// Records start once the mark is committed, and no suspect of another partition
+		// must run alone. Both waits are limited.
 		if (this.state == State.MARKING && (isOver || this.partition.isStored(this.mark))
 				&& (!this.host.suspectLock().isExclusiveRequested()
 						|| nowNanos - this.untilNanos >= MAX_SUSPECT_WAIT_NANOS)) {
@@ -165,6 +172,11 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		this.admittedNanos = nowNanos;
 	}
 
+	/**
+	 * Ends the current state. The later records follow the first records; after any other
+	 * state, the step is complete. A completed {@code REPEAT} is followed by {@code
+	 * START}, and a completed {@code START} ends the search.
+	 */
 	private @Nullable CrashSearchPhase endState(long nowNanos) {
 
 		if (this.state == State.FIRST_RECORDS) {
@@ -212,6 +224,11 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return isDue;
 	}
 
+	/**
+	 * Whether the current state must continue although its time is over. Besides the
+	 * awaited records, that is so if no record has started because all are still waiting
+	 * to enter the ledger.
+	 */
 	private boolean awaitsAnyRecord() {
 		boolean isStarved = this.state == State.MARKED && !hasRecords() && this.partition.hasArrivals();
 		return isStarved || this.partition.hasAny(this::isAwaited);
@@ -239,6 +256,10 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		return this.host.commitNanos() / COMMIT_SPEEDUP;
 	}
 
+	/**
+	 * The next owner takes the step after the mark that it finds. So this is the mark of
+	 * the step before the current step.
+	 */
 	@Override
 	public CrashMark markOnRevocation() {
 		return isRepeat() ? new CrashMark(Step.START, this.mark.crashes() - 1) : CrashMark.NONE;

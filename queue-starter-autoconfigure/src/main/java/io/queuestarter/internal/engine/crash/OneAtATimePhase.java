@@ -45,9 +45,11 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	static final long SINGLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/**
-	 * The mark while the search widens past records that fail or still run. An owner that
-	 * finds it does not try that again. It is recognized by its count, because the step
-	 * {@code SINGLE} otherwise never has 0 crashes.
+	 * The mark for widening although the next owner would get no closer to the crashing
+	 * record, because the suspects so far have failed or still run. An owner that finds
+	 * this mark widens only after suspects have settled, or the search could repeat
+	 * forever. The mark is recognized by its count, because the step {@code SINGLE}
+	 * otherwise never has 0 crashes.
 	 */
 	static final CrashMark WIDENED = new CrashMark(Step.SINGLE, 0);
 
@@ -73,7 +75,11 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 */
 	private final CrashMark plan;
 
-	/** The mark while no record is named. */
+	/**
+	 * The mark to commit while this phase has no named suspect. In the step {@code
+	 * ALONE}, it is the previous owner's mark, so that a crash in that time adds nothing
+	 * to the count.
+	 */
 	private final CrashMark markWithoutSuspect;
 
 	private long startNanos;
@@ -121,17 +127,18 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	}
 
 	/**
-	 * Whether the suspect was only the latest of several that ran in the last crash. The
-	 * mark has no field for that, but no other mark that names a record counts so few
-	 * crashes.
+	 * Whether several suspects ran in the last crash, and {@link WideningPhase} had only
+	 * named the one that started last. The mark has no field for that, but no other mark
+	 * that names a record counts so few crashes.
 	 */
 	private boolean wasLatestOfSeveral() {
 		return isAlone() && this.plan.crashes() == WIDENED.crashes() + 1;
 	}
 
 	/**
-	 * Whether the last crash came before the suspect had run for {@link #SINGLE_NANOS}.
-	 * Otherwise the mark would have changed.
+	 * Whether the last crash came in the first ten seconds of the suspect's call. A mark
+	 * with the step {@code SINGLE} shows that, because the previous owner would have
+	 * replaced that mark after {@link #SINGLE_NANOS}.
 	 */
 	private boolean crashedEarly() {
 		return isAlone() && this.markWithoutSuspect.step() == Step.SINGLE;
@@ -139,6 +146,8 @@ final class OneAtATimePhase implements CrashSearchPhase {
 
 	@Override
 	public @Nullable CrashSearchPhase advance(long nowNanos) {
+		// There is no new limit while the record of the last crash is still missing,
+		// because the limit could keep that record out of the ledger.
 		if (!isAlone() || this.namedSuspect != null || recordOfLastCrash() != null) {
 			this.host.limitSuspects(this.partition);
 		}
@@ -147,6 +156,8 @@ final class OneAtATimePhase implements CrashSearchPhase {
 			return WideningPhase.mayStartBeside(this.namedSuspect, this.plan, nowNanos)
 					? afterLongCall(this.namedSuspect, nowNanos) : this;
 		}
+		// The named suspect no longer runs. It has not passed if it had no attempt and
+		// is still unsettled, for example because of a pause.
 		if (this.namedSuspect != null) {
 			this.settled.merge(this.namedSuspect.range(), this.namedSuspect.isEnded() ? 1 : 0, Integer::sum);
 			this.passed += (this.namedSuspect.isEnded() || this.namedSuspect.attempt() != this.attemptBeforeNaming) ? 1
@@ -168,7 +179,12 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		return isAlone() ? advanceAlone(nowNanos) : advanceSingle(nowNanos);
 	}
 
-	/** Decides what follows if the named suspect is still running after ten seconds. */
+	/**
+	 * Decides what follows if the named suspect is still running after ten seconds. In
+	 * the step {@code SINGLE}, other suspects start beside it. In the step {@code ALONE},
+	 * the phase waits for the end of the call. But if the last crash came in the call's
+	 * first ten seconds, 20 seconds without a crash clear the suspect.
+	 */
 	private CrashSearchPhase afterLongCall(Delivery suspect, long nowNanos) {
 		if (crashedEarly() && WideningPhase.hasRunFor(suspect, 2 * SINGLE_NANOS, nowNanos)) {
 			return afterSuspectCleared(nowNanos);
@@ -179,7 +195,8 @@ final class OneAtATimePhase implements CrashSearchPhase {
 
 	/**
 	 * Returns the phase that follows once the record of the last crash has proved
-	 * harmless.
+	 * harmless. If other suspects ran in that crash, too, the search continues with
+	 * single records. Otherwise the count of crashes starts again.
 	 */
 	private CrashSearchPhase afterSuspectCleared(long nowNanos) {
 		this.host.suspectLock().leave(this.partition);
@@ -218,6 +235,11 @@ final class OneAtATimePhase implements CrashSearchPhase {
 				&& this.partition.hasAny((delivery) -> delivery.waitsFor() == WaitReason.PAUSE);
 	}
 
+	/**
+	 * Runs the record of the last crash. If that record has not arrived after ten seconds
+	 * while other records wait, the search goes back to the step {@code REPEAT}, so that
+	 * these can run.
+	 */
 	private CrashSearchPhase advanceAlone(long nowNanos) {
 		if (this.passed > 0 || this.partition.ranges().isPassed(this.plan.offset())) {
 			return afterSuspectCleared(nowNanos);
@@ -240,6 +262,12 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		return this.suspects.first((offset) -> offset == this.plan.offset());
 	}
 
+	/**
+	 * Names the next suspect, unless the phase is over. The search widens after ten
+	 * seconds if at least two suspects have passed. An owner that found the mark
+	 * {@link #WIDENED} also needs two settled suspects in each range whose suspects have
+	 * run and that still has unsettled records.
+	 */
 	private CrashSearchPhase advanceSingle(long nowNanos) {
 		if (this.passed == 0 && this.partition.hasArrivals()) {
 			this.busyNanos = nowNanos;
@@ -273,7 +301,11 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		return this;
 	}
 
-	/** Puts a suspect into the mark of the next commit, if the lock lets it run. */
+	/**
+	 * Puts a suspect into the mark of the next commit, if the lock lets it run. The mark
+	 * {@link #WIDENED} has erased the count of crashes, so the usual count for the step
+	 * replaces it.
+	 */
 	private void nameInMark(Delivery suspect, long nowNanos) {
 		this.busyNanos = nowNanos;
 		if (this.host.suspectLock().tryEnter(this.partition)) {

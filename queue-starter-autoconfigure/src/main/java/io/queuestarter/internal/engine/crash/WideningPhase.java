@@ -94,6 +94,10 @@ final class WideningPhase implements CrashSearchPhase {
 		return attempt != null && suspect.isOpen(attempt) && nowNanos - attempt.startedNanos() >= nanos;
 	}
 
+	/**
+	 * Begins to start suspects beside long calls. The mark tells the next owner not to
+	 * try that again after a crash.
+	 */
 	private void startOverlapping() {
 		this.overlaps = true;
 		this.partition.suspects().mark(OneAtATimePhase.WIDENED);
@@ -125,6 +129,11 @@ final class WideningPhase implements CrashSearchPhase {
 		return this;
 	}
 
+	/**
+	 * Starts the suspect that the committed mark names, or else as many suspects as the
+	 * width allows. Beside long calls, it then names a further suspect once the latest
+	 * has ended or has run for 200 ms.
+	 */
 	private void startFurther(Suspects suspects, long nowNanos) {
 		if (this.latest != null && !this.isLatestStarted) {
 			this.isLatestStarted = tryStart(List.of(this.latest));
@@ -141,6 +150,10 @@ final class WideningPhase implements CrashSearchPhase {
 		}
 	}
 
+	/**
+	 * Names the next suspect in the mark, and increases the width for it. The mark names
+	 * no record if the width has reached the number of slots, or no suspect waits.
+	 */
 	private void nameNext(Suspects suspects) {
 		this.latest = (this.width < this.host.slots()) ? suspects.first((offset) -> true) : null;
 		this.isLatestStarted = false;
