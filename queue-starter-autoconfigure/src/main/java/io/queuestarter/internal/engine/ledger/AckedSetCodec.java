@@ -50,8 +50,8 @@ import java.util.zip.CRC32C;
  * offsets run again; none are lost.
  */
 /*
- * Buffers are reused, because every partition is committed about once per second. Each
- * buffer starts with space for the checksum.
+ * Buffers are reused, because every partition is encoded for each commit, by default
+ * twice per second. Each buffer starts with space for the checksum.
  */
 public final class AckedSetCodec {
 
@@ -148,7 +148,8 @@ public final class AckedSetCodec {
 
 	/**
 	 * Share of the text that the run lengths of a ledger take at most, in whatever order
-	 * its records are settled.
+	 * its records are settled. In the worst case, settled and unsettled offsets
+	 * alternate, so that each unsettled record needs two lengths.
 	 */
 	public double runsLoad(PartitionLedger<?> ledger, int unsettledRecords) {
 		long count = Math.min(unsettledRecords, (ledger.span() + 1) / 2) + ledger.restoredRangesAhead();
@@ -211,6 +212,7 @@ public final class AckedSetCodec {
 		}
 		Header header = new Header(stamp.packWith(Math.max(startedEnd - watermark, 0)), mark, watermark);
 		this.bitmap.begin(header);
+		// After repeated calls of shorten(), not even the header may fit.
 		if (this.maxBytes < Math.max(CHECKSUM_BYTES + MAX_VARINT_BYTES, this.bitmap.length)) {
 			return new Encoded("", count > 0);
 		}
