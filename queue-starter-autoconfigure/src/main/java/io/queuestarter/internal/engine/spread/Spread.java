@@ -69,8 +69,8 @@ public final class Spread {
 	}
 
 	/**
-	 * Whether the only queue is that of an annotated method, so that there is nothing to
-	 * spread.
+	 * Whether the only queue is that of an annotated method. There is nothing to spread
+	 * then, so the queue uses only Kafka's assignor.
 	 */
 	public boolean isNeedless() {
 		return this.annotated.size() == 1 && this.memberships.size() == 1;
@@ -110,8 +110,12 @@ public final class Spread {
 
 	/**
 	 * Moves queues to other instances if this instance is the home of too many. That
-	 * happens when queues or instances come and go, because a queue keeps its home. Never
-	 * blocks.
+	 * happens when queues or instances come and go, because a queue keeps its home. With
+	 * 30 queues of one partition and 3 instances, an instance keeps up to 12. A queue
+	 * whose partitions divide evenly never moves, because its home gets no extra
+	 * partition.
+	 * <p>
+	 * A background task calls this every ten seconds. It never blocks.
 	 */
 	public void moveExcessQueues() {
 		Map<PlanKey, List<GroupMembership>> homes = new HashMap<>();

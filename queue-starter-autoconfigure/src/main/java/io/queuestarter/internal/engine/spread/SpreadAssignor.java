@@ -59,6 +59,8 @@ public final class SpreadAssignor implements ConsumerPartitionAssignor, Configur
 		if (this.membership == null) {
 			return null;
 		}
+		// The membership outlives its consumers, so a new consumer clears the home and
+		// the instances of an earlier assignment.
 		if (this.isNew) {
 			membership().assigned(List.of());
 		}
