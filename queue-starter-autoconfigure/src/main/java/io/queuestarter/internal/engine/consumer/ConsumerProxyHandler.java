@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
  * the queue's poll loop, {@link QueueConsumer}. It refuses the container's commits,
  * because the queue commits by itself.
  * <p>
- * It also replaces a Kafka consumer that does not recover or was retired. The container
- * then sees only a rebalance. <em>Consumer thread only</em>, except the consumer's {@code
- * wakeup}.
+ * It also replaces a Kafka consumer that does not recover, or that was <em>retired</em>
+ * because the host's clock was set back. The container then sees only a rebalance.
+ * <em>Consumer thread only</em>, except the consumer's {@code wakeup}.
  */
 /*
  * A dynamic proxy, since every minor version of Kafka adds methods to the Consumer
@@ -144,6 +144,8 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 			}
 		}
 		Object result = invokeOnMember(method, args);
+		// After a seek by the application, the partition's ledger no longer matches its
+		// position.
 		if (method.getName().startsWith("seek")) {
 			this.queueConsumer.rebalances().restart(partitionsIn(first));
 		}

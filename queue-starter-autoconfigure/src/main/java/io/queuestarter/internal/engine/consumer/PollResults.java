@@ -94,6 +94,7 @@ final class PollResults {
 						"The log of '{}' no longer reaches offset {}: it was truncated or recreated, or the commit was wrong. Its records run from offset {} on, perhaps again",
 						partition, owned.reader().next(), first);
 			}
+			// A jump back to offset 0 suggests that the topic was recreated.
 			if (first == 0 && owned != null && owned.reader().expectedPosition() > 0) {
 				startedOver.add(partition);
 			}

@@ -222,7 +222,9 @@ public final class QueueConsumer {
 	}
 
 	/**
-	 * Ends the current poll, and has the consumer replaced before the next. Thread-safe.
+	 * Ends the current poll, and has the consumer replaced before the next. That is
+	 * needed after the host's clock was set back, because Kafka's client would do nothing
+	 * until the clock has caught up. Thread-safe.
 	 */
 	public void retire() {
 		this.isRetired = true;
@@ -230,7 +232,10 @@ public final class QueueConsumer {
 		this.signal.raise();
 	}
 
-	/** Delays joining the group. Call it before the consumer thread starts. */
+	/**
+	 * Delays joining the group, which is used while many push queues are still starting.
+	 * Call it before the consumer thread starts.
+	 */
 	public void delayFirstPollWhile(BooleanSupplier condition) {
 		this.delaysFirstPoll = condition;
 	}
@@ -297,6 +302,8 @@ public final class QueueConsumer {
 		boolean waits = this.flowControl.isAllPaused();
 		ConsumerRecords<byte[], byte[]> records = this.revoker.withoutLostPartitions(
 				Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(waitNanos))));
+		// With all partitions paused, the thread waits here instead of in Kafka's poll,
+		// so that a worker can wake it.
 		if (waits && records.isEmpty()) {
 			awaitSignal(waitNanos);
 		}
@@ -454,7 +461,11 @@ public final class QueueConsumer {
 		this.signal.await(nanos - (this.time.nanoTime() - start));
 	}
 
-	/** Maximum duration of the next poll. */
+	/**
+	 * Maximum duration of the next poll: the time until the earliest work between polls
+	 * is due, such as a commit or a delayed record. Workers do not interrupt Kafka's
+	 * poll, so it is also short while a paused partition may resume at any moment.
+	 */
 	private long pollNanos(long timeoutNanos) {
 		long waitNanos = this.starter.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, PartitionStarter.ASK_AGAIN_NANOS);
@@ -480,6 +491,8 @@ public final class QueueConsumer {
 			waitNanos = Math.min(waitNanos,
 					Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
+		// A longer wait is possible if a signal will end it. A full commit metadata and
+		// the eviction of pending records must be checked without a signal.
 		if (this.flowControl.isAllPaused() && !this.flowControl.isMetadataFull()
 				&& !this.flowControl.isBlockedByPending()) {
 			// Nothing wakes this thread when a lower priority may start, so it checks
