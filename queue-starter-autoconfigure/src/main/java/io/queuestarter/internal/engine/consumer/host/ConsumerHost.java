@@ -21,9 +21,14 @@ import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
- * What a consumer needs from its queue: settings, state that all consumers of the queue
- * share, and callbacks by which a consumer reports its events. <em>Thread-safe; never
- * blocks</em>, except {@link #copiesToSkip} and {@link #waitBehindWorkers}.
+ * What the poll loop of a Kafka consumer needs from its queue: settings, state that all
+ * consumers of the queue share, and callbacks for the consumer's events. The queue
+ * implements this interface, and turns the events into pauses, findings and its status.
+ * The default methods switch their feature off, so that tests can run a consumer without
+ * a whole queue.
+ * <p>
+ * <em>Thread-safe; never blocks</em>, except {@link #copiesToSkip} and
+ * {@link #waitBehindWorkers}.
  */
 public interface ConsumerHost {
 
@@ -41,36 +46,46 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Whether the application's rebalance listener runs before the last commit, so that
-	 * it can still acknowledge.
+	 * Whether the application's rebalance listener learns of a revocation before the last
+	 * commit, so that it can still acknowledge records. That is so for an adopted
+	 * listener.
 	 */
 	default boolean revokesBeforeCommit() {
 		return false;
 	}
 
 	/**
-	 * Tracks the calls that continue after their partitions have moved to another owner.
-	 * Null for a consumer without a queue.
+	 * The queue's handovers. A consumer that gives up a partition announces there which
+	 * calls still run, and a consumer that gets a partition learns there how the former
+	 * owner's calls have ended. Null only in tests.
 	 */
 	default @Nullable Handovers handovers() {
 		return null;
 	}
 
 	/**
-	 * Waits while the workers of push queues, which deliver to an endpoint, are waiting
-	 * for a processor.
+	 * Lets the workers of push queues use the CPU first. A consumer calls this while all
+	 * its partitions are paused, because waking hundreds of consumers for each settled
+	 * record would take CPU time from the workers. It blocks until the workers that now
+	 * wait for a CPU have had their turn. It returns at once if none waits, or if this is
+	 * no push queue.
 	 */
 	default void waitBehindWorkers(long maxNanos) {
 	}
 
-	/** Whether partitions may move before their calls have ended. */
+	/**
+	 * Whether a revoked partition may be handed over while its calls continue here. If
+	 * not, the consumer waits for the calls. That is necessary with ordering, an adopted
+	 * listener or a rebalance listener.
+	 */
 	default boolean mayKeepCalls() {
 		return false;
 	}
 
 	/**
-	 * Finds the copies in side and schedule topics that are skipped when these source
-	 * topics start at their end. Only sources for which the group has no commit count.
+	 * Finds the old copies in side and schedule topics that the consumer must skip,
+	 * because their source topics start at the end under {@code
+	 * auto.offset.reset=latest}. A source is left out if the group has a commit for it.
 	 * Waits for the broker.
 	 */
 	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
@@ -78,17 +93,22 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Reports the commits from which partitions start. A partition without a commit has
-	 * no entry, or the value null.
+	 * Reports the commits from which partitions start, before the consumer overwrites
+	 * them. The queue checks them, for example for an offset reset. A partition without a
+	 * commit has no entry, or the value null.
 	 */
 	default void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 	}
 
+	/**
+	 * The queue's side and schedule topics, and which of their partitions must be read.
+	 */
 	SideTopics sideTopics();
 
 	/**
 	 * Whether topics of a higher priority go first now.
-	 * @return {@code false} without priorities, and while they are suspended
+	 * @return {@code false} without priorities, and while they are suspended so that a
+	 * lower priority does not starve
 	 */
 	default boolean appliesPriorities() {
 		return false;
@@ -103,16 +123,16 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Whether later records of a topic may run before earlier records were read. That is
-	 * not so in the queue's own topics, or with ordering or a delay.
+	 * Whether {@code fresh-first} may jump over old records of a topic. It may not in
+	 * side and schedule topics, or with ordering or a delay.
 	 */
 	default boolean mayHaveGaps(String topic) {
 		return false;
 	}
 
 	/**
-	 * Whether all lanes are paused by an operator or an outage, so that no record can
-	 * start.
+	 * Whether all lanes are paused by an operator or an outage. No record can start then,
+	 * so {@code fresh-first} does not jump.
 	 */
 	default boolean isHalted() {
 		return false;
@@ -124,8 +144,10 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Reports whether the gaps of partitions could be read.
-	 * @param error the cause of the failure, or {@code null}
+	 * Reports the result of reading the old records that {@code fresh-first} has jumped
+	 * over.
+	 * @param error a failure, which the queue shows as a finding, or {@code null} to end
+	 * that finding
 	 */
 	default void gapsRead(@Nullable RuntimeException error) {
 	}
@@ -145,15 +167,16 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Reports that partitions were assigned.
-	 * @param subscription topics that the consumer subscribes to
-	 * @param partitionsOf returns the number of partitions of a topic
+	 * Reports that partitions were assigned, before they start.
+	 * @param partitionsOf returns the number of partitions of a topic, from which the
+	 * queue computes this instance's share of the group's limits
 	 */
 	void assigned(Collection<TopicPartition> partitions, Set<String> subscription, ToIntFunction<String> partitionsOf);
 
 	/**
-	 * Reports that partitions were started or ended. The consumer's snapshots already
-	 * show the change.
+	 * Reports that partitions were started or ended, so that the queue updates this
+	 * instance's share of the group's limits. The consumer's snapshots already show the
+	 * change.
 	 */
 	default void assignmentChanged() {
 	}
@@ -164,7 +187,8 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Reports that Spring Kafka's container has paused or resumed partitions.
+	 * Reports that Spring Kafka's container has paused or resumed partitions. The queue
+	 * then also holds back their records that were polled already.
 	 * @param consumer identifies the caller among the consumers of the queue
 	 * @param partitions all partitions of that consumer that the container now pauses
 	 */
@@ -172,14 +196,18 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Time without an answer of the group after which no record may start.
+	 * How long the group may leave a consumer without an answer before the consumer
+	 * reports itself as {@linkplain #cutOff cut off}.
 	 * @return somewhat less than the session timeout
 	 */
 	default Duration longestSilence() {
 		return Duration.ofDays(1);
 	}
 
-	/** Asks the coordinator about the queue's group, without waiting. */
+	/**
+	 * Asks the coordinator about the queue's group, without waiting. If heartbeats stop,
+	 * the answer shows whether the consumer is only waiting in a rebalance.
+	 */
 	default CompletableFuture<GroupDescription> describeGroup() {
 		return new CompletableFuture<>();
 	}
@@ -194,8 +222,9 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Whether the pauses of operators were read.
-	 * @return {@code false} while no polled record may be dispatched or moved
+	 * Whether the queue has read the operators' pauses from the control group. Until
+	 * then, the consumer dispatches and moves no record, because the record may be
+	 * paused.
 	 */
 	default boolean arePausesKnown() {
 		return true;
@@ -205,8 +234,9 @@ public interface ConsumerHost {
 	void polled(Instant now);
 
 	/**
-	 * Reports whether the consumer for side and schedule topics could be created.
-	 * @param error the cause of the failure, or {@code null}
+	 * Reports the result of creating the consumer for side and schedule topics.
+	 * @param error a failure, which the queue shows as a finding, or {@code null} to end
+	 * that finding
 	 */
 	default void readerOpened(@Nullable RuntimeException error) {
 	}
@@ -227,7 +257,10 @@ public interface ConsumerHost {
 	default void awaitsSuccessor(String problem) {
 	}
 
-	/** Reports that the consumer with this signal was closed. */
+	/**
+	 * Reports that a consumer was closed, so that the queue forgets it. The signal only
+	 * identifies that consumer.
+	 */
 	void closed(ConsumerSignal signal);
 
 }
