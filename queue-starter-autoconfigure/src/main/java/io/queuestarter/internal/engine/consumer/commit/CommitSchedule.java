@@ -20,7 +20,10 @@ import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
  */
 public final class CommitSchedule {
 
-	/** Minimum time between a failed commit and the next. */
+	/**
+	 * Time from the start of a failed commit to the next commit, unless the commit
+	 * interval is shorter.
+	 */
 	private static final long RETRY_NANOS = 100_000_000;
 
 	private final long intervalNanos;

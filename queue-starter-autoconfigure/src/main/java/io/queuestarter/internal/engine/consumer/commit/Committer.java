@@ -69,7 +69,7 @@ public final class Committer {
 
 	/**
 	 * Whether any partition has something to commit, or has records that may soon change
-	 * its commit.
+	 * its commit. If so, the next poll must end in time for the commit.
 	 */
 	public boolean hasUncommitted() {
 		// The few partitions with records are checked first, which usually saves the
