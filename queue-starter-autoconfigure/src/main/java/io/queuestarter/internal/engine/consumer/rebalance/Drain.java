@@ -73,7 +73,8 @@ final class Drain {
 
 	/**
 	 * Waits until the calls have ended, the timeout has passed, or the condition holds.
-	 * Returns true only in the last case.
+	 * Returns true only in the last case. If only acknowledgements are outstanding, the
+	 * wait ends five seconds after the start of the drain.
 	 */
 	boolean awaitCallsOr(BooleanSupplier condition) {
 		while (releaseIdle(true) > 0 && elapsedNanos() < this.timeout.toNanos()
@@ -139,6 +140,8 @@ final class Drain {
 	/**
 	 * Releases waiting records and returns the number in flight. A processed record
 	 * counts until the ledger has it, since the final commit is built from the ledger.
+	 * @param awaitsResults whether to keep and count the records whose adopted listener
+	 * has returned, but has not delivered its acknowledgement or asynchronous result yet
 	 */
 	private int releaseIdle(boolean awaitsResults) {
 		int running = 0;

@@ -149,7 +149,8 @@ public final class PartitionRevoker {
 	/**
 	 * Releases all records except those that are being copied to another topic, and waits
 	 * briefly for these copies. When a frozen broker continues, it ends the session and
-	 * stores the copies at the same moment.
+	 * stores the copies at the same moment. Without the wait, their records would be
+	 * remembered as unsettled, and be processed again.
 	 */
 	private void awaitCopies(List<OwnedPartition> partitions) {
 		long start = this.time.nanoTime();
@@ -167,8 +168,9 @@ public final class PartitionRevoker {
 	}
 
 	/**
-	 * Drains and commits partitions. Slow calls are handed over if that is possible, and
-	 * otherwise awaited.
+	 * Drains and commits partitions. Calls that still run after 100 ms are announced for
+	 * a handover, and are awaited only until Kafka has stored that announcement. Without
+	 * a handover, they are awaited until the timeout, and then cancelled.
 	 * @param afterCalls runs before the commit, and may still acknowledge records
 	 */
 	private Drain drainAndCommit(List<OwnedPartition> partitions, boolean isLeaving, Runnable afterCalls) {
@@ -220,6 +222,11 @@ public final class PartitionRevoker {
 		return kept;
 	}
 
+	/**
+	 * Whether a partition has no calls, or can hand them over. That needs a last commit
+	 * with space for the mark, and the topic id, by which the announcement names the
+	 * records. A crash search may forbid it, too.
+	 */
 	private boolean allowsHandover(OwnedPartition partition) {
 		return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.recreatedTopics.mayCommit(partition)
 				&& !this.recreatedTopics.identityOf(partition.id()).isEmpty() && !partition.ranges().isTruncated()

@@ -172,7 +172,10 @@ public final class PartitionStarter {
 		return true;
 	}
 
-	/** Moves the consumer, unless Kafka's client starts at the right offset by itself. */
+	/**
+	 * Moves the consumer, unless Kafka's client starts at the right offset by itself.
+	 * @param isNew whether the partition was created while the queue was running
+	 */
 	private void setPosition(OwnedPartition partition, Progress progress, @Nullable OffsetAndMetadata commit,
 			boolean isNew) {
 		TopicPartition id = partition.id();

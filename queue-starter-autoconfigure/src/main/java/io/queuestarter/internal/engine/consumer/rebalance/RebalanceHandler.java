@@ -109,8 +109,9 @@ public final class RebalanceHandler {
 	}
 
 	/**
-	 * Restarts partitions after a seek. An empty collection means all source partitions,
-	 * as in Kafka's consumer.
+	 * Restarts partitions without their earlier progress, after the application has
+	 * called a seek. An empty collection means all source partitions, as in Kafka's
+	 * consumer.
 	 */
 	public void restart(Collection<TopicPartition> partitions) {
 		List<TopicPartition> all = this.intake.partitions()

@@ -88,7 +88,11 @@ final class SideTopicReset {
 				this.queue.id(), copies.source(), copies.skipped(), copies.kept());
 	}
 
-	/** Whether polled records must wait for the first commit of their partition. */
+	/**
+	 * Whether polled records must wait for the first commit of their partition. A
+	 * partition that cannot be committed, because its topic is missing or was recreated,
+	 * causes no wait.
+	 */
 	boolean awaitsFirstCommit(Intake intake, Predicate<OwnedPartition> canCommit) {
 		if (this.uncommitted.isEmpty()) {
 			return false;

@@ -81,8 +81,10 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 
 	/**
 	 * Whether the partition continues at the end of its log if the commit lies beyond
-	 * that end. A commit with a leader epoch is left to Kafka's client, which finds the
-	 * point of a truncation itself.
+	 * that end. That needs {@code auto.offset.reset=latest}, and never applies to a
+	 * recreated, side or schedule topic, whose records must all run. A commit with a
+	 * leader epoch is left to Kafka's client, which finds the point of a truncation
+	 * itself.
 	 */
 	private boolean mayStartAtEnd(TopicPartition partition, OffsetAndMetadata commit) {
 		return this.reset.isLatest() && commit.leaderEpoch().isEmpty()
