@@ -112,6 +112,11 @@ public final class SessionWatch {
 		return Math.max(MIN_REFRESH_NANOS, longestSilence.toNanos() / 2 - (nowNanos - this.confirmedNanos));
 	}
 
+	/**
+	 * Sends a request to the coordinator if one is due, and reads an answer that has
+	 * arrived. Never waits.
+	 * @param validNanos time from a request until its answer is outdated
+	 */
 	private void askCoordinator(long validNanos, long nowNanos) {
 		if (this.pendingRequest == null
 				&& nowNanos - this.askedNanos >= Math.min(REQUEST_INTERVAL_NANOS, validNanos / 4)) {
@@ -140,6 +145,10 @@ public final class SessionWatch {
 		return description.memberIds().contains(this.member.groupMetadata().memberId());
 	}
 
+	/**
+	 * Whether the coordinator lists the member in a group that is rebalancing. Missing
+	 * heartbeats are then harmless.
+	 */
 	private boolean waitsInRebalance() {
 		return this.group != null && this.group.awaitsMembers() && isListedIn(this.group);
 	}
@@ -156,12 +165,17 @@ public final class SessionWatch {
 
 	/**
 	 * Whether the session has lapsed, although the coordinator answers over the other
-	 * connection and the group is not waiting for members.
+	 * connection and the group is not waiting for members. The fault then seems to lie
+	 * with this consumer, which is replaced if it does not recover.
 	 */
 	boolean isLapsedWithoutCause() {
 		return this.isLapsed && this.group != null && !this.group.awaitsMembers();
 	}
 
+	/**
+	 * Whether the group has confirmed the member after the given time, or lists it in a
+	 * current rebalance.
+	 */
 	boolean isConfirmedAfter(long nanos) {
 		return (this.hasJoined && this.confirmedNanos - nanos > 0) || waitsInRebalance();
 	}

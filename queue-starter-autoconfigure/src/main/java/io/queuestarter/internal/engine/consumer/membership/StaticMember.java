@@ -135,7 +135,10 @@ final class StaticMember implements InvocationHandler {
 		}
 	}
 
-	/** Adds a listener that reports the first assignment, even an empty one. */
+	/**
+	 * Wraps the rebalance listener, so that an assignment, even an empty one, reports
+	 * that the group has accepted the member.
+	 */
 	private @Nullable Object @Nullable [] withJoinListener(@Nullable Object @Nullable [] args) {
 		if (args == null) {
 			return null;
