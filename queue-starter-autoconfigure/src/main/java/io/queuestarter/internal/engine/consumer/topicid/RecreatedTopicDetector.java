@@ -51,8 +51,8 @@ public final class RecreatedTopicDetector {
 	private boolean isCheckRequested;
 
 	/**
-	 * Number of requests for all consumers at the last check. Such a request replaces the
-	 * next regular request of this consumer.
+	 * How often the queue had requested the ids for all its consumers together, as of the
+	 * last check. Such a request replaces the next regular request of this consumer.
 	 */
 	private int seenSharedRequests;
 
@@ -61,10 +61,12 @@ public final class RecreatedTopicDetector {
 	}
 
 	/**
-	 * Requests the ids of topics that may be new.
-	 * @param committed committed offsets of the partitions
-	 * @return partitions to read from the beginning, regardless of
-	 * {@code auto.offset.reset}
+	 * Waits up to three seconds for the ids of assigned topics that may be new. These are
+	 * topics that were missing, topics without a known id, and known topics with a
+	 * partition that has no commit, since deleting a topic also deletes its commits.
+	 * @param committed the commits, with the value null for a partition that has none
+	 * @return partitions to read from the beginning, regardless of {@code
+	 * auto.offset.reset}
 	 */
 	public Set<TopicPartition> assigned(Collection<TopicPartition> partitions,
 			Map<TopicPartition, OffsetAndMetadata> committed) {

@@ -67,7 +67,6 @@ public final class TopicIdTracker {
 
 	/**
 	 * Begins without a topic.
-	 * @param queue id of the queue
 	 * @param admin describes topics without waiting; {@code null} without a broker
 	 */
 	public TopicIdTracker(String queue, @Nullable Function<Collection<String>, PendingDescriptions> admin) {
@@ -193,7 +192,9 @@ public final class TopicIdTracker {
 
 	/**
 	 * Whether the topic's previous incarnation was not seen after the sighting with this
-	 * number.
+	 * number. A consumer asks this with the number of sightings at which Kafka's client
+	 * jumped back to offset 0. If the answer is yes, the client is already reading the
+	 * new topic, so the partition needs no restart.
 	 */
 	boolean hadEnded(String name, int sighting) {
 		Topic topic = this.topics.get(name);
