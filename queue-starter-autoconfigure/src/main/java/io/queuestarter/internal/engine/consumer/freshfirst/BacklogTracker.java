@@ -123,6 +123,8 @@ final class BacklogTracker {
 		RangeReader reader = gaps.isEmpty() ? this.partition.reader() : this.partition.gapReader();
 		boolean isOldest = reader != null && (gaps.isEmpty() || reader.range() == gaps.get(0));
 		WaitingRecord oldest = (reader != null && isOldest) ? WaitingRecord.of(reader) : null;
+		// There is no threat if the setting is off, or the partition has no records
+		// left.
 		if (log == null || (oldest == null && gaps.isEmpty() && this.partition.reader().ledger().tracked() == 0)) {
 			this.threatenedSince = null;
 		}

@@ -101,6 +101,7 @@ public final class FreshFirst {
 			if (maxAge != null && isFreshFirst && since != null && since.plus(maxAge).isBefore(now)
 					&& tracker.isCooldownOver(maxAge, now) && mayJump(partition, paused)) {
 				current.add(partition);
+				// A short backlog must be too old at two regular checks in a row.
 				if ((isDue && before.contains(partition)) || hasLongBacklog(partition.reader())) {
 					prepareSplit(partition, tracker, splits);
 				}
@@ -110,7 +111,11 @@ public final class FreshFirst {
 		return !splits.isEmpty() && jump(splits);
 	}
 
-	/** Updates which partitions have a tracker, and samples the backlog of each. */
+	/**
+	 * Updates which partitions have a tracker, and samples the backlog of each. After the
+	 * setting was turned off, a partition keeps its tracker until its gaps are finished
+	 * and {@link #setOrder} has restored the usual order.
+	 */
 	private void updateTrackers(boolean isOn, Instant now, long nowNanos) {
 		this.trackers.keySet()
 			.removeIf((partition) -> this.intake.partition(partition.id()) != partition
@@ -126,7 +131,10 @@ public final class FreshFirst {
 				now, nowNanos));
 	}
 
-	/** Sets whether the new records or the gaps of a partition go first. */
+	/**
+	 * Sets whether the new records or the gaps of a partition go first. If the gaps do,
+	 * no new record enters the ledger until all gaps are read.
+	 */
 	private void setOrder(OwnedPartition partition, boolean isFreshFirst) {
 		partition.ranges().freshFirst(isFreshFirst, false);
 		partition.reader().hold(!isFreshFirst && !partition.ranges().gaps().isEmpty());
@@ -138,7 +146,9 @@ public final class FreshFirst {
 	}
 
 	/**
-	 * A paused partition does not jump, because its new records would only grow old, too.
+	 * Whether the state of a partition allows a jump. It must have a range to spare, no
+	 * outstanding seek, and no records that a crash search holds back. A paused partition
+	 * does not jump either, because its new records would only grow old, too.
 	 */
 	private boolean mayJump(OwnedPartition partition, Set<TopicPartition> paused) {
 		PartitionRanges ranges = partition.ranges();
@@ -154,6 +164,11 @@ public final class FreshFirst {
 		return rangeReader.pending().size() + this.positions.lag(rangeReader.id()) > this.queue.slots();
 	}
 
+	/**
+	 * Adds the partition to {@code splits} if a jump is possible and useful. It is useful
+	 * if a record has started since the last jump, and if more is waiting than just the
+	 * last record of the ledger.
+	 */
 	private void prepareSplit(OwnedPartition partition, BacklogTracker tracker,
 			Map<TopicPartition, RangeSplit> splits) {
 		RangeReader rangeReader = partition.reader();
