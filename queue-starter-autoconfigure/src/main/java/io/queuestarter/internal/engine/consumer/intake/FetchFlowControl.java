@@ -159,7 +159,10 @@ public final class FetchFlowControl {
 		this.busy.removeIf(RangeReader::isIdle);
 	}
 
-	/** Lets full partitions be fetched while others are at their end. */
+	/**
+	 * Measures, if due, whether full partitions must be fetched ahead because others are
+	 * at their end. {@link #proceed} applies the result.
+	 */
 	public void readAhead(Positions positions, long nowNanos) {
 		this.readAhead.measureIfDue(readers(), positions::isAtEnd, nowNanos);
 	}
@@ -186,7 +189,8 @@ public final class FetchFlowControl {
 
 	/**
 	 * Whether any partition below the highest priority has records, or is paused by its
-	 * own limits.
+	 * own limits. The consumer then checks often, because no signal tells it when a lower
+	 * priority may start.
 	 */
 	public boolean hasLowerPriority() {
 		for (RangeReader partition : this.busy) {
@@ -238,6 +242,10 @@ public final class FetchFlowControl {
 				|| waiting(partition) >= this.limits.partitionRecords();
 	}
 
+	/**
+	 * A partition resumes only at half of its limit of buffered records, so that it does
+	 * not pause and resume for each record.
+	 */
 	private boolean mayResume(RangeReader partition) {
 		PartitionRange range = partition.range();
 		return !isWaiting(partition) && !range.window().isFull() && !partition.isOverBytes()
@@ -265,13 +273,19 @@ public final class FetchFlowControl {
 		return this.pendingBytes > this.limits.pendingBytes();
 	}
 
-	/** Whether a partition waits only because of the pending records of others. */
+	/**
+	 * Whether a partition waits only because of the pending records of others.
+	 * {@link PendingRecordEvictor} then drops some of these records.
+	 */
 	public boolean isBlockedByPending() {
 		return exceedsPendingLimit() && !this.isBufferFull && !this.isHeld
 				&& !readers().stream().allMatch(RangeReader::isPaused);
 	}
 
-	/** Whether unsettled records leave more than a quarter of the byte budget free. */
+	/**
+	 * Whether unsettled records leave more than a quarter of the byte budget free, so
+	 * that other partitions could add records if they were fetched.
+	 */
 	boolean hasSpareBytes() {
 		return this.bytes.held() < this.bytes.limit() / 4 * 3;
 	}
@@ -303,7 +317,10 @@ public final class FetchFlowControl {
 		return (partition.usesQueueBuffer() ? isFetchingStopped() : exceedsPendingLimit()) || !partition.wantsRecords();
 	}
 
-	/** Whether a paused partition may resume as soon as records are settled. */
+	/**
+	 * Whether a paused partition may resume as soon as records are settled, so that the
+	 * next poll must be short. A partition that only waits for a delay does not count.
+	 */
 	public boolean awaitsCapacity() {
 		if (isFetchingStopped() && this.busy.size() < this.readers.size()) {
 			return true;

@@ -115,6 +115,7 @@ public final class Intake {
 		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, incarnation, this.counts);
 		this.partitions.put(partition, owned);
 		this.flowControl.put(owned.reader());
+		// With a gap, the main consumer starts at the new records, not at the commit.
 		if (progress.watermark() != ranges.last().ledger().watermark()) {
 			requireSeek(owned);
 		}
@@ -235,6 +236,10 @@ public final class Intake {
 		requireSeek(beginBelow(old, offset));
 	}
 
+	/**
+	 * Starts the partition again, with its pause and with only the progress below the
+	 * offset.
+	 */
 	private OwnedPartition beginBelow(OwnedPartition old, long offset) {
 		old.ranges().advance();
 		OwnedPartition owned = begin(old.id(), old.ranges().progress().below(offset), null, old.incarnation());

@@ -73,8 +73,12 @@ public final class LaneSorter {
 	}
 
 	/**
-	 * Opens the task queues of a partition in each lane. Gaps, side topics and schedule
-	 * topics do not count towards the queue's buffer, so that they stop no new records.
+	 * Opens the task queues of a partition in each lane: one for ordinary records, one
+	 * for those of other zones if there are zones, and one for the retries in a side or
+	 * schedule partition. Gaps, side topics and schedule topics do not count towards the
+	 * queue's buffer, so that they stop no new records.
+	 * @param lowMark number of waiting records at which the partition may be fetched
+	 * again
 	 */
 	PartitionTasks open(int lowMark, TopicRole role, boolean isGap) {
 		boolean isMoved = role.buffer() != TopicRole.Buffer.COMMON;
@@ -106,6 +110,7 @@ public final class LaneSorter {
 	 * were queued.
 	 */
 	void submit(PartitionRange range, List<Delivery> admitted) {
+		// Without lanes, zones and a task queue for retries, there is nothing to sort.
 		if (this.rules == ContextRules.NONE && range.queues().failed().isEmpty()) {
 			range.queues().own().get(0).submit(admitted);
 			return;

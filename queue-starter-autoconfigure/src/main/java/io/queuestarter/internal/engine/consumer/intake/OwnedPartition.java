@@ -161,7 +161,8 @@ public final class OwnedPartition {
 
 	/**
 	 * The offset to commit, or null if the broker is known to hold it and no renewal is
-	 * due.
+	 * due. If the broker holds it, the current crash mark is noted as stored, because the
+	 * crash search would otherwise wait for a commit that is never sent.
 	 */
 	public @Nullable OffsetAndMetadata offsetToCommit() {
 		OffsetAndMetadata current = this.ranges.commit();
@@ -199,6 +200,10 @@ public final class OwnedPartition {
 		readers().forEach((each) -> each.allow(records));
 	}
 
+	/**
+	 * Notes a commit that was sent. If it changes the crash mark, the stored mark is
+	 * unknown until the broker has answered.
+	 */
 	public void sent(OffsetAndMetadata commit) {
 		this.unanswered.add(fingerprintOf(commit));
 		this.sentMark = this.ranges.suspects().mark();

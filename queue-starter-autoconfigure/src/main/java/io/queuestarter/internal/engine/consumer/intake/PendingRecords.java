@@ -75,7 +75,11 @@ public final class PendingRecords {
 		this.pollBytes = Math.max(this.pollBytes, this.bytes - before);
 	}
 
-	/** Notes that the log had records up to an offset at the last poll. */
+	/**
+	 * Notes that the log had records up to an offset at the last poll. The delay of these
+	 * records counts from that poll at the latest, even if their timestamps lie in the
+	 * future. If 64 ends are stored, the new end replaces the newest.
+	 */
 	public void noteLogEnd(long end) {
 		if (!isEmpty()) {
 			this.logEnds.headMap(first().offset(), true).clear();
@@ -180,7 +184,11 @@ public final class PendingRecords {
 		return null;
 	}
 
-	/** Drops a record and all behind it. They must be polled again. */
+	/**
+	 * Drops a record and all behind it. They must be polled again. The times and the size
+	 * of the first are kept, so that the partition is not fetched before that record is
+	 * due and fits.
+	 */
 	void dropFrom(ConsumerRecord<byte[], byte[]> record) {
 		if (first().offset() >= this.droppedEnd) {
 			this.droppedEnd = this.records.getLast().offset() + 1;

@@ -52,7 +52,10 @@ public final class RangeReader {
 	 */
 	private boolean isHeld;
 
-	/** Number of records that may still enter the ledger. */
+	/**
+	 * Number of further records that the search for a crashing record allows to be
+	 * dispatched. At 0 or below, no record enters the ledger.
+	 */
 	private long allowed = Long.MAX_VALUE;
 
 	RangeReader(PartitionRange range, IntakeCounts counts) {
@@ -184,7 +187,10 @@ public final class RangeReader {
 		return !this.pending.isEmpty();
 	}
 
-	/** Whether nothing changes before the next poll. */
+	/**
+	 * Whether the range is not paused and holds no records, so that flow control can
+	 * ignore it until its next poll.
+	 */
 	boolean isIdle() {
 		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0;
 	}

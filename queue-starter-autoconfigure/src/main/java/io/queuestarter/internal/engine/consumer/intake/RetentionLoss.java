@@ -79,7 +79,10 @@ public final class RetentionLoss {
 		}
 	}
 
-	/** Checks the positions of partitions without polled records. */
+	/**
+	 * Checks the positions of all partitions, once per second. That finds a loss after
+	 * which no record was polled.
+	 */
 	public void checkPositionsIfDue(long now) {
 		if (now - this.checkedNanos < CHECK_INTERVAL_NANOS) {
 			return;
