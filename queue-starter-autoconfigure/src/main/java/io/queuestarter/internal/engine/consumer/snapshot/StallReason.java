@@ -40,6 +40,12 @@ public enum StallReason {
 	/** No record is in memory, although the partition is fetched. */
 	FETCH;
 
+	/**
+	 * Classifies a partition.
+	 * @param head the first record, or {@code null} if none is in memory
+	 * @param isLimited whether a limit, such as a full window, stops the fetching
+	 * @param isPaused whether an operator or the application has paused the partition
+	 */
 	static StallReason of(@Nullable OpenRecord head, boolean isLimited, boolean isPaused) {
 		if (head == null) {
 			return isPaused ? PAUSE : isLimited ? FETCH_LIMIT : FETCH;
