@@ -90,6 +90,11 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 		return this.common.obtain();
 	}
 
+	/**
+	 * Collects the beans for a queue with this consumer factory and converter. If the
+	 * application has a Kafka transaction manager, the sends of each handler call form
+	 * one transaction, unless {@code compatibility.send-transaction} is false.
+	 */
 	@Override
 	public ApplicationBeans with(ConsumerFactory<?, ?> factory, @Nullable RecordMessageConverter customConverter) {
 		// Look up the producer factory now, because background threads must not create

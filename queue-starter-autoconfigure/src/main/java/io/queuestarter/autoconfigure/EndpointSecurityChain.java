@@ -83,10 +83,11 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	}
 
 	/**
-	 * Whether a request comes from a tool such as curl, which needs no CSRF token. An
-	 * {@code Authorization} header alone does not show that, because a browser also adds
-	 * a remembered password to the request of another site. But the browser then sends
-	 * {@code Origin}.
+	 * Whether a request comes from a tool such as curl, which needs no CSRF token. It
+	 * must have no {@code Origin} header, and must not rely on a session cookie: it has
+	 * an {@code Authorization} header, or no cookie at all. {@code Authorization} alone
+	 * is not enough, because a browser also adds a remembered password to the request of
+	 * another site. But the browser then sends {@code Origin}.
 	 */
 	private static boolean isFromScript(HttpServletRequest request) {
 		return request.getHeader(HttpHeaders.ORIGIN) == null && (request.getHeader(HttpHeaders.AUTHORIZATION) != null
@@ -146,6 +147,8 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	 * become a way around it.
 	 */
 	private static boolean mayLogIn(Filter filter) {
+		// Spring Security uses Http403ForbiddenEntryPoint if no login has set another
+		// entry point.
 		if (filter instanceof ExceptionTranslationFilter errors) {
 			return !(errors.getAuthenticationEntryPoint() instanceof Http403ForbiddenEntryPoint);
 		}

@@ -129,8 +129,9 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	}
 
 	/**
-	 * Returns the settings of the queues that are new or changed. It throws if a push
-	 * queue has the id of a queue with a listener method.
+	 * Returns the settings of the queues that are new or changed. If a push queue has the
+	 * id of a queue with a listener method, {@code definitions.add} is called only so
+	 * that it throws its error for a duplicate id.
 	 */
 	@GuardedBy("this")
 	private Map<String, QueueSettings> changed(ConfigurationReload reload, Map<String, QueueDefinition> wanted) {

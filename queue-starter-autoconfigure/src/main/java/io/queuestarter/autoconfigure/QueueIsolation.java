@@ -20,6 +20,11 @@ final class QueueIsolation {
 	private QueueIsolation() {
 	}
 
+	/**
+	 * Returns the factory's level if the application has chosen it for consumers. A level
+	 * in {@code spring.kafka.properties} is read separately, because in the factory
+	 * Spring Boot's default has overwritten it.
+	 */
 	static String of(Map<String, Object> consumer, Environment environment) {
 		Binder binder = Binder.get(environment);
 		Object level = consumer.get(ConsumerConfig.ISOLATION_LEVEL_CONFIG);

@@ -47,6 +47,8 @@ public final class QueueJsonAutoConfiguration {
 	JsonPayloads queueStarterJsonPayloads(ObjectProvider<JsonMapper> mapper, Environment environment) {
 		JsonMapper chosen = JacksonSettings.mapper(mapper);
 		ObjectReader strict = chosen.reader();
+		// By default, Jackson would silently read 12.5 as 12 for a field that is a whole
+		// number.
 		if (!JacksonSettings.isSet(DeserializationFeature.ACCEPT_FLOAT_AS_INT, environment)) {
 			strict = strict.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
 		}
@@ -68,6 +70,12 @@ public final class QueueJsonAutoConfiguration {
 				return readers.computeIfAbsent(type, readerFor).readValue(json);
 			}
 
+			/**
+			 * Returns the path to the field whose value does not fit, as names and list
+			 * indexes. Returns null for other errors, such as malformed JSON. A number
+			 * that is out of range is not malformed, although Jackson's parser reports
+			 * it.
+			 */
 			@Override
 			public @Nullable List<Object> fieldOf(Exception error) {
 				boolean isMalformed = error instanceof StreamReadException

@@ -43,11 +43,18 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 		requireListenerSupport();
 		this.beans.getBean(ListenerAdoption.class).refuseUnknownIds();
 		new UnknownQueues(this.properties, this.variables, this.environment).refuse(this.definitions.ids());
+		// With AspectJ, an @Async handler would return before its work is done, because
+		// a queue can bypass only a proxy.
 		if (this.beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)) {
 			this.definitions.refuseAsync();
 		}
 	}
 
+	/**
+	 * Fails if the application has queues but no {@code @EnableKafka}. Nothing has read
+	 * the annotations in that case, so the bean classes are searched for queue methods,
+	 * too.
+	 */
 	private void requireListenerSupport() {
 		if (this.beans.getBeanNamesForType(KafkaListenerAnnotationBeanPostProcessor.class, false, false).length == 0
 				&& (!this.definitions.ids().isEmpty() || Stream.of(this.beans.getBeanDefinitionNames())

@@ -25,7 +25,9 @@ import io.queuestarter.internal.spring.push.PushExtension;
 import io.queuestarter.internal.spring.push.PushTracing;
 
 /**
- * Auto-configuration of queues that deliver to an endpoint.
+ * Auto-configuration of push queues, which deliver their records to an HTTP or gRPC
+ * service. Each {@link PushExtension} bean is asked once for each new queue what to add
+ * to its requests: trace headers, an OAuth2 token, or nothing (null).
  *
  * @since 0.1.0
  */
