@@ -58,6 +58,18 @@ final class AdoptedSettings {
 
 	/**
 	 * Returns the value that the listener implies for a key, or null if it implies none.
+	 * <ul>
+	 * <li>The slots allow as many calls at once as the listener had consumers. With a
+	 * concurrency of 3, that is 3 slots, or 1,500 for batches of 500. If fewer slots are
+	 * configured, the batches shrink so that 3 still fit.</li>
+	 * <li>Unless the slots are configured, a stuck call keeps its slot ({@code
+	 * max-leaked} is 0), so that the calls never exceed that concurrency.</li>
+	 * <li>The drain must end within Spring's shutdown phase. It gets at most five sixths
+	 * of the phase, by default 25 of 30 seconds.</li>
+	 * <li>While the listener's error handler decides about failures, the queue does not
+	 * search for records that kill the process. It then has no side topic either, unless
+	 * {@code ordering} is configured.</li>
+	 * </ul>
 	 */
 	@Nullable Object valueOf(String key) {
 		return switch (key) {
@@ -100,9 +112,10 @@ final class AdoptedSettings {
 	}
 
 	/**
-	 * Returns the limits of the listener that no key expresses. If its error handler
-	 * decides about failures, the queue's own retry settings would have no effect, so
-	 * they are rejected.
+	 * Returns the limits of the listener that no key expresses: its concurrency (0 if the
+	 * slots are configured instead), and how long a rebalance waits for calls. If its
+	 * error handler decides about failures, the queue's own retry settings would have no
+	 * effect, so they are rejected.
 	 */
 	QueueSettings.Adopted resolve() {
 		if (this.listener.hasPattern()) {

@@ -67,6 +67,10 @@ record LetterQueueSettings(Queue mainQueue) {
 		};
 	}
 
+	/**
+	 * Rejects the settings that a dead-letter listener cannot change. The key is looked
+	 * up first, so that the error can name its value and origin.
+	 */
 	void refuseFixedKeys(SettingLookup lookup) {
 		for (String key : List.of("dlq.enabled", "dlq.topic", "retry.side-topic", "retry.max-attempts",
 				"retry.give-up-after", "retry.dlq-for", "lanes.header", "lanes.serve", "lanes.named")) {

@@ -224,6 +224,10 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		return omitted;
 	}
 
+	/**
+	 * Rejects settings of a whole queue that contradict each other. The error messages
+	 * give the rules.
+	 */
 	private static void checkQueue(SettingLookup lookup, QueueSettings queue) {
 		QueueProperties values = queue.properties();
 		lookup.require(
@@ -301,6 +305,10 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		}
 	}
 
+	/**
+	 * Derives the buffer limits of one partition, by default half of those of the queue.
+	 * The ledger's capacity is unlimited unless it is set.
+	 */
 	private static void deriveBuffers(SettingLookup lookup) {
 		lookup.derive("ledger.capacity", Integer.MAX_VALUE);
 		int records = lookup.get("buffer.max-records", Integer.class);

@@ -158,14 +158,18 @@ final class SettingLookup {
 		return BeanUtils.instantiateClass(BeanUtils.getResolvableConstructor(type), arguments);
 	}
 
-	/** The value of a setting, or null if it has none. */
+	/**
+	 * Returns the value of a setting, or null if it has none. It also records the value's
+	 * origin, so callers may ignore the result and only prepare an error message.
+	 */
 	@Nullable Object find(String key) {
 		return find(key, keyOf(key).builtIn());
 	}
 
 	/**
 	 * Returns the value of a setting. If it is not set, the given default applies from
-	 * now on.
+	 * now on. That default is ignored if an earlier lookup has already found a value,
+	 * even the built-in one.
 	 */
 	@SuppressWarnings("unchecked")
 	<T> T derive(String key, T builtIn) {
@@ -206,6 +210,12 @@ final class SettingLookup {
 		return Objects.requireNonNull(KEYS.get(name), name);
 	}
 
+	/**
+	 * Returns the value of the first level that sets a key, and records its origin.
+	 * {@code dlq.topic: none} is not taken as a topic name; it sets {@code dlq.enabled}
+	 * instead. A lane's own value is also recorded under {@code lanes.named}, where
+	 * {@link #laneThatSets} finds it.
+	 */
 	private @Nullable Object firstValue(SettingKey setting, @Nullable Object builtIn) {
 		String key = setting.name();
 		for (Level level : Level.values()) {

@@ -41,6 +41,10 @@ public final class UnknownQueuePropertyFailureAnalyzer
 		return null;
 	}
 
+	/**
+	 * Suggests a similar global key, such as {@code doctor.interval}. If there is none,
+	 * it suggests and lists the keys of a queue or lane.
+	 */
 	private static FailureAnalysis analyze(ConfigurationProperty property, Throwable cause) {
 		String key = keyOf(property.getName());
 		Matcher ofLane = LANE.matcher(key);
