@@ -72,6 +72,10 @@ final class ActionParameters {
 		return text.equals("true");
 	}
 
+	/**
+	 * Reads a whole number from {@code min} to {@code max}. Other text counts as -1 and
+	 * is rejected as too small, so {@code min} must not be negative.
+	 */
 	long number(String name, long defaultValue, long min, long max) {
 		String text = text(name);
 		if (text == null) {

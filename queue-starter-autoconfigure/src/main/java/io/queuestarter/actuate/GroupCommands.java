@@ -61,8 +61,9 @@ record GroupCommands(Reports reports) {
 	}
 
 	/**
-	 * Says why the answer of an instance may be missing, without the script that a
-	 * problem may end with.
+	 * Says why the answer of an instance may be missing. A problem with the reports may
+	 * end with a shell command that repairs it. That command is cut off, and so is the
+	 * sentence with a colon that introduces it.
 	 */
 	static String explainMissingAnswer(Group group) {
 		return (group.problem() != null)
@@ -71,15 +72,19 @@ record GroupCommands(Reports reports) {
 				: "The instance that should confirm it does not report.";
 	}
 
-	/** Gives a command that one instance carries out, and waits for that one. */
+	/**
+	 * Stores a command that one instance carries out, and waits up to ten seconds for any
+	 * result. Returns the latest reports, even if they have no result.
+	 */
 	Group askOne(Queue queue, Command command) {
 		QueueControl.of(queue).commands().give(command);
 		return this.reports.await(queue, (group) -> !results(group, command).isEmpty());
 	}
 
 	/**
-	 * Gives a command that each instance carries out, and waits for those that read
-	 * partitions.
+	 * Stores a command that each instance carries out, and waits up to ten seconds for
+	 * the instances that have partitions. Returns the latest reports, even if results are
+	 * missing.
 	 */
 	Group askAll(Queue queue, Command command) {
 		QueueControl.of(queue).commands().give(command);

@@ -156,6 +156,10 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 		return (message != null) ? this.contents.of("exception", message) : Excerpt.NOTHING;
 	}
 
+	/**
+	 * Renders the value of a header. A history header that cannot quote the payload is
+	 * shown to every user. All other headers are hidden or masked like a payload.
+	 */
 	private Excerpt header(String name, byte @Nullable [] value) {
 		if (value != null && HISTORY_HEADER.matcher(name).matches() && QUOTING_HEADER.matcher(name).matches()) {
 			// These headers repeat the exception's message, so its masks apply, too.

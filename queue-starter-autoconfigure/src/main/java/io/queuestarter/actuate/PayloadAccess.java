@@ -42,7 +42,8 @@ public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask>
 
 	/**
 	 * Refuses search conditions on content that the user may not see, because the matches
-	 * would reveal it. Returns null if all conditions are allowed.
+	 * would reveal it. A header's name without a value is always allowed. Returns null if
+	 * all conditions are allowed.
 	 */
 	@Nullable Problem refusal(@Nullable SecurityContext user, Map<String, String> conditions) {
 		boolean revealing = (StringUtils.hasText(conditions.get("key")) && !maySearchKeys(user))

@@ -12,7 +12,8 @@ import io.queuestarter.internal.control.jobs.JobRunningException;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Error response of an endpoint. Nothing was changed.
+ * Error response of an endpoint. A request that is rejected as invalid has changed
+ * nothing. After status 503, a command may have been stored, and may still take effect.
  *
  * @param type kind of problem, for programs
  * @param title kind of problem, for people

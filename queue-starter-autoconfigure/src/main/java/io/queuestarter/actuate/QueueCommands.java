@@ -137,7 +137,9 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 
 	/**
 	 * Sends a command for one record, and waits for the owner of its partition. The owner
-	 * reports the number of affected records, so 1 means success.
+	 * reports the number of affected records, so 1 means success. Without an answer, the
+	 * command stays stored. The status is then 202, or 200 if the reports have a problem
+	 * that keeps other instances from confirming.
 	 */
 	private WebEndpointResponse<?> executeOnRecord(Queue queue, Command command,
 			Function<CommandResult, Object> answer) {
@@ -281,7 +283,12 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 					Stream.of(LiveSetting.values()).map(LiveSetting::id).toList()));
 	}
 
-	/** Requires a lane or partition of the queue, or no target. */
+	/**
+	 * Requires a lane or partition of the queue, or no target. A partition must be
+	 * spelled as Kafka does ({@code trips-1}, not {@code trips-01}), and must exist or be
+	 * paused already. If the number of a topic's partitions is unknown, any number is
+	 * accepted, unless the queue has a topic pattern.
+	 */
 	private static void requirePauseTarget(Queue queue, String target) {
 		List<String> lanes = queue.servedLanes().stream().map(QueueLane::name).toList();
 		TopicPartition partition = Command.partitionOf(target);
@@ -318,8 +325,9 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	}
 
 	/**
-	 * Returns a problem if a command's record is known not to be waiting or running;
-	 * otherwise null. A command must never wait for a record that is still to come.
+	 * Returns a problem if a command's record is known not to be waiting or running, or
+	 * if it cannot be dead-lettered for lack of a topic; otherwise null. A command must
+	 * never wait for a record that is still to come.
 	 */
 	private @Nullable Problem checkRecordCommand(Queue queue, Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
@@ -348,6 +356,8 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 					"It does not exist yet; the next record of the partition gets offset " + end + ".");
 		}
 		Group.Owned owner = this.groupCommands.reports().of(queue).partitions().get(partition.toString());
+		// A report counts only if it is recent, and its instance has polled beyond the
+		// commit.
 		if (owner != null && owner.report().isFresh() && owner.status().next() > owner.status().committed()
 				&& !owner.status().isPolled(command.offset())) {
 			return noSuchRecord(command, "It was not read yet.");

@@ -67,8 +67,10 @@ public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nulla
 	 * @param inFlight records in flight
 	 * @param limit maximum number of records in flight
 	 * @param limitReason why no more records may be in flight
-	 * @param buffered records waiting for a thread
-	 * @param retryWaiting records waiting for retry
+	 * @param buffered records waiting for a slot
+	 * @param retryWaiting records waiting for a retry, for the end of a pause, or because
+	 * their service has refused calls and gets fewer slots; scheduled records do not
+	 * count
 	 * @param outstanding records polled but not settled
 	 * @param acked records processed since startup
 	 * @param circuits states of the circuit breakers

@@ -26,9 +26,10 @@ import io.queuestarter.internal.view.report.GroupSummary;
  * @param inFlight records in flight
  * @param limit maximum number of records in flight
  * @param limitReason why no more records may be in flight
- * @param buffered records waiting for a thread
+ * @param buffered records waiting for a slot
  * @param waitingForTurn records waiting for earlier ones because of the ordering
- * @param retryWaiting records waiting for retry
+ * @param retryWaiting records waiting for a retry, for the end of a pause, or because
+ * their service has refused calls and gets fewer slots; scheduled records do not count
  * @param deadLettersWaiting records waiting to be written to a dead-letter topic or other
  * queue topic
  * @param dlqDepth unresolved dead letters of all instances, or {@code null} without a

@@ -155,7 +155,8 @@ public class QueuesEndpoint {
 	 * @param id id of the queue
 	 * @param action {@code pause}, {@code resume}, {@code retry}, {@code dead-letter} or
 	 * {@code skip}; or {@code retry-all} or {@code end-search}
-	 * @param target a lane or partition to pause, or the record for the other actions
+	 * @param target the lane or partition to pause or resume, or the record to retry,
+	 * dead-letter or skip; none for the whole queue
 	 * @param duration after this time a pause ends by itself, such as {@code 15m}
 	 * @param reason reason for the audit trail; required except for {@code resume}
 	 * @param securityContext the user
