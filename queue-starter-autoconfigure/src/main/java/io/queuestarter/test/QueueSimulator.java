@@ -65,6 +65,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final ManualTimer timer = new ManualTimer(this.clock);
 
+	/**
+	 * The tasks that the queues would run on worker threads. The test's thread runs them.
+	 */
 	private final ArrayDeque<Runnable> workers = new ArrayDeque<>();
 
 	private final AttemptJournal journal = new AttemptJournal();

@@ -69,6 +69,10 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 				&& queue.topics().role(topic).buffer() == TopicRole.Buffer.ASIDE);
 	}
 
+	/**
+	 * Whether a partition is committed up to its end, or is polled up to its end and has
+	 * only scheduled records left.
+	 */
 	private static boolean hasFinished(Queue queue, TopicPartition partition, long end) {
 		// The commit is checked, too, because the snapshots of an idle consumer can be
 		// seconds old.

@@ -76,8 +76,16 @@ final class SimulatedRows implements OutboxStore {
 
 	}
 
+	/**
+	 * The attempt whose handler has changed the rows, and the rows to restore if it
+	 * fails.
+	 */
 	private record Transaction(Attempt attempt, List<Row> before) {
 
+		/**
+		 * Whether the attempt has a result, but its record is not settled, for example
+		 * because it waits for a retry.
+		 */
 		boolean hasFailed() {
 			return this.attempt.isDecided() && this.attempt.delivery().state() != DeliveryState.SETTLED;
 		}
