@@ -9,8 +9,9 @@ import org.slf4j.MDC;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Snapshot of a thread's MDC. <em>Immutable.</em> Exceptions of the MDC adapter are
- * logged and never reach the caller.
+ * Snapshot of a thread's MDC, which another thread can apply so that its log lines have
+ * the same context. <em>Immutable.</em> Except in {@link #add()}, exceptions of the MDC
+ * adapter are logged and do not reach the caller.
  */
 public final class LogContext {
 
