@@ -17,9 +17,10 @@ import io.queuestarter.QueueConfigurationException;
  * Lists and reads all private fields of Spring that the starter needs. They show how the
  * application has configured its listeners, and Spring has no public getters for them.
  * <p>
- * Another version of Spring may lack a field. A listener that {@code kafka-queue.adopt:
- * "*"} would run as a queue then stays a plain Spring Kafka listener. In any other case,
- * startup fails.
+ * Another version of Spring may lack a field. Reading it then throws, which normally
+ * fails startup. A listener that {@code kafka-queue.adopt: "*"} would run as a queue
+ * stays a plain Spring Kafka listener instead. Use {@link #find()} to check for an
+ * optional field.
  */
 public enum PrivateField {
 
@@ -203,7 +204,10 @@ public enum PrivateField {
 		return Optional.ofNullable(of(object)).orElseThrow(this::missing);
 	}
 
-	/** The values that a lambda has captured. */
+	/**
+	 * Returns the values that a lambda has captured. That finds the application's
+	 * recoverer if Spring Kafka has wrapped it in a lambda.
+	 */
 	public static List<Object> capturedBy(Object lambda) {
 		return Stream.of(lambda.getClass().getDeclaredFields())
 			.flatMap((each) -> Stream.ofNullable(read(each, lambda)))
