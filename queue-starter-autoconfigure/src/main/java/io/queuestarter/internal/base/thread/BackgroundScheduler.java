@@ -52,8 +52,9 @@ public final class BackgroundScheduler implements AutoCloseable {
 	}
 
 	/**
-	 * Starts a task that {@link #close()} neither interrupts nor waits for. The task must
-	 * end itself.
+	 * Starts a task that {@link #close()} neither interrupts nor waits for. Tasks that
+	 * use JDBC need that, because an interrupt could close an embedded database. The task
+	 * must end itself.
 	 */
 	public void startUninterrupted(String name, Duration delay, RecurringTask task) {
 		task.runOn(new RecurringTask.Pool(name, this.poolFactory.apply(name), this.timer));
@@ -64,7 +65,10 @@ public final class BackgroundScheduler implements AutoCloseable {
 		every(name, interval, work, () -> false);
 	}
 
-	/** Repeats work, for the first time after one interval. */
+	/**
+	 * Repeats work until {@code isOver} is true, for the first time after one interval.
+	 * If the work throws, the next run waits at least ten seconds.
+	 */
 	public void every(String name, Duration interval, Runnable work, BooleanSupplier isOver) {
 		RecurringTask task = new RecurringTask(() -> {
 			work.run();

@@ -130,6 +130,10 @@ public final class RecurringTask {
 		}
 	}
 
+	/**
+	 * Where a task runs: the timer ends its pauses, and the threads do its work. The name
+	 * is for the log.
+	 */
 	record Pool(String name, ExecutorService threads, ScheduledExecutorService timer) {
 	}
 
