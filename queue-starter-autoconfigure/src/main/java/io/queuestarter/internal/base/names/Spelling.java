@@ -12,7 +12,8 @@ public final class Spelling {
 	}
 
 	/**
-	 * Suggests the valid word that is closest to a misspelled one.
+	 * Suggests the valid word that is closest to a misspelled one. It may differ by two
+	 * edits, or by a third of the word's length if that is more.
 	 * @return a sentence with a leading space, or an empty string if no candidate is
 	 * close
 	 */
