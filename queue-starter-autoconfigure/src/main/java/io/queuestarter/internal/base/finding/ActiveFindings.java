@@ -41,6 +41,8 @@ public final class ActiveFindings {
 	 * as before keeps its start time.
 	 */
 	public synchronized void report(String check, List<Finding> findings) {
+		// A shutdown interrupts running checks, so their failures say nothing about the
+		// queue.
 		if (this.isClosed || Thread.currentThread().isInterrupted()) {
 			return;
 		}

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * A problem that can cause lost, repeated or delayed records, or overload the brokers.
  *
  * @param kind kind of problem
- * @param topic topic of the affected partition, or {@code null} if the finding has no
- * partition
+ * @param topic the affected topic, or {@code null} if the finding concerns no single
+ * topic
  * @param partition number of the affected partition, or {@code null}
  * @param offset lowest affected offset, or {@code null}
  * @param since when the problem started
