@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueContext;
 
 /**
- * Holds the attempt that the calling thread runs. {@code ContextInterceptor} reads it to
- * copy the lane and zone headers to the records that the handler sends.
+ * Holds the attempt that the calling thread runs. {@code ContextInterceptor} and the
+ * outbox read it to copy the lane and zone headers to the records that the handler sends.
  */
 public final class CurrentContext {
 

@@ -34,8 +34,8 @@ public final class HeaderValueMapper {
 	private static final char REPLACEMENT_CHARACTER = '\uFFFD';
 
 	/**
-	 * Longest value that is compared with patterns, in bytes. Matching runs on the
-	 * consumer thread, and some patterns take very long for long values.
+	 * A value with more bytes matches nothing, not even a configured value. Matching runs
+	 * on the consumer thread, and some patterns take very long for long values.
 	 */
 	private static final int MAX_BYTES = 256;
 
@@ -117,6 +117,10 @@ public final class HeaderValueMapper {
 		return nameOf(new String(bytes, StandardCharsets.UTF_8));
 	}
 
+	/**
+	 * Returns the one name that a value matches, or else {@code unknownName}. If that is
+	 * null, as for zones, a value that matches nothing is its own name.
+	 */
 	private @Nullable String nameOf(String value) {
 		String name = this.namesByValue.get(value);
 		if (name != null) {
