@@ -203,6 +203,11 @@ final class ClusterProducers implements CopyProducers {
 		return this.producers.keySet().stream().anyMatch(Variant::prefersGzip);
 	}
 
+	/**
+	 * A check that fails counts as an outage, too, unless the cluster has denied the
+	 * request or the login, or does not offer the request. Those answers show that it is
+	 * up.
+	 */
 	@Override
 	public boolean hasOutage(String topic) {
 		Writer writer = this.writers.get(topic);

@@ -23,10 +23,8 @@ public final class Clusters implements AutoCloseable {
 	private final Map<Key, KafkaCluster> clusters = new ConcurrentHashMap<>();
 
 	/**
-	 * Creates the clusters, without connecting.
-	 * @param consumerProperties current properties of the application's consumers
-	 * @param producerProperties current properties of its producers
-	 * @param clients creates their clients
+	 * Creates the clusters, without connecting. The suppliers return the current
+	 * properties of the application's consumers and producers.
 	 */
 	public Clusters(Supplier<Map<String, Object>> consumerProperties, Supplier<Map<String, Object>> producerProperties,
 			ClientFactory clients) {
@@ -75,8 +73,9 @@ public final class Clusters implements AutoCloseable {
 	}
 
 	/**
-	 * Replaces the clients of all clusters, and waits for their pending writes. That is
-	 * needed after the host's clock was set back, which stalls Kafka's clients.
+	 * Replaces the clients of all clusters, and waits a limited time for their pending
+	 * writes. That is needed after the host's clock was set back, which stalls Kafka's
+	 * clients.
 	 */
 	public void replaceClients() {
 		this.clusters.values().forEach(KafkaCluster::replaceClients);

@@ -23,7 +23,9 @@ public interface CopyProducers {
 
 	/**
 	 * Asks whether the cluster is the reason why writes to a topic are not acknowledged.
-	 * May block for some seconds.
+	 * If so, the writer of copies keeps its producer. Otherwise it may call
+	 * {@link #reset()} and send the copies again, which can duplicate them. May block for
+	 * some seconds.
 	 * @return {@code true} if a leader of the topic does not answer, or replicas are
 	 * missing
 	 */
@@ -32,8 +34,8 @@ public interface CopyProducers {
 	}
 
 	/**
-	 * Closes the producers after their writes have ended. The next write creates new
-	 * ones.
+	 * Closes the producers. It waits a limited time for their pending writes, and those
+	 * that take longer fail. The next write creates new producers.
 	 */
 	default void reset() {
 	}

@@ -43,6 +43,8 @@ final class DenialBackoff {
 
 	/**
 	 * Returns the last denial for a topic or group, or null if the request may be sent.
+	 * The pause is 30 seconds plus the time between the first and the last denial, which
+	 * doubles it each time: denials at 0, 30 and 90 seconds give a pause of 120.
 	 * @param visible lists the resources that may be described
 	 */
 	@Nullable ClusterException activeDenial(String name, Supplier<Set<String>> visible) {

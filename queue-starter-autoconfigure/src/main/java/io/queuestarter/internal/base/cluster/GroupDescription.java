@@ -6,7 +6,9 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 
 /**
- * What the coordinator says about a consumer group.
+ * What the coordinator says about a consumer group. A consumer whose membership has not
+ * been confirmed for a while uses it to tell a long rebalance, in which it is still a
+ * member, from being cut off from the group.
  *
  * @param awaitsMembers whether a rebalance of the classic protocol is under way, in which
  * members send no heartbeats

@@ -72,6 +72,10 @@ final class KafkaUsers {
 	 * Spring Boot also configures producers that nobody uses, so their protocol may be
 	 * wrong. A client that speaks plain text to a TLS port takes the answer for a length,
 	 * and runs out of memory.
+	 * <p>
+	 * So the producers must have a protocol. On the consumers' servers, it must be the
+	 * consumers' protocol. Other servers are tried only if the listener has not chosen
+	 * its own.
 	 */
 	private boolean isSecondUser(Map<String, Object> producer) {
 		Map<String, Object> own = this.consumer.properties();

@@ -47,6 +47,10 @@ final class RequestBatcher<V> {
 	@GuardedBy("this")
 	private int senderTimeoutMillis;
 
+	/**
+	 * Whether new queries must wait. That ends when the last request has its first answer
+	 * or is 500 ms old, and no query is left to send.
+	 */
 	@GuardedBy("this")
 	private boolean isBusy;
 
@@ -113,7 +117,8 @@ final class RequestBatcher<V> {
 	}
 
 	/**
-	 * Sends one request.
+	 * Sends one admin request for all names of a batch, without blocking. It must return
+	 * a future for each name.
 	 *
 	 * @param <V> type of an answer
 	 */

@@ -193,7 +193,11 @@ public final class TopicAdmin {
 		return offsets(partitions, which, isolation, (error) -> LOGGER.debug("An offset stays unknown", error));
 	}
 
-	/** The highest timestamp in some partitions; empty if the cluster cannot tell it. */
+	/**
+	 * Returns the highest timestamp in some partitions; empty if the cluster does not
+	 * offer that request, or no partition is given. If the partitions have no records,
+	 * the result is Kafka's -1, a time before the epoch.
+	 */
 	public Optional<Instant> latestTimestamp(Collection<TopicPartition> partitions) {
 		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
 		partitions.forEach((partition) -> specs.put(partition, OffsetSpec.maxTimestamp()));

@@ -76,6 +76,8 @@ public final class TopicSafety {
 		// of the source.
 		settings.put(TopicConfig.RETENTION_BYTES_CONFIG, text(UNLIMITED));
 		long inSync = Math.max(minInSyncReplicas(), (!isKnown && replicas() > 2) ? replicas() / 2 + 1 : 0);
+		// A single replica gets 1 explicitly, so that a higher default of the broker
+		// does not apply.
 		if (inSync > 0 || replicas() == 1) {
 			settings.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, text(Math.max(inSync, 1)));
 		}
@@ -151,6 +153,11 @@ public final class TopicSafety {
 		return faults.isEmpty() ? null : String.join(", ", faults) + ". Repair it:\n" + String.join("\n", commands);
 	}
 
+	/**
+	 * Whether a setting of a topic puts copies at risk: it compacts them, allows unclean
+	 * leader elections, or is lower than in a source. The retention must also be at least
+	 * seven days, or one day if somebody has set it on the topic.
+	 */
 	private boolean isWeak(@Nullable ConfigEntry entry) {
 		if (entry == null || entry.value() == null) {
 			return false;

@@ -23,6 +23,7 @@ public final class WriteWindow {
 
 	private static final long MIN_BYTES = 128 * 1024;
 
+	/** Upper bound of the limit: 16 MiB, or less if the heap is smaller than 1 GiB. */
 	private static final long MAX_BYTES = Math.min(16 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 64);
 
 	private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
