@@ -68,6 +68,10 @@ final class ByteConsumers {
 		return this.queue.settings().adopted() != null;
 	}
 
+	/**
+	 * Whether the factory would ignore some of these properties, because it has
+	 * deserializer instances, or supplies the servers although the queue names its own.
+	 */
 	private boolean factoryOverrides(Properties properties) {
 		return this.hasDeserializerInstances.getAsBoolean()
 				|| (this.suppliesServers && properties.containsKey(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG));
@@ -111,7 +115,10 @@ final class ByteConsumers {
 	/**
 	 * Uses the custom factory, unless its code overrides auto-commit, the offset reset or
 	 * the group, which the queue must set itself. In that case, a standard factory gets
-	 * the probed properties.
+	 * the probed properties, without the test consumer's ids. An adopted listener always
+	 * stays in the group that the factory's code sets.
+	 * @param asked the properties that the test consumer was given
+	 * @param actual the properties that it really had
 	 */
 	private ConsumerCreator ofProbed(CustomConsumerFactory custom, Properties asked, Map<String, Object> actual) {
 		List<String> overridden = Stream

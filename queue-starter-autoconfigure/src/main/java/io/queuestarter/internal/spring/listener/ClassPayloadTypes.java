@@ -43,6 +43,7 @@ final class ClassPayloadTypes implements PayloadTypes {
 
 	private final boolean hasDefault;
 
+	/** The supertype that {@link #parentOf} has found, or null. */
 	private final @Nullable Class<?> parent;
 
 	/**
@@ -64,6 +65,11 @@ final class ClassPayloadTypes implements PayloadTypes {
 				? typeOf(payloads.get(0)) : this.parent;
 	}
 
+	/**
+	 * The type of a method's payload: its first parameter that is neither a header nor a
+	 * framework type such as {@code Acknowledgment}. {@code KafkaNull}, the payload of a
+	 * tombstone, does count.
+	 */
 	private static Optional<ResolvableType> payloadOf(Method method, Class<?> bean) {
 		return IntStream.range(0, method.getParameterCount())
 			.filter((index) -> !method.getParameters()[index].isAnnotationPresent(Header.class)

@@ -51,6 +51,8 @@ public record CustomConsumerFactory(ConsumerFactory<?, ?> factory) {
 	 * its own deserializers
 	 */
 	public Optional<Map<String, Object>> probe(String group, Properties listener) {
+		// Only the deserializer instances of a DefaultKafkaConsumerFactory can be
+		// hidden.
 		if (!(PrivateField.targetOf(this.factory) instanceof DefaultKafkaConsumerFactory)
 				&& hasDeserializerInstances()) {
 			return Optional.empty();

@@ -22,8 +22,11 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 /**
  * Creates, configures and closes the deserializers of one queue, as the application's
  * consumer factory would. The queue needs them because it fetches bytes and decodes them
- * on its worker threads. Each lane has its own, so that a hanging deserializer stops no
- * other lane. <em>Thread-safe</em> once the queue has started.
+ * on its worker threads.
+ * <p>
+ * If a deserializer is configured by its class, each lane gets its own pool of instances,
+ * so that a hanging deserializer stops no other lane. If the application provides a
+ * single instance, all lanes share it. <em>Thread-safe</em> once the queue has started.
  */
 final class Decoders implements AutoCloseable {
 
@@ -67,8 +70,8 @@ final class Decoders implements AutoCloseable {
 	}
 
 	/**
-	 * The decoder that shows records to operators. It has its own deserializers, under a
-	 * name that no lane can have.
+	 * The decoder that shows records to operators. It is treated as one more lane, with a
+	 * name that no real lane can have.
 	 */
 	RecordDecoder ofOperators(boolean isBinary) {
 		return of("", isBinary);
@@ -79,6 +82,12 @@ final class Decoders implements AutoCloseable {
 		return this.hasInstances;
 	}
 
+	/**
+	 * Chooses the deserializer for keys or values. The factory's instance is used unless
+	 * the listener's own property overrides it.
+	 * @param part {@code key} or {@code value}
+	 * @param instance the factory's deserializer instance, or {@code null}
+	 */
 	private PartDecoder decoder(String part, @Nullable Deserializer<?> instance) {
 		String name = part + ".deserializer";
 		Object configured = this.settings.get(name);

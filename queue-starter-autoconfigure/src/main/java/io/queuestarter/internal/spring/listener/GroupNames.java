@@ -56,7 +56,8 @@ final class GroupNames {
 
 	/**
 	 * Refuses a name in quotes, unless the queue may have run with it. To find that out,
-	 * it asks the broker for the group's commits, and blocks.
+	 * it asks the broker for the group's commits, and blocks. The consumer's {@code
+	 * group.id} causes only a warning, because plain listeners share it.
 	 * @param name the configured name, without the suffix of lanes
 	 * @param source where it is set, or {@code null} for the consumer's {@code group.id}
 	 */

@@ -20,7 +20,9 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
 /**
  * The code that a queue or lane calls for its records: an annotated method, a dead-letter
  * listener, or an adopted listener (a plain {@code @KafkaListener} that runs as a queue).
- * The default methods suit an annotated method.
+ * {@link QueueBinding} asks these methods when it builds the chain that a worker thread
+ * runs: deserializers, interceptors and filter, inbox, handler. The default methods suit
+ * an annotated method.
  */
 public interface Handler {
 
@@ -31,8 +33,8 @@ public interface Handler {
 	List<Method> methods();
 
 	/**
-	 * Whether the handler takes binary payloads, which a {@code StringDeserializer} would
-	 * damage.
+	 * Whether the handler takes binary payloads. If so, the queue does not use a
+	 * configured {@code StringDeserializer} for values, because that would damage them.
 	 */
 	default boolean needsBytes() {
 		return false;
@@ -44,8 +46,8 @@ public interface Handler {
 	}
 
 	/**
-	 * Whether it calls the interceptors of a container itself, including those of a
-	 * tracing agent.
+	 * Whether the handler calls the interceptors of a container itself, including those
+	 * of a tracing agent. If not, the queue calls them around the handler.
 	 */
 	default boolean callsInterceptors() {
 		return false;
@@ -61,7 +63,7 @@ public interface Handler {
 
 	/**
 	 * Whether the error handler of an adopted listener's container decides what follows a
-	 * failure.
+	 * failure. If not, the queue's retry settings decide.
 	 */
 	default boolean decidesFailures() {
 		return false;
@@ -100,13 +102,17 @@ public interface Handler {
 
 	/**
 	 * Whether the recoverer of an adopted listener's error handler gets the failed
-	 * records, so that they are not dead-lettered.
+	 * records, so that they are not dead-lettered. Startup then warns if the queue has a
+	 * dead-letter listener.
 	 */
 	default boolean hasRecoverer() {
 		return false;
 	}
 
-	/** The converter of an adapter that the queue has not built. */
+	/**
+	 * The converter of an adapter that the queue has not built, or null. A dead-letter
+	 * listener uses it to convert a letter as the handler converted the record.
+	 */
 	default @Nullable RecordMessageConverter converter() {
 		return null;
 	}

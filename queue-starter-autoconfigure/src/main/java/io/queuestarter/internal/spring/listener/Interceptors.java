@@ -54,6 +54,12 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 
 	private final LogLimit failures;
 
+	/**
+	 * Creates the interceptors that run on the worker threads.
+	 * @param seeBytes {@code kafka-queue.compatibility.interceptors-see-bytes}: {@code
+	 * true} leaves all interceptors in the consumers; {@code null} acts as {@code false},
+	 * but warns of those that may expect bytes
+	 */
 	@SuppressWarnings("unchecked")
 	Interceptors(ConsumerSettings settings, Queue queue, @Nullable Boolean seeBytes) {
 		this.failures = new LogLimit(queue.time()::nanoTime);
@@ -132,6 +138,8 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 	/**
 	 * Calls the interceptors in turn. As in Kafka's consumer, an interceptor that throws
 	 * is logged and skipped.
+	 * @param mayDrop whether an interceptor may drop the record; if not, its empty result
+	 * is ignored
 	 */
 	@Override
 	public ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records, boolean mayDrop) {

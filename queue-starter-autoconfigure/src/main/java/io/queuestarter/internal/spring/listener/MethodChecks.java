@@ -125,6 +125,9 @@ final class MethodChecks {
 							+ (takesBatch ? "a List." : "no batch."),
 					"Use true for a method that takes a List of records, or false. Without it, the queue's containerFactory decides, or else a List is a batch.");
 		}
+		// A handler of single records may take a collection only if 'batch' is
+		// explicitly false and the elements are payload, as when each record is a JSON
+		// array.
 		if (!takesBatch && Stream.of(method.getParameters())
 			.anyMatch((parameter) -> isBatchType(parameter.getType()) && !parameter.isAnnotationPresent(Header.class)
 					&& (batch.isEmpty() || holdsRecords(parameter)))) {

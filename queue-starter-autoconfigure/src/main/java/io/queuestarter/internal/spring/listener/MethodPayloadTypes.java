@@ -60,6 +60,10 @@ final class MethodPayloadTypes implements PayloadTypes {
 		return this.signature.isBinary();
 	}
 
+	/**
+	 * Converts an element of a batch that is still text or bytes, although the method's
+	 * list has another element type.
+	 */
 	@Override
 	public Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
 		return (this.signature.takesBatch() && ElementConverter.isNeeded(message.getPayload(), this.payloadClass))

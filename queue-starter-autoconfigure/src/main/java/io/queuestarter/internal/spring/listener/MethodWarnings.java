@@ -91,6 +91,11 @@ final class MethodWarnings {
 		}
 	}
 
+	/**
+	 * Warns of a {@code void} method with {@code @Async}. The queue bypasses its
+	 * executor, whose size may have limited the concurrent calls. There is no warning if
+	 * {@code max-in-flight} is set for this particular queue.
+	 */
 	static void reportAsync(Method method, QueueSettings settings) {
 		Origin limit = settings.origins().get("dispatch.max-in-flight");
 		boolean hasExplicitLimit = limit != null

@@ -12,7 +12,10 @@ import org.springframework.messaging.Message;
  */
 sealed interface PayloadTypes permits MethodPayloadTypes, ClassPayloadTypes {
 
-	/** Whether the type that Spring Kafka infers is right for every record. */
+	/**
+	 * Whether the type that Spring Kafka infers is right for every record. If not,
+	 * {@link PayloadConverter} asks this object for each record.
+	 */
 	boolean areInferred();
 
 	/**
@@ -21,7 +24,10 @@ sealed interface PayloadTypes permits MethodPayloadTypes, ClassPayloadTypes {
 	 */
 	@Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred);
 
-	/** Whether a payload is an array of bytes or a Protobuf message. */
+	/**
+	 * Whether a payload is an array of bytes or a Protobuf message, which a {@code
+	 * StringDeserializer} would damage.
+	 */
 	boolean areBinary();
 
 	/**

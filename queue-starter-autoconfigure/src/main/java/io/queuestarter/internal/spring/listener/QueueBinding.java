@@ -95,6 +95,12 @@ final class QueueBinding implements AutoCloseable {
 		return this.consumers.queue();
 	}
 
+	/**
+	 * Collects the parts with which a dead-letter listener reads this queue's records.
+	 * For an adopted listener, the beans are looked up again, because its own have only a
+	 * placeholder as their converter.
+	 * @param converter replaces the queue's converter, or {@code null}
+	 */
 	BoundQueue describe(MessageListenerContainer container, @Nullable RecordMessageConverter converter,
 			Set<String> ownLanes, ApplicationBeans.Source source) {
 		ApplicationBeans beans = (queue().settings().adopted() != null)
@@ -117,6 +123,11 @@ final class QueueBinding implements AutoCloseable {
 			.forEach((engine) -> bind(engine, handler));
 	}
 
+	/**
+	 * Builds the chain of one lane. A handler with its own error handler, and a
+	 * dead-letter listener, get the {@code plain()} decoder, which fails only where
+	 * Kafka's consumer would. The "content decoders" show records to operators.
+	 */
 	private void bind(LaneEngine engine, Handler handler) {
 		Queue queue = queue();
 		Object adapter = handler.adapter();

@@ -142,6 +142,10 @@ public final class QueueBuilder {
 		return new QueueMessageListenerContainer.Parts(consumers, properties, queue, this.runtime.threads());
 	}
 
+	/**
+	 * Registers a queue with its container, and binds the lane handlers that were created
+	 * before it.
+	 */
 	void add(QueueBinding binding, MessageListenerContainer container) {
 		Queue queue = binding.queue();
 		this.bindings.put(queue.id(), binding);
@@ -187,7 +191,11 @@ public final class QueueBuilder {
 		return Objects.requireNonNull(this.bindings.get(id))::bindOwn;
 	}
 
-	/** Returns null if there is no such queue. */
+	/**
+	 * What a dead-letter listener needs to know about a queue, or null if there is no
+	 * such queue.
+	 * @param converter replaces the queue's converter, or {@code null}
+	 */
 	@Nullable BoundQueue find(String id, @Nullable RecordMessageConverter converter) {
 		QueueBinding binding = this.bindings.get(id);
 		Set<String> ownLanes = this.laneAdapters.keySet()
@@ -239,6 +247,11 @@ public final class QueueBuilder {
 		}
 	}
 
+	/**
+	 * Fails unless the queue and lane of a lane handler exist, and the method fits that
+	 * queue. Called when the handler's container starts, because the queue may be created
+	 * after the handler.
+	 */
 	void check(LaneHandler handler) {
 		Queue queue = this.queues.find(handler.queue()).orElse(null);
 		if (queue == null) {

@@ -71,6 +71,7 @@ final class QueueChecks {
 		String annotated = this.endpoint.getGroupId();
 		String group = (StringUtils.hasText(settings.properties().group())
 				&& (isOwn || !StringUtils.hasText(annotated))) ? settings.properties().group() : annotated;
+		// The annotation has overridden the default, so show it as the setting's origin.
 		if (origin != null && group != null && !group.equals(settings.properties().group())) {
 			settings.origins().put("group", new Origin(group, "'groupId' of @QueueListener on " + method()));
 		}
@@ -168,6 +169,8 @@ final class QueueChecks {
 	/** A queue must not consume its own dead letters, or they would circulate forever. */
 	void checkDeadLetterTopics(QueueSettings settings, List<String> subscription) {
 		List<QueueSettings> writing = new ArrayList<>(settings.lanes().settings(settings).values());
+		// The queue also dead-letters the records of lanes that this instance does not
+		// serve.
 		if (settings.lanes().foreign() == Foreign.DEAD_LETTER) {
 			writing.add(settings);
 		}

@@ -93,6 +93,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		return this.queue.settings().adopted() != null;
 	}
 
+	/**
+	 * Whether the queue sets the assignors itself. It leaves a configured assignor alone,
+	 * and with the {@code consumer} group protocol, the broker assigns the partitions.
+	 */
 	private boolean choosesAssignor(ConsumerSettings settings) {
 		return !isAdopted() && settings.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG) == null
 				&& settings.usesClassicProtocol();
@@ -181,9 +185,11 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	}
 
 	/**
-	 * Replaces {@code auto.offset.reset=latest} with {@code earliest}, and returns
-	 * whether the queue must apply {@code latest} itself. Kafka's client would also skip
-	 * the rest of a log after retention has deleted its position.
+	 * Sets {@code auto.offset.reset} to {@code earliest} if it is missing or {@code
+	 * latest}, and returns whether the queue must apply {@code latest} itself. With
+	 * {@code latest}, Kafka's client would also skip the rest of a log after retention
+	 * has deleted its position. A missing value means {@code latest} only for an adopted
+	 * listener.
 	 */
 	private OffsetReset offsetReset(ConsumerSettings settings, Properties properties) {
 		// These settings include what the code of an adopted listener's factory sets.
@@ -207,6 +213,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	private void setAssignors(Properties properties) {
 		String assignors = CooperativeStickyAssignor.class.getName();
 		GroupMembership membership = this.runtime.spread().membership(this.queue.id());
+		// Spreading is needless if the application has just one queue, with an annotated
+		// method.
 		if (membership != null && !this.runtime.spread().isNeedless()) {
 			assignors = SpreadAssignor.class.getName() + "," + assignors;
 			properties.put(GroupMembership.PROPERTY, membership);

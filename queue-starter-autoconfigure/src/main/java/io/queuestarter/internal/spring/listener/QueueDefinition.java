@@ -41,8 +41,10 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	}
 
 	/**
-	 * Whether the method takes batches: it has a parameter of type {@link List} that is
-	 * not a header, and {@code batch} is not {@code false}.
+	 * Whether the handler takes batches. An annotated method does if it has a
+	 * {@link List} parameter that is not a header, and {@code batch} is not
+	 * {@code false}. An adopted listener does if it did so as a plain listener. An
+	 * annotated class and a dead-letter listener never do.
 	 */
 	public boolean takesBatch() {
 		return (this.adopted != null) ? this.adopted.takesBatch() : this.lettersOf == null && this.type == null

@@ -57,6 +57,12 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		this.resolver = resolver;
 	}
 
+	/**
+	 * Spring Kafka calls this for each {@code @KafkaListener}, which includes the queue
+	 * annotations because they are meta-annotated with it. A queue gets its id and the
+	 * queues' container factory, which later finds the definition by that id. The
+	 * attributes of a plain listener stay unchanged.
+	 */
 	@Override
 	public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement found) {
 		// Spring Kafka also asks about the bridge method of a generic interface.

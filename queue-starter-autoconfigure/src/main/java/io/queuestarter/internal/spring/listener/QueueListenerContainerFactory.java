@@ -54,7 +54,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private final QueueDefinitions definitions;
 
-	/** Replaces the converter of the application. */
+	/**
+	 * The converter that was set on this factory, or null. It replaces the application's
+	 * converter for the annotated queues that name no container factory.
+	 */
 	private @Nullable RecordMessageConverter converter;
 
 	/**
@@ -179,7 +182,11 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	/** Sets up the conversion of arguments. Returns whether the handler needs bytes. */
+	/**
+	 * Sets up the conversion of arguments. Returns whether the handler needs bytes, which
+	 * is so if it takes binary payloads and the converter is the built-in
+	 * {@link OnDemandMessageConverter}.
+	 */
 	private boolean prepareConversion(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods,
 			ApplicationBeans beans, @Nullable ApplicationFactory factory) {
 		boolean takesBatch = endpoint.isBatchListener();

@@ -95,6 +95,11 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		return thread;
 	}
 
+	/**
+	 * Makes the container only poll and pass records on. Its commits, transactions,
+	 * interceptors and timers are switched off, because a record is not processed yet
+	 * when the container's listener returns.
+	 */
 	private void enforceProperties() {
 		ContainerProperties properties = getContainerProperties();
 		this.queue.setHasRebalanceListener(properties.getConsumerRebalanceListener() != null);

@@ -36,6 +36,10 @@ final class StrictBatchConverter extends BatchMessagingMessageConverter {
 				: super.extractAndConvertValue(record, type);
 	}
 
+	/**
+	 * The superclass appends one entry to {@code conversionFailures} for each record: its
+	 * failure, or null.
+	 */
 	@Override
 	protected @Nullable Object convert(ConsumerRecord<?, ?> record, Type type,
 			List<ConversionException> conversionFailures) {
