@@ -109,6 +109,11 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 		}
 	}
 
+	/**
+	 * Copies the current settings of the plain container to the container that polls, and
+	 * to the queue. Events pass through {@link ContainerEvents}, because polls no longer
+	 * show whether the listener is idle or hangs.
+	 */
 	private void applyPlainSettings(AdoptedHandler handler) {
 		ContainerProperties from = this.plain.properties();
 		ContainerProperties to = super.getContainerProperties();
@@ -142,8 +147,13 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 
 	/**
 	 * Whether the rebalance listener may rely on never running during a call of the
-	 * listener. With more than one call at a time, the application's code is thread-safe
-	 * already.
+	 * listener. That is so if the container's concurrency is 1, and the queue's slots are
+	 * derived from it ({@code settings().concurrency()} is 0 if {@code max-in-flight} is
+	 * configured instead). With more than one call at a time, the application's code is
+	 * thread-safe already.
+	 * <p>
+	 * Two kinds of rebalance listener are left alone: Spring Kafka's default, which only
+	 * logs, and those that take the consumer, because the wrapper would not pass it on.
 	 */
 	private boolean expectsOneThread(ConsumerRebalanceListener listener) {
 		boolean onlyLogs = listener.getClass().getNestHost() == AbstractMessageListenerContainer.class;

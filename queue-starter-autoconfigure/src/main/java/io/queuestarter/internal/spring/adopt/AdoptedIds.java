@@ -52,7 +52,7 @@ public record AdoptedIds(List<String> ids, String origin, Set<String> configured
 
 	/**
 	 * Whether the application relies on a listener being a queue, because it lists the id
-	 * or has settings for it.
+	 * or has settings for it. If such a listener cannot be adopted, startup fails.
 	 */
 	boolean requires(String id, Collection<String> all) {
 		return Names.keyOf(id, this.ids, all).or(() -> Names.keyOf(id, this.configured, all)).isPresent();

@@ -48,7 +48,10 @@ final class AdoptionObstacles {
 		return this;
 	}
 
-	/** The obstacles that are known before the listener has a container. */
+	/**
+	 * The obstacles that are known before the listener has a container.
+	 * @param hasOwnId whether no other listener or queue has the same id
+	 */
 	static List<String> ofMethod(Registration listener, boolean hasOwnId) {
 		Object errorHandler = PrivateField.LISTENER_ERROR_HANDLER.of(listener.endpoint());
 		return new AdoptionObstacles()
@@ -73,8 +76,9 @@ final class AdoptionObstacles {
 	}
 
 	/**
-	 * The obstacles for a listener that only {@code "*"} selects, because a release has
-	 * promised that {@code "*"} leaves such listeners plain.
+	 * The obstacles for a listener that only {@code "*"} selects. Listeners with retry
+	 * topics or {@code @SendTo} can run as queues, but {@code "*"} leaves them plain in
+	 * released versions, and an upgrade must not change that.
 	 */
 	static List<String> unlessNamed(String id, Registration listener) {
 		String how = " To adopt it, name its id: kafka-queue.adopt: \"*, " + id + "\".";

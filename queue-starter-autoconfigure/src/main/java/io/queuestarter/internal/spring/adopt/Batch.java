@@ -105,6 +105,10 @@ final class Batch {
 		}
 	}
 
+	/**
+	 * Clears what the previous call has noted about filtered records and swallowed
+	 * failures, because only the last call of a retried batch counts.
+	 */
 	void forgetLastCall() {
 		for (Attempt attempt : this.call.attempts()) {
 			attempt.notes().filtered(false);
@@ -127,8 +131,9 @@ final class Batch {
 	}
 
 	/**
-	 * Whether the listener has seen the record at another index, because earlier ones
-	 * were dropped.
+	 * Whether the listener has seen the record at another index, because earlier records
+	 * were filtered out. A failure that the listener reports with this index may then
+	 * belong to another record.
 	 */
 	boolean isShifted(int index) {
 		List<Attempt> attempts = this.call.attempts();

@@ -118,6 +118,8 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 				? new ManualAcknowledgment(batch.call().attempts(), this.results, false) : null;
 		List<ConsumerRecord<Object, Object>> seen = new ArrayList<>();
 		kept.forEach(seen::add);
+		// With a filter, it is not known yet which records reach the listener. The
+		// filter reports them during the call.
 		if (this.hasFilter) {
 			batch.markKept(seen);
 		}
@@ -127,6 +129,8 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		Throwable swallowed = new WatchedCall(batch::markPassed, batch::attemptsOf).run(() -> this.running.run(
 				batch.call(),
 				() -> observe(batch.call().attempts(), () -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
+		// The listener has failed, but an errorHandler or advice has caught the
+		// exception.
 		if (swallowed != null) {
 			batch.call().attempts().forEach((attempt) -> attempt.notes().swallowed(swallowed));
 			batch.failedAsWhole(this.lane.decisions());

@@ -102,11 +102,14 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		this.rule.listeners().forEach((each) -> each.failedDelivery(batch.polled(), error, 1));
 		Attempt attempt = batch.call().attempts().get(index);
 		ConsumerRecord<?, ?> record = batch.list().get(index);
+		// Earlier records were filtered out, so the listener's index may have meant
+		// another record. Note that in the journal.
 		if (batch.isShifted(index)) {
 			this.lane.decisions().failedInBatch(attempt);
 		}
 		batch.finish(this.isAtomic ? 0 : index);
 		Duration delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
+		// The record was recovered or dead-lettered, so the others run at once.
 		if (delay == null) {
 			batch.call().omit(attempt);
 			return Duration.ZERO;
@@ -156,9 +159,11 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 			return ErrorHandlerRule.MIN_DELAY;
 		}
 		RuntimeException error = last.get();
+		// The queue has ended the call. The caller's wait then postpones the records.
 		if (error != null && isCutOff(batch)) {
 			return Duration.ZERO;
 		}
+		// The error handler has given up, and has already called its recoverer, if any.
 		if (error != null) {
 			batch.failedAsWhole(this.lane.decisions());
 			batch.call()

@@ -46,8 +46,9 @@ record ContainerEvents(ApplicationEventPublisher application, Queue queue, Runni
 	}
 
 	/**
-	 * Whether the queue is paused or has no work. An empty poll does not prove that,
-	 * because records may still wait or run.
+	 * Whether the queue is paused, or each partition has no unsettled record or is paused
+	 * by an operator ({@code held}). An empty poll does not prove that, because records
+	 * may still wait or run.
 	 */
 	private boolean isIdle() {
 		return this.queue.state() == QueueState.PAUSED

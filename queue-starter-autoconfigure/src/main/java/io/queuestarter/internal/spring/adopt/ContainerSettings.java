@@ -151,8 +151,8 @@ final class ContainerSettings {
 		HARMLESS,
 
 		/**
-		 * The setting is ignored with a warning. It is no obstacle, because a released
-		 * version adopts such listeners.
+		 * The setting is ignored with a warning. It is no obstacle, because released
+		 * versions adopt such listeners, and an upgrade must not change that.
 		 */
 		WARNING,
 

@@ -68,13 +68,20 @@ final class ErrorHandlerRule {
 	@GuardedBy("this")
 	private ErrorHandlerSettings settings;
 
+	/**
+	 * The longest time that Spring Kafka would need to fetch a failed record again; 0 if
+	 * the error handler does not seek.
+	 */
 	private final long fetchMaxWaitMillis;
 
 	private final int maxPollRecords;
 
 	/**
 	 * Whether Spring Kafka would leave a record uncommitted after its last failure, until
-	 * the listener acknowledges a later record.
+	 * the listener acknowledges a later record. That happens only in the manual ack
+	 * modes, and only if the error handler does not commit the record itself. For single
+	 * records with {@code MANUAL_IMMEDIATE}, its setting {@code commitRecovered} decides
+	 * that, and otherwise {@code ackAfterHandle}.
 	 */
 	private final boolean leavesUnacknowledged;
 
@@ -143,7 +150,9 @@ final class ErrorHandlerRule {
 
 	/**
 	 * Handles a failure. Returns the delay before the next call, or null if the record
-	 * was recovered or dead-lettered.
+	 * was recovered or dead-lettered. The delay is the back-off, but at least the time
+	 * that Spring Kafka would need to fetch the record again, so that a short outage uses
+	 * up the attempts no faster than for a plain listener.
 	 */
 	@Nullable Duration handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
 			ListenerDecisions decisions) {
@@ -173,7 +182,9 @@ final class ErrorHandlerRule {
 
 	/**
 	 * Ends a record after its last failure: settles it if the recoverer has taken it, and
-	 * otherwise dead-letters it.
+	 * otherwise dead-letters it. Where Spring Kafka would leave the record uncommitted, a
+	 * recovered record holds back the commit until a later record is acknowledged.
+	 * @param calls how often the listener was called for the record
 	 */
 	void end(Attempt attempt, Exception error, boolean isRecovered, int calls, ListenerDecisions decisions) {
 		Throwable cause = Failures.unwrap(error);
@@ -217,6 +228,8 @@ final class ErrorHandlerRule {
 		if (execution == null || (settings().isSet(PrivateField.RESETS_ON_OTHER_EXCEPTION)
 				&& !cause.getClass().isAssignableFrom(failed.lastException))) {
 			BackOff backOff = settings().backOffOf(record, cause);
+			// Without any retries, Spring Kafka recovers at the first failure, and does
+			// not call failedDelivery.
 			if (execution == null && settings().isSet(PrivateField.NO_RETRIES)
 					&& (settings().ignoresFunctionWithoutRetries()
 							|| backOff.start().nextBackOff() == BackOffExecution.STOP)) {

@@ -48,6 +48,10 @@ final class ErrorHandlerSettings {
 	 */
 	private final @Nullable Object recoverer;
 
+	/**
+	 * Also reads the fields that are needed later, so that a version of Spring Kafka that
+	 * lacks one fails here, and not at the first failed record.
+	 */
 	ErrorHandlerSettings(CommonErrorHandler handler) {
 		this.handler = handler;
 		this.tracker = PrivateField.FAILURE_TRACKER.required(
@@ -128,6 +132,10 @@ final class ErrorHandlerSettings {
 		}
 	}
 
+	/**
+	 * How often the recoverer may fail for one record. There is no limit in the versions
+	 * of Spring Kafka that lack this setting.
+	 */
 	int maxRecoveryFailures() {
 		PrivateField field = PrivateField.MAX_RECOVERY_FAILURES;
 		return field.find().isPresent() ? (Integer) field.required(this.tracker) : Integer.MAX_VALUE;

@@ -38,8 +38,8 @@ import io.queuestarter.setting.QueueProperties;
  * replaces it in the registry.
  * <p>
  * A listener that would give other results as a queue stays plain, with its own
- * container. If the application has named its id, startup fails instead. <em>Start-up
- * thread only.</em>
+ * container. If the application has named its id, or has settings for it under {@code
+ * kafka-queue.listeners}, startup fails instead. <em>Start-up thread only.</em>
  */
 public final class ListenerAdoption implements KafkaListenerConfigurer {
 
@@ -54,6 +54,10 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 	/** The ids of all queues and plain listeners. */
 	private final List<String> ids = new ArrayList<>();
 
+	/**
+	 * The selected listeners that have a container. Each is compared with the others,
+	 * because two queues must not share a group and a topic.
+	 */
 	private final List<PlainListener> candidates = new ArrayList<>();
 
 	private final NotAdopted notAdopted;
@@ -123,6 +127,11 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		return changed;
 	}
 
+	/**
+	 * The first step of an adoption: checks the method, and lets the listener's own
+	 * factory build its container. The second step, {@link #adoptOrLeave}, runs when the
+	 * result is registered, so that all candidates are known by then.
+	 */
 	private Registration prepare(String id, Registration listener, List<Registration> all) {
 		try {
 			AdoptionObstacles.refuse(AdoptionObstacles.ofMethod(listener, Collections.frequency(this.ids, id) == 1));
@@ -180,11 +189,15 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		AdoptionObstacles.refuse(AdoptionObstacles.ofContainer(candidate, followsErrorHandler, this.candidates));
 		PlainListener plain = candidate.withFactoryProperties();
 		AdoptionObstacles.refuse(plain.factoryProperties().obstacles());
+		// Some settings are derived from consumer properties, which the code of the
+		// consumer factory may have changed.
 		if (!plain.factoryProperties().added().isEmpty()) {
 			settings = settingsOf(plain.definition(), containerFactory.builder());
 		}
 		List<String> obstaclesWithoutRecoverer = AdoptionObstacles.ofDeadLetters(plain, settings, all);
 		AdoptedHandler handler = AdoptedHandler.of(plain, followsErrorHandler, this.context);
+		// These obstacles concern the dead-letter topic. A recoverer would take the
+		// failed records instead.
 		if (followsErrorHandler && !handler.hasRecoverer()) {
 			AdoptionObstacles.refuse(obstaclesWithoutRecoverer);
 		}

@@ -38,7 +38,10 @@ final class ManualAcknowledgment implements Acknowledgment {
 
 	private final CompletableFuture<Boolean> allAcknowledged = new CompletableFuture<>();
 
-	/** Calling thread only; what a waiting record waits for. */
+	/**
+	 * Calling thread only; its completion settles the records that wait after the call.
+	 * It is the acknowledgement of all records, or the method's asynchronous result.
+	 */
 	private CompletableFuture<?> result = this.allAcknowledged;
 
 	/** How many records are acknowledged, from the first on. */
@@ -138,6 +141,10 @@ final class ManualAcknowledgment implements Acknowledgment {
 		awaited.forEach((attempt) -> this.results.await(attempt, this.result));
 	}
 
+	/**
+	 * The unacknowledged offsets of the record's partition, which the commit must not
+	 * pass.
+	 */
 	private static UnacknowledgedOffsets offsetsOf(Attempt attempt) {
 		return attempt.delivery().range().ranges().unacknowledged();
 	}

@@ -17,8 +17,8 @@ import io.queuestarter.internal.spring.listener.QueueDefinitions;
 
 /**
  * Reports why a {@code @KafkaListener} that {@code kafka-queue.adopt} selects cannot run
- * as a queue. That is a warning if only {@code "*"} selects the listener, and fails
- * startup if the application has named it.
+ * as a queue. That fails startup if the application has named the listener, or has
+ * settings for it under {@code kafka-queue.listeners}. Otherwise it is a warning.
  *
  * @param wanted the value of {@code kafka-queue.adopt}
  * @param ids the ids of all queues and listeners
@@ -39,6 +39,10 @@ record NotAdopted(AdoptedIds wanted, Collection<String> ids) {
 		warnPlain(id, listener.methodName(), why);
 	}
 
+	/**
+	 * Reports a problem that prevents all adoptions. It fails startup unless the value is
+	 * just {@code "*"}.
+	 */
 	void reportAll(String why) {
 		if (!this.wanted.includesAll() || this.wanted.ids().size() > 1) {
 			throw new QueueConfigurationException(

@@ -45,10 +45,18 @@ final class PendingResults {
 				* plain.intProperty(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
 	}
 
+	/**
+	 * Whether the limit is reached. A listener with {@code asyncAcks} or asynchronous
+	 * results is then not called until a pending record ends.
+	 */
 	synchronized boolean isFull() {
 		return this.pending.size() >= this.limit;
 	}
 
+	/**
+	 * Makes a record pending until the result completes. Does not block. If the result
+	 * has succeeded already, the record is settled as usual when its call ends.
+	 */
 	void await(Attempt attempt, CompletableFuture<?> result) {
 		if (result.isDone() && !result.isCompletedExceptionally()) {
 			return;
@@ -77,6 +85,10 @@ final class PendingResults {
 		}
 	}
 
+	/**
+	 * Notes in the journal that a record was acknowledged after its call had returned.
+	 * This does not settle the record.
+	 */
 	void acknowledgedLater(Attempt attempt) {
 		this.decisions.acknowledgedLater(attempt);
 	}

@@ -118,6 +118,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 			this.rule.end(attempt, failure, false, 1, this.lane.decisions());
 			return;
 		}
+		// The record's asynchronous result has failed, so the listener has already run.
 		if (failure != null) {
 			attempt.called();
 			handleFailure(attempt, record, this.plain.decorate(failure), consumer);
@@ -126,10 +127,14 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		if (!this.guard.mayStart(attempt)) {
 			return;
 		}
+		// Too many records wait for their results. They hold no slot, so the slots do
+		// not limit them.
 		if (this.acknowledgesEach && this.results.isFull()
 				&& !new WorkerWait(attempt, this.lane).until(() -> !this.results.isFull())) {
 			return;
 		}
+		// As for a plain listener, it is no failure if the database silently rolls back
+		// instead of committing.
 		if (this.rule != null && this.lane.settings().inbox() == null) {
 			TransactionGuard.allowHiddenRollback();
 		}
@@ -219,8 +224,10 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	}
 
 	/**
-	 * Applies the error handler, or rethrows the failure for the queue to handle. A call
-	 * that the queue has interrupted has not failed, so no recoverer gets its record.
+	 * Applies the error handler. The failure is rethrown for the queue to handle if there
+	 * is no error handler to follow, if memory has run out, or if the attempt is decided
+	 * already. In the last case the queue has ended the call, for example after a
+	 * timeout, so no recoverer must get its record.
 	 */
 	private void handleFailure(Attempt attempt, ConsumerRecord<?, ?> record, RuntimeException error,
 			Consumer<?, ?> consumer) {

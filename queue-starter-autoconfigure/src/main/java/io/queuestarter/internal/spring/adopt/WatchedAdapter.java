@@ -57,6 +57,7 @@ record WatchedAdapter(Object listener, boolean hasFilter) {
 	 */
 	static WatchedAdapter of(Object adapter) {
 		Object target = AopProxyUtils.getSingletonTarget(adapter);
+		// The adapter is the proxy of the container's advice chain.
 		if (target != null && adapter instanceof Advised advised && !advised.isFrozen()) {
 			WatchedAdapter inner = of(target);
 			ProxyFactory proxy = new ProxyFactory(inner.listener);
@@ -114,6 +115,10 @@ record WatchedAdapter(Object listener, boolean hasFilter) {
 		return adapter.getClass().getNestHost() == WatchedAdapter.class;
 	}
 
+	/**
+	 * Notes the failure of each record of a batch separately. The records for which the
+	 * application's adapter never calls the listener count as filtered.
+	 */
 	private static BatchToRecordAdapter<Object, Object> watched(BatchToRecordAdapter<Object, Object> own) {
 		return (messages, records, acknowledgment, consumer, callback) -> {
 			WatchedCall call = WatchedCall.current().orElse(null);

@@ -49,6 +49,10 @@ final class WorkerContext implements Executor, AutoCloseable {
 		}
 	}
 
+	/**
+	 * Runs the worker exactly once. If a decorator fails before the worker has run, or
+	 * does not run it, the queue stops, because the listener would lack its context.
+	 */
 	@Override
 	public void execute(Runnable worker) {
 		if (this.decorators.decorators().isEmpty()) {

@@ -24,7 +24,12 @@ record WorkerWait(HandlerCall call, LaneEngine lane) {
 
 	private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-	/** Returns whether the call may continue, and if so restarts its timeout. */
+	/**
+	 * Returns whether the call may continue, and if so restarts its timeout. It may not
+	 * if the lane is paused, an attempt has ended or would exceed {@code max-timeout}, or
+	 * the dispatcher has paused or closed the partition of a record (not {@code
+	 * isServed()}).
+	 */
 	boolean tryExtendTimeout() {
 		return !Thread.currentThread().isInterrupted() && !this.lane.dispatcher().isPaused()
 				&& this.call.attempts()
