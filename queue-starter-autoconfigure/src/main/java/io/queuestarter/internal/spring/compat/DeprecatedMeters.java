@@ -34,8 +34,9 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 	private static final String RECORDS = PREFIX + "records";
 
 	/**
-	 * The meters whose old names ended in a unit, which Prometheus appended, by that
-	 * unit. It also applies to the corresponding meters of lanes.
+	 * For each unit, the meters whose old names ended in it, because Prometheus appended
+	 * the unit: {@code kafka_queue_lag} was {@code kafka_queue_lag_records}. The table
+	 * also applies to the corresponding meters of lanes.
 	 */
 	private static final Map<String, List<String>> UNITS = Map.of(
 // @formatter:off

@@ -62,6 +62,12 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		this.keys = keys;
 	}
 
+	/**
+	 * Applies the deprecated keys to the queue and each lane; a dead-letter listener is
+	 * left unchanged. If {@code circuit-breaker.instance} renames the queue's circuit
+	 * breaker, that name also replaces the queue's id at the start of the lanes' breaker
+	 * names, unless a lane sets the key itself.
+	 */
 	@Override
 	public QueueSettings settingsOf(QueueDefinition definition) {
 		QueueSettings queue = this.current.settingsOf(definition);
@@ -105,6 +111,13 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		return this.keys.value(scopes, key, Bindable.of(Boolean.class)).orElse(true);
 	}
 
+	/**
+	 * Applies the deprecated keys of one queue or lane. With {@code max-attempts: 3} and
+	 * one entry of {@code retry.topics} with 2 attempts and a delay of a minute, a record
+	 * gets 5 attempts, and waits a minute before the fourth and the fifth. The former
+	 * retry and park topics are only drained.
+	 * @param breaker name of the circuit breaker
+	 */
 	private QueueSettings apply(QueueSettings settings, QueueDefinition definition, List<String> scopes,
 			String breaker) {
 		List<Tier> tiers = this.keys.value(scopes, TIERS, Bindable.listOf(Tier.class)).orElse(List.of());
@@ -161,7 +174,9 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 
 	/**
 	 * Whether {@code blocking.action: dlq} applies, which switches the side topic off. It
-	 * does not apply if another setting needs that topic.
+	 * does not apply with {@code blocking.enabled: false}, or if another setting needs
+	 * that topic: {@code retry.topics}, a tenant header, or an explicit {@code
+	 * retry.side-topic}.
 	 */
 	private boolean deadLettersBlocking(QueueSettings settings, List<String> scopes) {
 		return this.keys.value(scopes, ACTION, Bindable.of(Action.class)).orElse(Action.PARK) == Action.DLQ
