@@ -54,6 +54,10 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	/** A key with so many rows in one claim is busy. */
 	private static final int BUSY_ROWS = 50;
 
+	/**
+	 * A result also ends once its records have this size together. The first row is
+	 * always included.
+	 */
 	private static final long MAX_BYTES = 4L * 1024 * 1024;
 
 	private static final String SKIP_LOCKED = " FOR UPDATE SKIP LOCKED";
@@ -68,6 +72,10 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 			.isEmpty();
 	}
 
+	/**
+	 * Finds the due rows without their payloads.
+	 * @param from a position in the index before which no row is due
+	 */
 	Found find(ScanStart.Position from) {
 		return new Found(ordered(new Condition("send_at = 0 AND seq >= ?", List.of(from.seq()))),
 				withHealthyTopics(timed(from), ""));
@@ -96,6 +104,10 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 			.toList();
 	}
 
+	/**
+	 * The condition for due timed rows. The retries for failing topics count as due only
+	 * {@link #YIELD_SECONDS} later.
+	 */
 	private Condition timed(ScanStart.Position from) {
 		Condition isDue = new Condition("send_at >= ? AND send_at <= ?", List.of(from.sendAt(), this.now));
 		return this.failingTopics.isEmpty() ? isDue
@@ -170,6 +182,11 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 					dialect.arguments(entries.stream().map(Entry::id).toArray(String[]::new)));
 	}
 
+	/**
+	 * Reads a row. An ordered row whose send is being retried has a time in {@code
+	 * send_at}, but its {@code held_key} shows that it must still keep the order of its
+	 * key.
+	 */
 	private OutboxRow rowOf(ResultSet row) throws SQLException {
 		byte[] key = row.getBytes("record_key");
 		String topic = row.getString("topic");

@@ -39,14 +39,15 @@ import io.queuestarter.delivery.TimeSource;
 final class OutboxClaims {
 
 	/**
-	 * The delay of a refused row doubles up to this limit, so that it is retried at least
-	 * every 30 seconds.
+	 * The delay of a refused row doubles (1, 2, 4 seconds and so on) up to this limit.
+	 * The instance whose send has failed waits {@link DueRows#YIELD_SECONDS} longer, so
+	 * even that instance retries the row every 30 seconds.
 	 */
 	private static final long LONGEST_DELAY_SECONDS = 30 - DueRows.YIELD_SECONDS;
 
 	/**
 	 * Time between two searches for rows to release, as a multiple of the search's
-	 * duration.
+	 * duration: after a search of 10 ms, the next follows in 500 ms.
 	 */
 	private static final int RELEASE_PAUSE_FACTOR = 50;
 
@@ -103,6 +104,8 @@ final class OutboxClaims {
 			if (found.isEmpty()) {
 				return Claim.NOTHING_DUE;
 			}
+			// A lease that was just taken is locked already. Otherwise lock it now, so
+			// that no other instance takes it during this claim.
 			if (state.isOwn() && !this.lease.keep(session, state)) {
 				return Claim.LEASE_TAKEN;
 			}

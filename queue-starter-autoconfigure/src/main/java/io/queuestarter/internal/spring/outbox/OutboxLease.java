@@ -86,6 +86,10 @@ final class OutboxLease {
 		return update(session, "");
 	}
 
+	/**
+	 * Makes this instance the holder for {@link #DURATION} from now, if it was the last
+	 * holder or the given condition is met.
+	 */
 	private boolean update(OutboxSession session, String orCondition) {
 		this.isHeld = session.jdbc()
 			.update("UPDATE " + this.table.name() + " SET name = ?, due_at = " + session.dialect().now()

@@ -115,6 +115,10 @@ public final class OutboxProducer implements AutoCloseable {
 				? Utils.toPositive(Utils.murmur2(row.key())) % count : RecordMetadata.UNKNOWN_PARTITION);
 	}
 
+	/**
+	 * Waits for a topic's metadata in steps of {@code max.block.ms}. A topic that was
+	 * unavailable last time gets only one step.
+	 */
 	private int partitionCount(Producer<?, ?> producer, String topic) {
 		long start = this.time.nanoTime();
 		Unavailable known = this.unavailable.get(topic);

@@ -102,6 +102,10 @@ public final class OutboxRelay implements SmartLifecycle {
 		this.task.wake();
 	}
 
+	/**
+	 * One run of the task: repeats rounds while there is work, and returns the time until
+	 * the next run.
+	 */
 	private Duration relay() {
 		CountDownLatch finished = this.nextRun;
 		try {
@@ -161,6 +165,11 @@ public final class OutboxRelay implements SmartLifecycle {
 		return isActive ? Duration.ZERO : idlePause(claim);
 	}
 
+	/**
+	 * The pause after a round without work. It is shortest while this instance has the
+	 * lease or a connection, because only a round gives them back. It is also short while
+	 * another instance has the lease or sends are unanswered.
+	 */
 	private Duration idlePause(OutboxClaims.Claim claim) {
 		// A relay that is stopping ends its run only when it has all answers.
 		if (this.nextRun.getCount() > 0 && !this.unanswered.isEmpty()) {

@@ -56,6 +56,7 @@ final class OutboxSends {
 
 	private final BooleanSupplier isRunning;
 
+	/** Wakes the relay when a slow send is answered after its round has ended. */
 	private final Runnable onLateAnswer;
 
 	private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
@@ -136,6 +137,11 @@ final class OutboxSends {
 		return stored;
 	}
 
+	/**
+	 * Sends the first remaining row of a key, unless the lease is lost. A row for a
+	 * stalled partition, which has acknowledged nothing for too long, is refused without
+	 * a send, so that it does not fill the producer's memory.
+	 */
 	private void startFirst(Deque<OutboxRow> rowsOfKey) {
 		renewLeaseIfDue();
 		if (!this.claims.hasLease()) {

@@ -99,6 +99,8 @@ public final class OutboxTable {
 						"The outbox got no connection on a thread of its own: " + ex.getMostSpecificCause(),
 						"Give the DataSource a default target or schema for threads without a tenant.");
 			}
+			// Startup continues without the database, unless the SQL is wrong or the
+			// table must be created now. A lock conflict never fails it.
 			if (ex instanceof BadSqlGrammarException || (mustCreate && !(ex instanceof ConcurrencyFailureException))) {
 				throw ex;
 			}

@@ -44,11 +44,16 @@ public final class OutboxWatch implements AutoCloseable {
 	private static final long SILENT_SECONDS = 10;
 
 	/**
-	 * Counting reads each row. So the pause after a count grows by this multiple of the
-	 * count's duration.
+	 * Counting reads each row. So the pause after a count of the due rows grows by this
+	 * multiple of the count's duration, by at most 30 seconds: after a count of 100 ms,
+	 * it is 3 seconds instead of 2.
 	 */
 	private static final int DUE_PAUSE_FACTOR = 10;
 
+	/**
+	 * The time between two counts of the scheduled rows, as a multiple of a count's
+	 * duration: 20 seconds for counts of 100 ms.
+	 */
 	private static final int SCHEDULED_PAUSE_FACTOR = 200;
 
 	private static final long LONGEST_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -180,6 +185,8 @@ public final class OutboxWatch implements AutoCloseable {
 			queue.findings().report("outbox", found);
 			isLogged |= !found.isEmpty();
 		}
+		// Log only when the outbox falls behind, and only if no queue reports the
+		// finding.
 		if (late.isPresent() && !isLogged) {
 			LOGGER.warn("{}: {}", Finding.Kind.OUTBOX_BEHIND, late.get().text());
 		}

@@ -30,6 +30,10 @@ final class ScanStart {
 
 	private static final long MARK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+	/**
+	 * A start needs the position of the oldest mark, the transaction id of the second,
+	 * and the transactions that run at the third.
+	 */
 	private static final int MARKS = 3;
 
 	/** The time between two complete searches is this many times their duration. */
@@ -42,6 +46,7 @@ final class ScanStart {
 	/** The oldest is first. */
 	private final List<Mark> marks = new ArrayList<>();
 
+	/** The highest position at which a search has found a row. */
 	private Position reached = Position.FIRST;
 
 	private Start start = Start.FIRST;
@@ -73,6 +78,8 @@ final class ScanStart {
 		long begun = this.time.nanoTime();
 		Start used = (begun - this.nextCompleteNanos >= 0) ? Start.FIRST : this.start;
 		DueRows.Found found = search.apply(used.position());
+		// A remembered transaction has ended, and may have committed a row before the
+		// start.
 		if (!used.writers().isEmpty() && !Snapshot.of(session).running().containsAll(used.writers())) {
 			reset();
 			return search(session, search);
@@ -132,8 +139,11 @@ final class ScanStart {
 	}
 
 	/**
-	 * PostgreSQL's next transaction id, and the ids below it whose transactions still
-	 * run.
+	 * A snapshot of PostgreSQL's transactions.
+	 *
+	 * @param nextId its {@code xmax}, the id after the highest one whose transaction has
+	 * ended
+	 * @param running the lower ids whose transactions still run
 	 */
 	private record Snapshot(long nextId, List<Long> running) {
 

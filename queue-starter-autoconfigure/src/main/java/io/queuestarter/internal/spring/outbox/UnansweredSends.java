@@ -72,6 +72,10 @@ final class UnansweredSends {
 		return this.open.getOrDefault(partition, Map.of()).containsKey(row.id());
 	}
 
+	/**
+	 * While this is true, the relay frees its lease after each round, because another
+	 * instance may be able to reach Kafka.
+	 */
 	boolean isAnySilent() {
 		return !this.silent.isEmpty();
 	}
@@ -92,6 +96,12 @@ final class UnansweredSends {
 						&& this.time.nanoTime() - starts.values().iterator().next() >= STALLED_NANOS));
 	}
 
+	/**
+	 * The topics whose sends were slow or refused lately. The relay claims their rows
+	 * separately, so that they do not crowd out other topics. This method also forgets
+	 * the topics without a failure in the last minute, whose partitions are then no
+	 * longer silent.
+	 */
 	Set<String> failingTopics() {
 		long now = this.time.nanoTime();
 		this.failing.values().removeIf((nanos) -> now - nanos > FORGET_NANOS);
