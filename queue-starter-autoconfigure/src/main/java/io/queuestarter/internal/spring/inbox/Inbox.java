@@ -149,6 +149,9 @@ public final class Inbox implements AutoCloseable {
 	/**
 	 * Adds the ids, skips the duplicates, and calls the handler with the remaining
 	 * records.
+	 * @param attempts the ids of each record: its own, and for a record from an outbox
+	 * possibly a second, which it shares with its dead letter. The record is a duplicate
+	 * unless all of them are new
 	 */
 	private InboxTransaction.End runInTransaction(HandlerCall call, Map<Attempt, List<String>> attempts,
 			Runnable handler) {

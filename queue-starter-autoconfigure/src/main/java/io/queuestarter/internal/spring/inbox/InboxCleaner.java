@@ -25,8 +25,9 @@ final class InboxCleaner {
 	private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
 
 	/**
-	 * The pause after a run is this many times as long as its last search, because
-	 * without an index a search that finds nothing reads the whole table.
+	 * The pause after a run is this many times as long as its last search, but between 30
+	 * seconds and an hour. The reason is that without an index, a search that finds
+	 * nothing reads the whole table.
 	 */
 	private static final int PAUSE_FACTOR = 100;
 

@@ -156,6 +156,10 @@ public final class JdbcInbox implements QueueInbox {
 		return Tables.qualifiedName(this.jdbc, InboxTable.NAME).orElseGet(this.table::qualifiedName);
 	}
 
+	/**
+	 * Inserts the ids that are not in the table, and returns them. It queries first,
+	 * because a duplicate key would fail the whole batch.
+	 */
 	private Set<String> addUnknown(Set<String> ids) {
 		String name = tableName();
 		Set<String> unknown = new TreeSet<>(ids);
