@@ -73,7 +73,10 @@ record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 		/** The endpoint does not accept the access token. */
 		UNAUTHORIZED,
 
-		/** The service got the record, and asks for it again. */
+		/**
+		 * The service got the record, and asks for it again. Unlike {@link #FAILED}, this
+		 * raises the {@code kafka-retrycount} that a gRPC service gets.
+		 */
 		RETRY,
 
 		/** Anything else, usually an outage or a wrong configuration. */

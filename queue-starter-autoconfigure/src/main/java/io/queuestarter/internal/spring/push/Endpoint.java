@@ -13,7 +13,7 @@ interface Endpoint extends AutoCloseable {
 	Protocol protocol();
 
 	/**
-	 * Sends a record. Does not block.
+	 * Sends a record without waiting for the answer. It may block for a DNS lookup.
 	 * @return the answer; cancelling it ends the request
 	 */
 	CompletableFuture<Answer> send(Request request);

@@ -34,6 +34,11 @@ final class Exchange {
 
 	private final CompletableFuture<Void> result = new CompletableFuture<>();
 
+	/**
+	 * Prepares the request. The flag of {@code sent} says whether a timeout raises the
+	 * {@code kafka-retrycount} of gRPC, which counts only the retries that the service
+	 * has caused.
+	 */
 	Exchange(Endpoint endpoint, AttemptContext attempt, Map<String, String> headers, byte[] body) {
 		RequestState begun = attempt.beginRequest();
 		this.endpoint = endpoint;
@@ -74,6 +79,11 @@ final class Exchange {
 		return this.result;
 	}
 
+	/**
+	 * Sends the request, unless the attempt has ended meanwhile.
+	 * @param time the time that the attempt had left before it waited for a token, and
+	 * now gets again; zero if it did not wait
+	 */
 	private CompletableFuture<Answer> send(Duration time) {
 		if (this.attempt.isCancelled() || this.attempt.remaining().isZero()) {
 			return CompletableFuture.failedFuture(new EndpointException("No time was left for the request", null));
@@ -91,6 +101,10 @@ final class Exchange {
 		}
 	}
 
+	/**
+	 * Returns the attempt's failure, or null. It also notes the delay that the service
+	 * has asked for, and whether the answer raises the {@code kafka-retrycount} of gRPC.
+	 */
 	private @Nullable Throwable failureOf(@Nullable Answer answer, @Nullable Throwable error) {
 		if (answer == null) {
 			return (error instanceof CompletionException) ? Objects.requireNonNullElse(error.getCause(), error) : error;

@@ -32,7 +32,10 @@ final class GrpcAnswers {
 	}
 
 	/**
-	 * Returns the meaning of a status.
+	 * Returns the meaning of a status. A service asks for a retry with {@code
+	 * RESOURCE_EXHAUSTED}. But gRPC's libraries also use that code for a message that is
+	 * too large, which no retry can fix, and for a connection that was closed after too
+	 * many pings, which says nothing about the record.
 	 * @param call method and host, for the text
 	 * @param hasResponse whether the service has begun a response; "too large" then
 	 * refers to the response, not to the record

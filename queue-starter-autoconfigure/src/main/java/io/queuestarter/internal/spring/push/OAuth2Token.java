@@ -46,8 +46,9 @@ public final class OAuth2Token implements RequestAddition {
 	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/**
-	 * A token is renewed this long before it expires, or after three quarters of its
-	 * life.
+	 * A token is renewed this long before it expires, but not before three quarters of
+	 * its life: after 59 minutes if it lasts an hour, and after 45 seconds if it lasts a
+	 * minute.
 	 */
 	private static final Duration RENEW_AHEAD = Duration.ofMinutes(1);
 
@@ -100,6 +101,10 @@ public final class OAuth2Token implements RequestAddition {
 				client.getProviderDetails().getTokenUri()) : List.of();
 	}
 
+	/**
+	 * Returns the token to use, and starts its renewal if that is due. The result waits
+	 * for the new token only if there is no valid token for this registration.
+	 */
 	private synchronized CompletableFuture<Token> current(List<?> client) {
 		long now = TimeSource.SYSTEM.nanoTime();
 		Token known = this.token;

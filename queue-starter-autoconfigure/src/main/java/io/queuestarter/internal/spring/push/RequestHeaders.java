@@ -117,7 +117,8 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 
 	/**
 	 * Adds position, key and counts. For gRPC, attempts count from 0, and only merges and
-	 * the retries that the service has caused count as retries.
+	 * the retries that the service has caused count as retries. So a service that skips
+	 * records above some count loses none because it was unreachable.
 	 */
 	private void addOrigin(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol,
 			Map<String, String> headers) {
@@ -133,6 +134,7 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 			headers.put("kafka-key-bin", Base64.getEncoder().encodeToString(record.key()));
 		}
 		ConsumerRecord<?, ?> polled = attempt.record();
+		// The record was read from a copy, for example in the side topic.
 		if (isGrpc && !polled.topic().equals(record.topic())) {
 			headers.put("kafka-tracing-info", "physical-topic=" + polled.topic() + ",physical-partition="
 					+ polled.partition() + ",physical-offset=" + polled.offset());
