@@ -55,8 +55,12 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 	}
 
 	/**
-	 * The lane that the headers select; empty for the default lane. If no configured lane
-	 * matches, the result is the header's value.
+	 * The lane that the headers select; empty for the default lane. The outbox asks,
+	 * because the name of a record is unique only within its topic and lane.
+	 * <p>
+	 * The rules come from a queue whose lane header is present, preferably a queue that
+	 * consumes the topic, or else from the defaults. If no configured lane matches, the
+	 * result is the header's value.
 	 */
 	public String laneOf(String topic, Headers headers) {
 		Queue queue = this.queues.all()
