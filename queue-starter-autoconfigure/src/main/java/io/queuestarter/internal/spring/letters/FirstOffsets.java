@@ -101,12 +101,19 @@ final class FirstOffsets {
 		return starts;
 	}
 
+	/**
+	 * Advances {@code skippedUpTo} to the first new letter of each partition, or to its
+	 * end. Throws a timeout if the scan has not come that far.
+	 */
 	private void skipOldLetters(LetterScanner scanner, Map<TopicPartition, Long> ends) {
 		LetterSource source = LetterSource.of(this.sourceQueue);
 		Map<TopicPartition, Long> positions = new HashMap<>(this.skippedUpTo);
 		positions.keySet().retainAll(ends.keySet());
 		Map<TopicPartition, Long> firstNew = new HashMap<>();
 		Scan scan = scanner.scan(positions, ends, Long.MAX_VALUE, MAX_SCAN_TIME, (letter) -> {
+			// A letter of another queue also ends the search if it is marked for this
+			// listener's group, because a commit past it would hide it from that queue's
+			// listener.
 			if ((isNew(letter) && source.owns(letter)) || isMarkedFor(this.sourceQueue, letter)) {
 				firstNew.putIfAbsent(letter.partition(), letter.offset());
 			}

@@ -91,8 +91,9 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	}
 
 	private void call(Attempt attempt, DeadLetter letter) throws Exception {
-		// Do not decode a record whose decoding may have killed the process, or may hang
-		// again.
+		// Do not decode a record whose decoding may have killed the process. Nor decode
+		// it if it was dead-lettered for timeouts, and its decoding has already hung
+		// here too.
 		boolean mayDecode = !DeadLetterReason.CRASH.tag().equals(letter.reason())
 				&& !(DeadLetterReason.TIMEOUT.tag().equals(letter.reason())
 						&& this.hanging.contains(attempt.delivery()));

@@ -93,8 +93,10 @@ final class LetterHandler implements Handler {
 	}
 
 	/**
-	 * Whether a record of a dead-letter topic is for one of the methods. A letter without
-	 * a group must at least name a source topic of the queue.
+	 * Whether a record of a dead-letter topic is for one of the methods; the queue skips
+	 * the others. A letter without a group must at least name a source topic of the
+	 * queue. A letter for another listener in the same group is not skipped either, see
+	 * {@link #isForOtherListener}.
 	 */
 	boolean wants(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
