@@ -49,7 +49,11 @@ final class BacklogShare {
 		count(queue, tasks);
 	}
 
-	/** Whether a yielding queue should get the next slot. */
+	/**
+	 * Whether a yielding queue should get the next slot. It does if the backlog then has
+	 * at most a fifth of the slots in use. If the backlog lacks less than a whole slot of
+	 * that share, it gets the slot only after four other tasks have started.
+	 */
 	boolean isDue() {
 		int slots = this.running + 1;
 		return ONE_IN * (this.yielding + 1) <= slots

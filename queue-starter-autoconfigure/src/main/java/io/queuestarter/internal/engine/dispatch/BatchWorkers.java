@@ -125,6 +125,8 @@ final class BatchWorkers<T> {
 				this.permits--;
 				lowMarkReached = take(queue, batch);
 				lowMarkReached |= queue.regular && fill(batch);
+				// Dead letters that a job runs again have no regular queue, but form
+				// batches among themselves.
 				while (queue.batched && canAddTo(batch) && this.allocator.waitingTasks.repeatTurn(queue)) {
 					take(queue, batch);
 				}
@@ -169,6 +171,11 @@ final class BatchWorkers<T> {
 		}
 	}
 
+	/**
+	 * Whether a batch should wait for more tasks. It does not wait if the tenant of its
+	 * first task may not take the free slots, because further tasks of that tenant could
+	 * not join.
+	 */
 	private boolean shouldLinger(List<TaskInSlot<T>> batch, long nanos) {
 		return nanos > 0 && batch.size() < this.size && !this.allocator.isStopped()
 				&& !this.allocator.isWithheldFrom(batch.get(0).task());
@@ -208,7 +215,10 @@ final class BatchWorkers<T> {
 		return batch.size() < this.size && this.allocator.mayTake();
 	}
 
-	/** Adds the next task of a queue, and returns whether a low mark was reached. */
+	/**
+	 * Adds the next task of a queue. Returns whether the <em>low mark</em> was reached:
+	 * so few tasks are left that the consumer should add more.
+	 */
 	private boolean take(TaskQueue<T> queue, List<TaskInSlot<T>> batch) {
 		batch.add(taken(this.allocator.take(queue)));
 		return this.allocator.waitingTasks.isAtLowMark(queue);

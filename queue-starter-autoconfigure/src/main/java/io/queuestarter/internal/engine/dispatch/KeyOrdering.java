@@ -60,7 +60,8 @@ final class KeyOrdering<T> {
 			this.keyStates.put(key, new KeyState<>(task));
 			return true;
 		}
-		// A retried task still owns its key.
+		// A retried task still owns its key. It waits only while companions from its
+		// failed batch have slots.
 		if (keyState.task == task && keyState.companionSlots == 0) {
 			return true;
 		}

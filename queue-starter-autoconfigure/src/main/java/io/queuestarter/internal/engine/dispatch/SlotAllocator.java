@@ -173,8 +173,8 @@ final class SlotAllocator<T> {
 	}
 
 	/**
-	 * Wakes lingering workers, which may now find a task with the same key or a free
-	 * slot.
+	 * Wakes the workers that linger to fill a batch, because they may now find a task
+	 * with the same key or a free slot.
 	 */
 	private void signalFollowers() {
 		if (this.keyOrdering != null) {
@@ -282,7 +282,6 @@ final class SlotAllocator<T> {
 		this.workers.tryStart(workersToStart);
 	}
 
-	/** Whether the dispatcher is stopped or paused, and so starts no tasks. */
 	boolean isStopped() {
 		return this.stopped || this.paused;
 	}
@@ -363,6 +362,11 @@ final class SlotAllocator<T> {
 		return isStopped() ? 0 : this.workers.reserve(workersWanted());
 	}
 
+	/**
+	 * Number of workers that could take a task now. First attempts are <em>regular</em>
+	 * tasks, which can share a batch. Each <em>secondary</em> task, such as a retry, is
+	 * assumed to need its own worker. Also wakes the workers that linger to fill a batch.
+	 */
 	private int workersWanted() {
 		int free = this.slots.available();
 		if (free == 0) {

@@ -18,7 +18,10 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 
 	static final SlotReserve NONE = new SlotReserve(1, false, 0, false);
 
-	/** At least one in this many slots is reserved. */
+	/**
+	 * While a small tenant is active, at least one in this many slots is reserved,
+	 * rounded down.
+	 */
 	private static final int ONE_IN = 16;
 
 	/**
@@ -46,6 +49,12 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 		return new SlotReserve(Math.max(1, used.length - small), small > 0, sum, isSlow);
 	}
 
+	/**
+	 * Whether a tenant is small. Even with a tenth more slots, it must not exceed the
+	 * largest tenant, and must stay over one slot below the equal share. Using under half
+	 * of the share is also far enough below it, which matters for shares of one or two
+	 * slots.
+	 */
 	private static boolean isSmall(double used, double largest, double share) {
 		return used * GROWTH <= largest && (used * GROWTH + 1 < share || 2 * used < share);
 	}
@@ -64,7 +73,9 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSl
 
 	/**
 	 * A tenant may take a free slot if it has fewer slots than this number. There is no
-	 * bound while more slots are free than reserved.
+	 * bound while more slots are free than reserved. Otherwise the large tenants divide
+	 * the unreserved slots: with a limit of 160, a reserve of 10 and two large tenants,
+	 * the bound is 75.
 	 */
 	int bound(int limit, int free) {
 		int reserved = slots(limit);

@@ -40,6 +40,10 @@ public final class SlotUsage {
 		return this;
 	}
 
+	/**
+	 * Adds the average slots of another tenant, so that one object can sum up the tenants
+	 * that are no longer measured separately.
+	 */
 	void addSlots(double slots) {
 		this.recent.slots += slots;
 	}

@@ -111,7 +111,10 @@ final class Slots<T> {
 		this.rateLimiter = limiter;
 	}
 
-	/** Whether only the rate keeps waiting tasks from starting. */
+	/**
+	 * Whether there is a rate limit, and a slot is free. A task that waits nevertheless
+	 * is assumed to wait for the rate.
+	 */
 	boolean isThrottled() {
 		return this.rateLimiter != null && occupied() < this.limit;
 	}

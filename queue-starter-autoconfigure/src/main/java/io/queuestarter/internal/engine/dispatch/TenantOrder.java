@@ -34,6 +34,13 @@ final class TenantOrder<T> {
 		return this.byStart.isEmpty();
 	}
 
+	/**
+	 * Adds waiting tasks of a tenant.
+	 * @param count number of added tasks
+	 * @param inFlight slots that the tenant occupies
+	 * @param turn sequence number of this arrival; ignored if the tenant is waiting
+	 * already
+	 */
 	void add(TenantTasks<T> tasks, int count, int inFlight, long turn) {
 		Waiter<T> waiter = this.byStart.get(tasks.tenant);
 		if (waiter == null) {

@@ -87,8 +87,9 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 	}
 
 	/**
-	 * The slots that a tenant occupies, or the highest integer if it has reached its own
-	 * limit.
+	 * The slots that a tenant occupies. If it has reached its own limit, the result is
+	 * the highest integer, so that the tenant sorts last and fails every comparison with
+	 * a bound.
 	 */
 	private int slotsOf(String tenant) {
 		int inFlight = this.tenantSlots.inFlight(tenant);
@@ -126,6 +127,10 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		reorder(tenant, wasAtLimit);
 	}
 
+	/**
+	 * Sorts a tenant anew after its slots or its limit have changed. If it has reached
+	 * its limit, its waiting tasks leave the counts; if it has fallen below, they return.
+	 */
 	private void reorder(String tenant, boolean wasAtLimit) {
 		int inFlight = slotsOf(tenant);
 		boolean crossesLimit = (inFlight >= this.tenancy.maxInFlight()) != wasAtLimit;
@@ -328,6 +333,11 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		return (best != null) ? best.queue : null;
 	}
 
+	/**
+	 * Whether the next tenant of one category goes before that of another. Rank and
+	 * yielding decide first, then the fewer slots unless {@code isByStart}, and then the
+	 * longer wait.
+	 */
 	private boolean isBetter(TenantTasks<T> one, TenantTasks<T> other, boolean isByStart) {
 		if (goesBefore(one.queue, other.queue) || goesBefore(other.queue, one.queue)) {
 			return goesBefore(one.queue, other.queue);

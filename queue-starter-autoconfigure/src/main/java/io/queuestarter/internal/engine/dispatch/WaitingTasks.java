@@ -181,6 +181,10 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		return this.ranked;
 	}
 
+	/**
+	 * Whether its quota lets a queue start a task. A used-up quota is ignored while no
+	 * regular task can start, because the slot would stay empty.
+	 */
 	final boolean hasQuotaLeft(TaskQueue<T> queue) {
 		return !queue.quota.isUsedUp() || startable(true) == 0;
 	}
