@@ -30,8 +30,9 @@ final class AdaptiveLimit {
 	private static final double GAIN = 2;
 
 	/**
-	 * Sets the gain in throughput that a higher limit must bring. The required gain grows
-	 * with the limit, which also makes the limits of several instances converge.
+	 * Sets the gain in throughput that a higher limit must bring. For example, 50 instead
+	 * of 40 tasks must bring about 4% more. The required gain grows with the limit, which
+	 * also makes the limits of several instances converge.
 	 */
 	private static final double LIMIT_PENALTY = 0.05;
 
@@ -191,6 +192,11 @@ final class AdaptiveLimit {
 		this.hadBacklog = hasBacklog;
 	}
 
+	/**
+	 * Ends a round of the doubling after a second or more. The round starts over if tasks
+	 * did not wait all the time or the overload limit is lower, because the limit under
+	 * test was then not used.
+	 */
 	private void doubleIfDue(LimitDoubling phase, long nowNanos, boolean hasBacklog, int overloadLimit) {
 		long nanos = nowNanos - this.startNanos;
 		if (!this.hadBacklog || overloadLimit < this.limit) {
@@ -220,6 +226,10 @@ final class AdaptiveLimit {
 		return (int) Math.min(this.maxLimit, Math.max(low() + 1, Math.round(this.exactLimit * STEP)));
 	}
 
+	/**
+	 * Evaluates a window. The rate of a low window is remembered. The rate of the
+	 * following high window is compared with it, which moves the limits.
+	 */
 	private void endWindow(long nanos, int overloadLimit) {
 		double before = this.lowRate;
 		this.lowRate = 0;

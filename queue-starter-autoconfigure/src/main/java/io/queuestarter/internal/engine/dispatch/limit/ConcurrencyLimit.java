@@ -99,7 +99,10 @@ public final class ConcurrencyLimit {
 		change(() -> setTarget((this.adaptiveLimit != null) ? this.targetLimit.tasks() : this.maxLimit, this.reason));
 	}
 
-	/** Notes a timeout, and finds its cause. The limit does not change. */
+	/**
+	 * Notes a timeout, and finds its cause. The dispatcher's limit does not change here:
+	 * the caller decides by the cause whether to call {@link #timedOut}.
+	 */
 	public TimeoutCause noteTimeout(long startedNanos, long nowNanos) {
 		return this.lock.get(() -> {
 			TimeoutCause cause = this.detector.noteTimeout(startedNanos, nowNanos);
@@ -136,7 +139,8 @@ public final class ConcurrencyLimit {
 
 	/**
 	 * Whether a task failed so late that it has probably timed out, whatever its
-	 * exception says. That is assumed if successes became slower and slower before it.
+	 * exception says. That is assumed if a recent success was unusually slow, the task
+	 * took at least 90% as long, and it was not overtaken.
 	 */
 	public boolean isLate(long startedNanos, long nowNanos) {
 		return this.successes.isLate(startedNanos, nowNanos) && !isOvertaken(startedNanos, nowNanos);
@@ -160,6 +164,8 @@ public final class ConcurrencyLimit {
 		try {
 			int tasks = this.dispatcher.inFlight() + this.dispatcher.waiting();
 			this.overloadLimit.succeeded(startedNanos, nowNanos, tasks);
+			// Only the overload limit could rise, and it does not while tasks fill less
+			// than half of it.
 			if (this.adaptiveLimit == null && this.targetLimit.tasks() == this.maxLimit
 					&& !this.overloadLimit.isUsed(tasks)) {
 				this.idleUntilNanos = nowNanos + IDLE_NANOS;

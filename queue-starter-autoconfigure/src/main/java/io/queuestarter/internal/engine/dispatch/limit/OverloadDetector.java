@@ -32,6 +32,7 @@ final class OverloadDetector {
 	 */
 	private double credit;
 
+	/** Number of successful calls that were already added to the credit. */
 	private long seenCalls;
 
 	private long lastTimeoutNanos;
@@ -58,12 +59,16 @@ final class OverloadDetector {
 		this.consecutiveTimeouts = isOvertaken ? 0
 				: (this.successes.isAnyAfter(this.lastTimeoutNanos) ? 0 : this.consecutiveTimeouts) + 1;
 		this.lastTimeoutNanos = nowNanos;
+		// No later task was quicker, so the service is slow or hangs. Only slow
+		// successes before the timeouts show an overload.
 		if (!isOvertaken) {
 			return (wasClose && this.consecutiveTimeouts >= OVERLOAD_TIMEOUTS) ? TimeoutCause.OVERLOAD
 					: TimeoutCause.SERVICE;
 		}
-		// Tasks that returned at once may have called no service, so they do not count
-		// here.
+		// A quicker remote call suggests that the task is the cause. But that call may
+		// have gone to another service, so it is disregarded if a success was close to
+		// the timeout and too many calls time out. Tasks that returned at once may have
+		// called no service, so they do not count here.
 		if (this.successes.hasCallOvertaken(startedNanos, nowNanos)) {
 			return (wasClose && this.credit < 0) ? TimeoutCause.SERVICE : TimeoutCause.TASK;
 		}

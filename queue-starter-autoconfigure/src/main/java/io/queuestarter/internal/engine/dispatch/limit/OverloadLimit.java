@@ -11,18 +11,19 @@ import org.jspecify.annotations.Nullable;
  */
 /*
  * A service finishes a call even if its caller has timed out. A call that replaced it
- * would queue behind it, and time out, too. So each timeout lowers the limit by one. Each
- * success adds up to one, and the limit doubles at most once in a round, which lasts
- * about as long as a call.
+ * would queue behind it, and time out, too. So each timeout that the service has caused
+ * lowers the limit by one. Each success adds up to one, and the limit doubles at most
+ * once in a round, which lasts about as long as a call.
  *
  * After a timeout, the limit stops rising when calls have used up a quarter of the time
  * between their usual duration and that timeout. If calls usually take 2 s and time out
  * after 10 s, it stops when they take 4 s. The calls of all instances queue at the same
  * service, so the instances stop at the same point without knowing of each other.
  *
- * No instance can take back its first calls, so the instances divide the initial limit by
- * their share of the partitions. If all slots are held by tasks that hang, nothing would
- * raise the limit. So the group adds one slot a second while nothing succeeds.
+ * No instance can take back its first calls, so each takes only its share of the group's
+ * initial limit, by its partitions. If all slots are held by tasks that hang, nothing
+ * would raise the limit. So the group adds up to one slot a second while nothing
+ * succeeds.
  */
 final class OverloadLimit {
 
@@ -163,9 +164,17 @@ final class OverloadLimit {
 	}
 
 	/**
-	 * Adapts the limit to a new share of the partitions. A new instance applies its share
-	 * twice, because the other instances may already saturate the service: with half of
-	 * the partitions, it starts with 63 of 250 tasks.
+	 * Adapts the limit to a new share of the partitions.
+	 * <ul>
+	 * <li>A new instance applies its share twice, because the other instances may already
+	 * saturate the service: with half of the partitions, it starts with 63 of 250
+	 * tasks.</li>
+	 * <li>A smaller share lowers the limit in proportion, but not below the initial limit
+	 * for that share.</li>
+	 * <li>A larger share is applied twice again, so a doubled share gives four times the
+	 * limit, up to the initial limit. A limit that timeouts have lowered does not
+	 * rise.</li>
+	 * </ul>
 	 */
 	void share(double newShare, long nowNanos) {
 		double before = this.share;
@@ -194,6 +203,7 @@ final class OverloadLimit {
 
 	/**
 	 * Lowers the limit by one, because the service may still work on a cancelled task.
+	 * Cancellations do not take it below {@link #SLOW_START_LIMIT}.
 	 */
 	void cancelled() {
 		set(Math.max(Math.min(this.exactLimit, clamp(SLOW_START_LIMIT)), this.exactLimit - 1));
@@ -208,7 +218,8 @@ final class OverloadLimit {
 	}
 
 	/**
-	 * Lowers the limit for a timeout, as far as its cause allows.
+	 * Lowers the limit for a timeout, as far as its cause allows. A minimum of {@code
+	 * Double.MAX_VALUE} means that the limit stays.
 	 * @param otherLimit the limit that refusals or the adaptive search have set
 	 */
 	void timedOut(TimeoutCause cause, long startedNanos, long nowNanos, int inFlight, int otherLimit) {
@@ -225,6 +236,8 @@ final class OverloadLimit {
 		this.unansweredNanos = null;
 		this.timeoutNanos = Math.max(1, nowNanos - startedNanos);
 
+		// Count down from the limit in force, or in an overload from the tasks in
+		// flight, because lowering an unused limit would have no effect.
 		set(Math.max(minLimit,
 				Math.min(this.exactLimit, (cause == TimeoutCause.OVERLOAD) ? inFlight : otherLimit) - 1));
 	}
@@ -294,8 +307,16 @@ final class OverloadLimit {
 	}
 
 	/**
-	 * Raises the limit where successes cannot: if it is hardly used, or if no task
-	 * succeeds.
+	 * Raises the limit in the three cases in which successes cannot:
+	 * <ul>
+	 * <li>A limit that was hardly used for a while rises to the initial limit.</li>
+	 * <li>If no task answers for 15 s after a pause, the limit becomes twice the tasks in
+	 * flight.</li>
+	 * <li>If all slots are occupied and nothing succeeds, one slot is added after a
+	 * second, or after twice the quickest success if that is longer. An instance with a
+	 * quarter of the partitions waits four times as long, so that the whole group adds
+	 * one slot in that time.</li>
+	 * </ul>
 	 */
 	void raiseIfIdleOrHanging(long nowNanos, int inFlight) {
 		if (isUsed(inFlight)) {

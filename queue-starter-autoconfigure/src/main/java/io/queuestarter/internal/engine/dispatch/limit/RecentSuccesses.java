@@ -6,14 +6,17 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the timing of a few recent successes, by which the cause of a timeout is
- * judged. An overloaded service answers late, and in the order of the calls. A task that
- * hangs by itself is <em>overtaken</em> instead: tasks that started after it succeed
- * quickly.
+ * Remembers the timing of a few successful tasks, which are attempts of the handler. When
+ * another task times out, these timings show whether its service is overloaded, so that
+ * the concurrency limit must fall. An overloaded service answers late, and in the order
+ * of the requests. A task that hangs by itself is <em>overtaken</em> instead: tasks that
+ * started after it succeed quickly.
  * <p>
- * A task of less than 2 ms is <em>instant</em>, and may have called no service. Only
- * longer tasks count as <em>calls</em>. <em>Thread-safe; takes no lock, so it may miss a
- * success.</em>
+ * A task of less than 2 ms is <em>instant</em>. It may have called no service, so it does
+ * not prove that the service is healthy. Longer tasks count as <em>remote calls</em>.
+ * <p>
+ * Parameters {@code startedNanos} and {@code nowNanos} are the start and the end of the
+ * task in question. <em>Thread-safe; takes no lock, so it may miss a success.</em>
  */
 final class RecentSuccesses {
 
@@ -32,7 +35,7 @@ final class RecentSuccesses {
 	/** Volatile; a recent success, not necessarily the very last. */
 	private volatile @Nullable Success last;
 
-	/** Volatile; the successful call that started last. */
+	/** Volatile; the successful remote call that started last. */
 	private volatile @Nullable Success newestCall;
 
 	private final LongAdder calls = new LongAdder();
@@ -40,7 +43,10 @@ final class RecentSuccesses {
 	/** Volatile; the slowest success that is remembered. */
 	private volatile @Nullable Success slowest;
 
-	/** Volatile; 0 before the first success. */
+	/**
+	 * Volatile; duration of the quickest success so far, however old. It is 0 before the
+	 * first success.
+	 */
 	private volatile long quickestNanos;
 
 	void add(long startedNanos, long nowNanos) {
@@ -63,6 +69,11 @@ final class RecentSuccesses {
 		}
 	}
 
+	/**
+	 * Counts a remote call, and remembers it unless the remembered call started later. To
+	 * save writes, a call that ends within a millisecond of the remembered call replaces
+	 * it only if it was over a millisecond quicker.
+	 */
 	private void addCall(long nowNanos, long nanos) {
 		this.calls.increment();
 		Success newest = this.newestCall;
@@ -116,8 +127,17 @@ final class RecentSuccesses {
 	}
 
 	/**
-	 * Whether successes became over three times slower, and a failed task took at least
-	 * 90% as long as the slowest success.
+	 * Whether a failure came so late that it is taken for a timeout, whatever its
+	 * exception says. A handler may catch the timeout of its client, and throw another
+	 * exception. Three conditions must hold:
+	 * <ul>
+	 * <li>The slowest remembered success took at least a second.</li>
+	 * <li>That success took over three times as long as the quickest success so far.</li>
+	 * <li>The failed task took at least 90% as long as that slowest success.</li>
+	 * </ul>
+	 * <p>
+	 * For example, after successes of 0.5 s and 4 s, a failure after 3.6 s or more is
+	 * late.
 	 */
 	boolean isLate(long startedNanos, long nowNanos) {
 		long slowNanos = slowestNanos(nowNanos);
@@ -125,7 +145,11 @@ final class RecentSuccesses {
 				&& nowNanos - startedNanos >= slowNanos / 10 * 9;
 	}
 
-	/** Whether a task timed out in less than half the time that the last success took. */
+	/**
+	 * Whether a supposed timeout took less than half as long as the last success. It then
+	 * indicates no overload. For example, an exception may only say that a customer's
+	 * session has timed out.
+	 */
 	boolean isEarly(long startedNanos, long nowNanos) {
 		Success success = this.last;
 		return success != null && nowNanos - startedNanos < success.nanos / 2;
@@ -133,14 +157,18 @@ final class RecentSuccesses {
 
 	private record Success(long endNanos, long nanos) {
 
+		/**
+		 * Whether this success started no later than a time, with a tolerance of 2 ms.
+		 */
 		boolean startedBy(long timeNanos) {
 			return this.endNanos - this.nanos - timeNanos <= 2 * RESOLUTION_NANOS;
 		}
 
 		/**
 		 * Whether this success started no earlier than a task, and took less than 80% of
-		 * its time. If both started together, the bound is 50%, because the calls that an
-		 * overloaded service takes first are somewhat quicker, too.
+		 * its time. If both started together, within 1% of that time, the bound is 50%,
+		 * because the calls that an overloaded service takes first are somewhat quicker,
+		 * too.
 		 */
 		boolean overtakes(long startedNanos, long nowNanos) {
 			long timeout = nowNanos - startedNanos;

@@ -9,13 +9,20 @@ public enum TimeoutCause {
 	/** The task itself is the cause, because other calls succeed. The limit stays. */
 	TASK,
 
-	/** Other tasks succeed, but so quickly that they may have called no service. */
+	/**
+	 * Other tasks succeed, but so quickly that they may have called no service. The limit
+	 * falls only if other instances share the partitions, because they may have
+	 * overloaded the service.
+	 */
 	UNKNOWN,
 
-	/** The service is slow or hangs. */
+	/** The service is slow or hangs. The limit falls by one. */
 	SERVICE,
 
-	/** The service became slower and slower, and now all calls time out. */
+	/**
+	 * A recent success took over half of the timeout, and now at least ten calls in a row
+	 * have timed out. The limit falls below the number of tasks in flight.
+	 */
 	OVERLOAD
 
 }
