@@ -48,8 +48,15 @@ final class CommitMetadataDefragmenter {
 	}
 
 	/**
-	 * Whether a record is paused and should move. A record that is in memory and has had
-	 * no attempt stays, because its content can be dropped instead.
+	 * Whether a record is paused and should move. These paused records stay:
+	 * <ul>
+	 * <li>A record that is in memory and has had no attempt, because its content can be
+	 * dropped instead.</li>
+	 * <li>A dropped record, unless the dropped offsets are so scattered that the move
+	 * would free much metadata.</li>
+	 * <li>A record that is being fetched for another action, such as an operator's
+	 * command, because the move would replace that action.</li>
+	 * </ul>
 	 */
 	private static boolean shouldMove(Delivery delivery) {
 		WaitReason reason = delivery.waitsFor();

@@ -36,10 +36,6 @@ public final class FreezeDetector {
 	/** Last tick before the freeze that workers have already waited for. */
 	private volatile long heldFor;
 
-	/**
-	 * Starts to watch.
-	 * @param time clock
-	 */
 	public FreezeDetector(TimeSource time) {
 		this.time = time;
 		restart();

@@ -95,6 +95,7 @@ final class LaneLoad {
 		return nowNanos - this.lastFreeSlotNanos < NEW_NANOS;
 	}
 
+	/** Whether more of the lane's records wait than run. */
 	boolean isBehind() {
 		return this.waiting > this.usage.inFlight();
 	}
@@ -113,8 +114,9 @@ final class LaneLoad {
 	}
 
 	/**
-	 * Whether this lane has less than a fiftieth of the traffic of another lane, and no
-	 * quicker calls.
+	 * Whether this lane has less than a fiftieth of the traffic of another lane, and its
+	 * calls are not much quicker. The backlog of the default lane does not move for such
+	 * a lane.
 	 */
 	boolean isNegligibleBeside(LaneLoad other) {
 		return this.usage.perSecond() * NEGLIGIBLE_RATIO < other.usage.perSecond() && !isQuickerThan(other);

@@ -48,7 +48,8 @@ public final class NeighbourRule implements Rule {
 	/**
 	 * Creates a rule that lets all records pass until it is enabled.
 	 * @param group consumer group of the queue
-	 * @param onFirstRecord called when the first record of a topic passes; must not block
+	 * @param onFirstRecord called when the first record of a topic passes, so that the
+	 * queue prepares that topic as a source; must not block
 	 */
 	public NeighbourRule(String group, Consumer<String> onFirstRecord) {
 		this.group = group;
@@ -90,7 +91,8 @@ public final class NeighbourRule implements Rule {
 	/**
 	 * Whether a record of a source topic is not meant for the queue. A neighbour's dead
 	 * letter or forwarded record is meant for the queue, unless the queue also reads the
-	 * original. Copies of the queue's own group are not skipped, because they may be all
+	 * original. A neighbour's other copies, whose label names no source, are always
+	 * skipped. Copies of the queue's own group are not skipped, because they may be all
 	 * that is left of a record.
 	 */
 	public boolean skips(ConsumerRecord<byte[], byte[]> record) {

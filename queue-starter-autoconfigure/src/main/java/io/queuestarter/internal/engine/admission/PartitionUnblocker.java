@@ -26,9 +26,10 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * <em>blocking</em> records, such as records in a long retry delay or in an outage pause.
  * These records move to another topic, which frees both window and memory.
  * <p>
- * If a move would break their order, or they are in the side topic already, they are
- * <em>dropped</em> instead: the {@link Refetcher} removes their content from memory, and
- * fetches it again when they are about to run. <em>Consumer thread only.</em>
+ * The records of an ordered queue cannot move to the side topic, and those of a side
+ * partition move only rarely, to the schedule topic. They are <em>dropped</em> instead:
+ * the {@link Refetcher} removes their content from memory, and fetches it again when they
+ * are about to run. <em>Consumer thread only.</em>
  */
 public final class PartitionUnblocker {
 
@@ -183,7 +184,17 @@ public final class PartitionUnblocker {
 	}
 
 	/**
-	 * Whether a record is unlikely to be settled soon.
+	 * Whether a record is unlikely to be settled soon. That depends on its state:
+	 * <ul>
+	 * <li>A running record blocks a nearly full window once half of its timeout is over.
+	 * A record in a batch does not, because another record may be the slow one.</li>
+	 * <li>A parked record with a due time blocks if that is a second or more away, unless
+	 * it waits for another zone to process it.</li>
+	 * <li>A parked record without a due time, as in a pause, blocks if it has failed or
+	 * any lane can run.</li>
+	 * <li>A record that waits for a slot blocks if it has failed, or if its lane makes no
+	 * progress and is one of several that are not all paused.</li>
+	 * </ul>
 	 * @param anyLaneRuns whether any lane is not paused, so that reading further is of
 	 * use
 	 */
@@ -213,7 +224,10 @@ public final class PartitionUnblocker {
 		Routes routes = lane.routes();
 		Attempt attempt = delivery.attempt();
 		boolean isSource = !isMoved(delivery.range());
-		// Without a side topic, only a dead letter can free the partition.
+		// Without a side topic, only a dead letter can free the partition. A record that
+		// is not at fault is spared: it has had no attempt, is paused, or was only
+		// refused by a busy service. So is a record whose listener's error handler
+		// decides about failures.
 		if (!routes.sideTopics().areConfigured()) {
 			boolean mayDeadLetter = !lane.settler().listenerDecisions().decidesFailures() && attempt != null
 					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()

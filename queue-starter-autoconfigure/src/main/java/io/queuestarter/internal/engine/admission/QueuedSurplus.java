@@ -74,8 +74,8 @@ final class QueuedSurplus {
 				});
 			}
 		}
-		// A few records stay, for the slots that become free before the side topic is
-		// read.
+		// A quarter of the surplus stays, but at most a quarter of the lane's limit.
+		// These records use the slots that become free before the side topic is read.
 		int kept = Math.min(lane.dispatcher().limit(), surplus.size()) / 4;
 		surplus.keySet().stream().limit(kept).toList().forEach(surplus::remove);
 		move(surplus, lane);

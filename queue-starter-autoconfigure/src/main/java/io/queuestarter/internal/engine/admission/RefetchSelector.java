@@ -44,7 +44,13 @@ final class RefetchSelector {
 		return this.refetcher;
 	}
 
-	/** Whether dropping records would let a partition be read further. */
+	/**
+	 * Whether dropping records would let a partition be read further. That is so if its
+	 * memory is nearly full. If runnable records may lie behind the waiting records, it
+	 * is also so once the commit metadata is half full, because consecutive dropped
+	 * records need only one entry there. In an ordered queue, only the records of another
+	 * lane count as runnable.
+	 */
 	boolean wouldDroppingHelp(PartitionRange range) {
 		boolean isMoved = PartitionUnblocker.isMoved(range);
 		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : (isMoved || this.dropsFailed);

@@ -11,8 +11,13 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * Finds the slow lanes whose records fill the window or memory of a partition while
  * another lane has free slots. Lanes share their partitions, so the other lane's records
  * could not be read. The slow lane's records are then <em>surplus</em>, and move to the
- * side topic. This class compares the lanes every 50 ms, and the {@link SurplusPolicy}
- * decides for each record. <em>Thread-safe.</em>
+ * side topic. This class compares the lanes at most every 50 ms, and the
+ * {@link SurplusPolicy} decides for each record.
+ * <p>
+ * The default lane has a stricter rule, so that a backlog of production is not copied for
+ * the sake of a rare test record. Its records move only for a lane that has had a record
+ * in the last 30 seconds. That lane must also be over four times as quick, or have at
+ * least 2% of the default lane's traffic. <em>Thread-safe.</em>
  */
 final class SlowLanes {
 
@@ -48,8 +53,8 @@ final class SlowLanes {
 	}
 
 	/**
-	 * Whether a record should make way for other lanes. Call it on the thread of its
-	 * consumer.
+	 * Whether a record should move to the side topic, because its lane delays other
+	 * lanes. Call it on the thread of its consumer.
 	 */
 	boolean isSurplus(Delivery delivery, long nowNanos) {
 		State lane = this.lanes.get(delivery.context().index());
@@ -73,6 +78,25 @@ final class SlowLanes {
 		}
 	}
 
+	/**
+	 * Compares a lane with the others. A lane is slow if its calls take 100 ms or more,
+	 * or if it has over a second of work. For a slow lane, the result says:
+	 * <ul>
+	 * <li>{@code hasTooMany}: always false, because only tenants have a maximum of
+	 * records.</li>
+	 * <li>{@code delaysOthers}: the lane is large, and a lane that it may delay had free
+	 * slots in the last second. Its records move once window or memory are nearly
+	 * full.</li>
+	 * <li>{@code followsMoved}: it has just moved records and more are waiting, so its
+	 * new records move, too.</li>
+	 * <li>{@code isQuick}: a much slower lane has a backlog. This lane's records would
+	 * wait behind that backlog in the side topic, so they stay until they have added too
+	 * much lag.</li>
+	 * <li>{@code isBehind}: more of its records wait than run.</li>
+	 * <li>{@code hasThirdParty}: another lane is active besides those slower lanes, so
+	 * less added lag is tolerated.</li>
+	 * </ul>
+	 */
 	private Assessment assess(State lane, boolean isDefault, long nowNanos) {
 		LaneLoad load = lane.load;
 		if (!load.isSlow(nowNanos)) {

@@ -68,6 +68,8 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 		if (!this.parkedRecords.admitOrPark(delivery, circuit)) {
 			return null;
 		}
+		// In an outage pause, one record a second may test the service. The first
+		// attempts of a dead-letter listener run, too.
 		if ((circuit.permitsFirstAttempts() && !delivery.isBegun()) || circuit.tryAcquire()) {
 			return circuit;
 		}
@@ -105,6 +107,10 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 		return isPaused;
 	}
 
+	/**
+	 * Whether a record must stay out of a batch, because it would overtake an unfinished
+	 * record with its key that was left out.
+	 */
 	@Override
 	public boolean isHeldBack(Delivery delivery, List<Delivery> leftOut) {
 		DeliveryOrder keys = this.order;
@@ -112,6 +118,10 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 			.anyMatch((earlier) -> !earlier.isEnded() && keys.haveSameOrderKey(earlier, delivery));
 	}
 
+	/**
+	 * Returns a record of a batch to its task queue without an attempt, and refunds the
+	 * rate limit.
+	 */
 	@Override
 	public void giveBack(Delivery delivery) {
 		this.dispatcher.refund(delivery);

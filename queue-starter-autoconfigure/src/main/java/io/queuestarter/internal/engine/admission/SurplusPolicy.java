@@ -60,7 +60,10 @@ final class SurplusPolicy {
 	}
 
 	/**
-	 * Whether a record should move. Call it on the thread of its consumer.
+	 * Whether a record should move. It moves if its party has too many records, is moving
+	 * already, delays others while window or buffer are nearly full, or is in a slow
+	 * lane. The record of a quick party may stay nevertheless. Call it on the thread of
+	 * its consumer.
 	 * @param isNearlyFull whether window or buffer are nearly full
 	 * @param isOfSlowLane whether the party is a tenant whose whole lane delays other
 	 * lanes
@@ -68,7 +71,8 @@ final class SurplusPolicy {
 	boolean isSurplus(Object party, Assessment assessment, Delivery delivery, boolean isNearlyFull,
 			boolean isOfSlowLane, long nowNanos) {
 		// A slow party keeps moving, because its records between quick records would
-		// hold the window.
+		// hold the window. With fresh-first, new records must go first, so they do not
+		// follow older records to the side topic.
 		boolean followsMoved = assessment.followsMoved() && !delivery.range().ranges().isFreshFirst();
 		boolean isOwnSurplus = assessment.hasTooMany() || followsMoved || (assessment.delaysOthers() && isNearlyFull);
 		if ((!isOwnSurplus && !isOfSlowLane) || (assessment.isQuick()

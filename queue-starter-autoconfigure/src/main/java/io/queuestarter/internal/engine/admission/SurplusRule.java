@@ -55,6 +55,8 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 		boolean isSurplus = (tenantSurplus != null)
 				? tenantSurplus.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), nowNanos)
 				: this.slowLanes.isSurplus(delivery, nowNanos);
+		// If the former owner of the partition may still run the record, a copy would
+		// run it again.
 		if (!isSurplus || lane.isPaused() || lane.parkedRecords().isPaused(delivery.source())
 				|| delivery.isWithFormerOwner()) {
 			return null;

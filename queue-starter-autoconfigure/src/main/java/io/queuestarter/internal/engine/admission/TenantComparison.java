@@ -60,6 +60,22 @@ final class TenantComparison {
 		return this.takenNanos;
 	}
 
+	/**
+	 * Compares a tenant with the others. The components of the result are, in order:
+	 * <ul>
+	 * <li>It has more unfinished records than allowed.</li>
+	 * <li>It delays others.</li>
+	 * <li>It is slow, has just moved records and has more waiting, so its new records
+	 * move, too.</li>
+	 * <li>It is much quicker than an overloaded tenant, behind whose backlog it would
+	 * wait in the side topic.</li>
+	 * <li>It is behind.</li>
+	 * <li>A further tenant is active, besides this tenant and those slower tenants.</li>
+	 * </ul>
+	 * <p>
+	 * The first three are reasons to move its records, and are false while it is too new
+	 * to judge.
+	 */
 	SurplusPolicy.Assessment assess(String tenant, boolean hasTooMany, boolean isMoving) {
 		TenantLoad load = loadOf(tenant);
 		boolean isKnown = !isUndecided(load);
