@@ -120,6 +120,8 @@ public final class CallerLimits {
 
 	private Limit create(Caller caller, long nowNanos) {
 		Limit limit = new Limit(caller, nowNanos);
+		// A new slot group must count the records that are running already. For a whole
+		// tenant, the dispatcher counts them.
 		if (caller.wholeTenant() == null) {
 			this.dispatcher.forEachInFlight((delivery) -> {
 				Attempt attempt = delivery.attempt();
@@ -226,7 +228,8 @@ public final class CallerLimits {
 	/**
 	 * Queues an admitted first attempt in a separate task queue. In the queue of its
 	 * partition, it would wait behind the backlog of other callers again, and leave its
-	 * service idle.
+	 * service idle. Retries, and the records of an ordered queue with batches, go to
+	 * their usual task queue.
 	 */
 	private void dispatchAhead(Delivery delivery) {
 		if (delivery.attempt() != null || (this.dispatcher.isOrdered() && this.dispatcher.batchSize() > 1)) {
@@ -259,6 +262,10 @@ public final class CallerLimits {
 
 		private int consecutiveRefusals;
 
+		/**
+		 * Whether the caller has no slot until its next trial, a second after its last
+		 * refusal.
+		 */
 		private boolean awaitsTrial;
 
 		Limit(Caller caller, long nowNanos) {

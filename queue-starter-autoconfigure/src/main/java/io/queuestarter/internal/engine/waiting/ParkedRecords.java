@@ -278,7 +278,8 @@ public final class ParkedRecords {
 	 * Queues a parked record. A record without an attempt goes back to the queue of its
 	 * partition.
 	 * @param delivery the record; nothing happens if it is no longer parked
-	 * @return {@code false} if its partition is paused
+	 * @return {@code false} if its partition is paused, so that the record is queued but
+	 * cannot start yet
 	 */
 	public boolean dispatch(Delivery delivery) {
 		TaskQueue<Delivery> partitionQueue = delivery.queue();

@@ -91,6 +91,7 @@ final class RefetchQueue {
 		return this.wanted.peek();
 	}
 
+	/** Queues a record for a slot, if it was parked until its content is fetched. */
 	static void wake(Delivery delivery) {
 		if (delivery.waitedFor(WaitReason.FETCH) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 			Objects.requireNonNull(delivery.queue()).resubmit(delivery);
@@ -99,6 +100,8 @@ final class RefetchQueue {
 
 	/**
 	 * Whether memory and commit metadata allow the first wanted record to be restored.
+	 * The metadata matters because consecutive dropped records share one entry in it,
+	 * while each restored record may need its own.
 	 */
 	boolean canRestoreNext(MemoryAllowance allowance) {
 		Delivery first = this.wanted.peek();

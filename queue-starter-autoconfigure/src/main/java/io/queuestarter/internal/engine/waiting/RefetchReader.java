@@ -103,7 +103,11 @@ final class RefetchReader {
 		}
 	}
 
-	/** Whether the log is known to start at or before an offset. */
+	/**
+	 * Whether the log is known to start at or before an offset. Retention then cannot
+	 * have deleted the records from that offset on, so their loss is put down to
+	 * compaction.
+	 */
 	private static boolean isRetained(Consumer<?, ?> reader, TopicPartition partition, long offset) {
 		try {
 			return LogStart.of(reader, partition, reader.position(partition, Duration.ZERO))

@@ -173,6 +173,8 @@ public final class Refetcher {
 
 	private void noteWanted(PartitionRange range) {
 		for (Delivery next = range.refetchRequests().poll(); next != null; next = range.refetchRequests().poll()) {
+			// A retry is collected with others. A record for which an action waits, such
+			// as an operator's command, is fetched at once.
 			if (next.isDropped() && next.isBegun() && !next.hasRestoreAction()) {
 				this.dueRetries.add(next);
 			}
@@ -233,7 +235,10 @@ public final class Refetcher {
 		this.reader.close();
 	}
 
-	/** Counts records that the log no longer holds. */
+	/**
+	 * Counts dropped records that retention or compaction has deleted before they were
+	 * fetched again. They are settled without having been processed.
+	 */
 	@FunctionalInterface
 	public interface LossCounter {
 

@@ -33,9 +33,9 @@ public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 	}
 
 	/**
-	 * The side partition of a record, which the owner of its source partition reads.
-	 * @param delivery a record that is not in a side topic, or it would be copied in an
-	 * endless loop
+	 * The side partition of a record, which the owner of its source partition reads. For
+	 * a record in a side topic, that is usually the partition that it is in, so the
+	 * caller must not copy it there in an endless loop.
 	 * @return {@code null} if the side topic is not known to exist, or may not be read
 	 */
 	public @Nullable Destination side(Delivery delivery) {

@@ -81,8 +81,8 @@ public final class SideTopics {
 	}
 
 	/**
-	 * Whether side topics are configured. Without them, blocking records are
-	 * dead-lettered.
+	 * Whether side topics are configured. Without them, a record that blocks its
+	 * partition can only stay or be dead-lettered.
 	 */
 	public boolean areConfigured() {
 		return this.nameTemplate != null;

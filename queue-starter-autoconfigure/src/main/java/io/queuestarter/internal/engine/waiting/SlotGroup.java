@@ -53,8 +53,9 @@ final class SlotGroup {
 
 	/** Returns whether a queued record may start. Otherwise it is parked. */
 	synchronized boolean admitOrPark(Delivery delivery, int slots) {
-		// A record whose dropped content was just fetched again has already waited for
-		// its turn, and must not be dropped once more.
+		// To save memory, the content of a waiting record may be dropped, and fetched
+		// from Kafka again when its turn comes. Such a record goes first, because it has
+		// already waited and must not be dropped once more.
 		boolean goesFirst = delivery.waitedFor(WaitReason.FETCH);
 		if (isAboutToRun(delivery) || ((goesFirst || waiting() == 0) && usedSlots() < slots)) {
 			this.admitted.put(delivery, delivery.attempt());
@@ -83,6 +84,10 @@ final class SlotGroup {
 		this.admitted.remove(delivery);
 	}
 
+	/**
+	 * Number of admitted records that run or are about to run. It also forgets the other
+	 * admitted records, which frees their slots.
+	 */
 	synchronized int usedSlots() {
 		this.admitted.keySet()
 			.removeIf((delivery) -> !isAboutToRun(delivery) && delivery.state() != DeliveryState.IN_FLIGHT);
