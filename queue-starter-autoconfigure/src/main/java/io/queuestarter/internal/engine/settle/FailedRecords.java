@@ -72,7 +72,12 @@ record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterve
 
 	/**
 	 * The delay before the next attempt: what the handler has asked for, or else the
-	 * backoff. The endpoint of a push queue can ask for a longer delay.
+	 * backoff, and at most a day. The endpoint of a push queue can ask for a longer
+	 * delay.
+	 * <p>
+	 * Refusals have their own bounds. A busy service chooses the delay, from 100 ms to
+	 * ten minutes. After a busy resource, such as a full executor, it is 100 ms plus a
+	 * random part of the time since the record's first refusal, which adds at most 5 s.
 	 */
 	Duration delayOf(Attempt attempt, AttemptFailure failure) {
 		Duration asked = failure.delay();

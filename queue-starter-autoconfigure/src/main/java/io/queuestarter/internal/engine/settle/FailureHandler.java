@@ -84,6 +84,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	}
 
 	private void handle(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
+		// If the listener's error handler decides about failures, the queue must not
+		// dead-letter a failure that this handler has not seen, such as a timeout.
 		if (this.listenerDecisions.decidesFailures() && !failure.isRefusal() && !history.isMerged()
 				&& !history.isInFailedBatch()) {
 			this.listenerDecisions.retryWithoutEnd(attempt, failure);
@@ -122,6 +124,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		if (failure.isRefusal()) {
 			failures.refused(nowNanos);
 		}
+		// The failure of a whole batch is not added, because another record may have
+		// caused it.
 		if (failure.isRefusal() || !history.isInFailedBatch()) {
 			failures.add(failure.error(), attempt.circuit().workingNanos(nowNanos) - history.failingFor().toNanos());
 		}
@@ -134,12 +138,15 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			failures.count(decision.count() == Count.AS_OUTAGE);
 		}
 		RequestState request = attempt.request();
+		// A push request counts as a retry only if the service got the record.
 		if (request != null && request.countsAsRetry()) {
 			failures.countRetry();
 		}
 	}
 
 	private void lowerLimit(Attempt attempt, AttemptFailure failure, Evidence evidence, long nowNanos) {
+		// A scope below the lane means refusals that have lasted long enough to count as
+		// an outage. Any other reason to lower a limit is a timeout.
 		if (failure.isRefusal() || evidence.scope() != Scope.LANE) {
 			this.refusals.lowerLimit(attempt, evidence.scope(), failure.kind() == Kind.RESOURCE_BUSY, nowNanos);
 		}

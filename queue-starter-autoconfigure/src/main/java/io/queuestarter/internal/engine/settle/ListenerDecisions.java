@@ -104,6 +104,11 @@ public final class ListenerDecisions {
 		});
 	}
 
+	/**
+	 * Dead-letters a failed record.
+	 * @param calls how often the listener was called for it; the dead letter reports at
+	 * least this number of attempts
+	 */
 	public void deadLetter(Attempt attempt, Throwable error, DeadLetterReason reason, int calls) {
 		Throwable cause = Failures.unwrap(error);
 		this.applier.applyResult(attempt,

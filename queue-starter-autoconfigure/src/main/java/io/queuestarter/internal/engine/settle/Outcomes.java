@@ -88,6 +88,10 @@ public final class Outcomes {
 		}
 	}
 
+	/**
+	 * Notes in the journal that a filter has dropped a record. If the record has had an
+	 * attempt before, that is noted first, so that it does not seem never to have run.
+	 */
 	private void filtered(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
 		if (hasPassedFilters(attempt) || delivery.history().attempts() > 0) {
@@ -107,6 +111,10 @@ public final class Outcomes {
 		}
 	}
 
+	/**
+	 * Whether a record has got past the filters. Only the attempts of adopted listeners
+	 * have notes.
+	 */
 	private static boolean hasPassedFilters(Attempt attempt) {
 		return attempt.hasNotes() ? attempt.delivery().hasReachedListener() : attempt.delivery().hasPassedFilters();
 	}
@@ -168,8 +176,8 @@ public final class Outcomes {
 	}
 
 	/**
-	 * Late results: the attempt was already cancelled, so its result was ignored and the
-	 * record runs again.
+	 * Successes that were ignored, because their attempt had already timed out or was
+	 * cancelled.
 	 */
 	public long lateCount() {
 		return sum(this.late, Outcomes::lateCount);

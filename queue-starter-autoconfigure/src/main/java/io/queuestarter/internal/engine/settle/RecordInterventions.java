@@ -81,9 +81,12 @@ public final class RecordInterventions {
 		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime());
 		return intervene(delivery, true, isSlow, blocking.error(), () -> {
 			Attempt last = delivery.attempt();
+			// The slow attempt can no longer time out, which must not be taken for a
+			// recovery of its service.
 			if (last != null && !delivery.hasFailed()) {
 				ServiceHealth.mayHang(last);
 			}
+			// A dead letter is not read back for a retry, so it needs no retry state.
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);
 			}
@@ -116,8 +119,8 @@ public final class RecordInterventions {
 
 	/**
 	 * Moves a record whose handler has asked for a delay of over a minute to the side
-	 * topic, so that the delay survives a restart. If the write fails, the record waits
-	 * in memory.
+	 * topic, so that the delay survives a restart. The record waits in memory instead if
+	 * the queue is ordered, if it is a merged dead letter, or if the write fails.
 	 */
 	void storeLongDelay(Attempt attempt) {
 		Delivery delivery = attempt.delivery();

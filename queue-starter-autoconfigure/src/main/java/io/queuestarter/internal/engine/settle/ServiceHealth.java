@@ -95,7 +95,10 @@ final class ServiceHealth {
 		attempt.circuit().partialOutage().mayHang(attempt.delivery().tenantOrNull());
 	}
 
-	/** Notes a failure. Call it before the failure is added to the record. */
+	/**
+	 * Notes a failure in the detectors that it concerns, and returns their state. Call it
+	 * before the failure is added to the record.
+	 */
 	Evidence failed(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
 		if (failure.isRefusal()) {
 			return Evidence.busyFor(noteRefusal(attempt, failure, nowNanos));
@@ -103,6 +106,8 @@ final class ServiceHealth {
 		TimeoutCause cause = looksLikeTimeout(attempt, failure, nowNanos)
 				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
 		State ofLane = (cause == TimeoutCause.OVERLOAD) ? State.OVERLOADED : State.WELL;
+		// A merged dead letter or a record of a failed batch counts towards an overload,
+		// but not towards an outage.
 		if (history.isMerged() || history.isInFailedBatch()) {
 			return new Evidence(ofLane, Scope.LANE, cause, Duration.ZERO, 0);
 		}
@@ -127,7 +132,11 @@ final class ServiceHealth {
 		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), hangingKeys);
 	}
 
-	/** Removes a dead-lettered record from the evidence for an outage. */
+	/**
+	 * Removes a dead-lettered record from the evidence for an outage. After a timeout in
+	 * an ordered queue, its key is remembered, in case the next record of that key hangs,
+	 * too.
+	 */
 	void deadLettered(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.kind() == Kind.OUTAGE) {
 			attempt.circuit().withoutSuccess().forget(idOf(attempt));
@@ -147,6 +156,11 @@ final class ServiceHealth {
 				: otherwise;
 	}
 
+	/**
+	 * Whether a failure counts as a timeout in the detection of an overload. An ordinary
+	 * exception does if it came as late as a timeout would, because a handler may hide
+	 * the timeout of its client.
+	 */
 	private boolean looksLikeTimeout(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		return failure.kind() != Kind.UNREADABLE && (failure.isAnyTimeout()
 				|| (!failure.isChosenByHandler() && this.concurrencyLimit.isLate(attempt.startedNanos(), nowNanos)));
@@ -185,8 +199,11 @@ final class ServiceHealth {
 	}
 
 	/**
-	 * Returns how many records have timed out in their first attempt since the last
-	 * success, or 0 if no record waits for its key.
+	 * Counts a timeout for the detection of an outage in an ordered queue, where a few
+	 * hanging keys start too few records to open the circuit breaker. Only a first
+	 * attempt counts, and only if no later call has succeeded in clearly less time.
+	 * @return the number of such timeouts since the last success, or 0 if no record waits
+	 * for its key
 	 */
 	private int noteUnanswered(Attempt attempt, long nowNanos) {
 		boolean isNew = attempt.attempt() == 1 && !this.concurrencyLimit.isOvertaken(attempt.startedNanos(), nowNanos);

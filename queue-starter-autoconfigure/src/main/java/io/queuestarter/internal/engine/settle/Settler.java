@@ -137,6 +137,10 @@ public final class Settler implements AttemptResultListener {
 		succeeded(attempt, RecordEvent.Kind.DUPLICATE);
 	}
 
+	/**
+	 * Settles a record that a filter has dropped. It has not tested the service, so in an
+	 * outage pause another record is tried at once.
+	 */
 	@Override
 	public void filtered(Attempt attempt) {
 		if (attempt.delivery().settle(attempt)) {
@@ -171,11 +175,13 @@ public final class Settler implements AttemptResultListener {
 		}
 	}
 
+	/** Handles a record whose whole batch has failed without naming a record. */
 	@Override
 	public void failedTogether(Attempt attempt, Throwable error) {
 		this.applier.applyResult(attempt, () -> this.failureHandler.threw(attempt, Failures.unwrap(error), true));
 	}
 
+	/** Queues a record again that its batch did not reach. That uses up no attempt. */
 	@Override
 	public void notReached(Attempt attempt) {
 		this.applier.applyResult(attempt, () -> {

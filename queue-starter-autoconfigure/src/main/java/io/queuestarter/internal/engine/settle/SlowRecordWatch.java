@@ -131,6 +131,11 @@ public final class SlowRecordWatch {
 		return ages.build().toArray();
 	}
 
+	/**
+	 * Whether a fifth of the sampled successes took at most a tenth as long as a typical
+	 * slow record. That typical duration is the longer of two medians: of the successes,
+	 * and of the slow attempts that still run.
+	 */
 	private boolean hasQuick(long[] running) {
 		long[] ended = IntStream.range(0, (int) Math.min(this.count.get(), this.durations.length()))
 			.mapToLong(this.durations::get)

@@ -25,8 +25,9 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
  */
 /*
  * A settled record no longer references its attempt, so running handlers are tracked by
- * slot. A slot gets a new handler only after the previous one has returned, or is
- * cancelled and in the list.
+ * slot, in 'handlers'. No running handler is lost when its entry there is overwritten: a
+ * slot gets a new handler only after the previous handler has returned, or has been added
+ * to 'cancelled'.
  */
 public final class StuckHandlers {
 
@@ -50,6 +51,10 @@ public final class StuckHandlers {
 
 	private final ConcurrentLinkedQueue<Cancelled> cancelled = new ConcurrentLinkedQueue<>();
 
+	/**
+	 * Number of <em>leaked</em> threads: stuck handlers that still run although their
+	 * slots were released.
+	 */
 	private final AtomicInteger leaked = new AtomicInteger();
 
 	/** Volatile; written by {@link #cancelAndRelease}. */
