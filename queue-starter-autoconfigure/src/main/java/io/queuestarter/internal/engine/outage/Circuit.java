@@ -24,9 +24,11 @@ import io.queuestarter.outage.CircuitState;
  * Wraps one Resilience4j circuit breaker, and pauses its records while the system that
  * their handler depends on is down. <em>Thread-safe.</em>
  * <p>
- * A pause starts when the circuit breaker opens or when 200 records in a row fail. During
- * a pause, one attempt per second is permitted as a <em>trial</em>. The first success of
- * an attempt that began during the pause ends it.
+ * A pause starts when the circuit breaker opens, when 200 records in a row fail, or when
+ * another detector calls {@link #pause}. During a pause, one attempt per second is
+ * permitted as a <em>trial</em>. The first success of an attempt that began during the
+ * pause ends it. If an operator has forced the breaker open, there are no trials, and no
+ * success ends the pause.
  */
 /*
  * The circuit breaker holds the state, because applications configure it and operators
@@ -67,7 +69,7 @@ public final class Circuit {
 
 	/**
 	 * Is called with {@code true} when a pause outlasts its first trial, and with {@code
-	 * false} when such a pause ends.
+	 * false} when such a pause ends. The lane uses it to resume with a low limit.
 	 */
 	private final Consumer<Boolean> onChange;
 

@@ -33,7 +33,8 @@ import io.queuestarter.outage.CircuitState;
  * <p>
  * Each circuit breaker uses the configuration of the Resilience4j instance with its name.
  * The breaker of a key, {@code <name>.<key>}, uses that of the common breaker. Without
- * such an instance, a breaker opens after 50 consecutive failures.
+ * such an instance, a breaker opens after 50 records have timed out or met an outage,
+ * without a success in between.
  */
 public final class Circuits {
 
@@ -139,7 +140,9 @@ public final class Circuits {
 
 	/**
 	 * Sets the listener for outage pauses that outlast their first trial attempt. It runs
-	 * when such a pause leaves all records paused, and when any such pause ends.
+	 * when such a pause leaves all records paused, and when any such pause ends. The lane
+	 * then begins a slow start, so that its backlog does not overload the recovering
+	 * service.
 	 * @param action runs on the thread that notices the change
 	 */
 	public void onChange(Runnable action) {
@@ -208,7 +211,10 @@ public final class Circuits {
 		});
 	}
 
-	/** Whether every circuit breaker in use is paused. */
+	/**
+	 * Whether every circuit breaker in use is paused. The common breaker is not in use if
+	 * all records so far had a circuit key.
+	 */
 	public boolean isPaused() {
 		return (this.common.isPaused() || (!this.keyed.isEmpty() && !this.commonUsed))
 				&& this.keyed.values().stream().allMatch(Circuit::isPaused);

@@ -21,8 +21,8 @@ import io.queuestarter.delivery.TimeSource;
 /*
  * Records are numbered in the order in which they start, so the share does not depend on
  * the rate. The share is high if some span of numbers that ends with the last timeout
- * exceeds one timeout in forty by more than seven timeouts. For example, 200 records
- * allow 5 + 7 timeouts, so 13 make the share high.
+ * exceeds one timeout in forty by more than seven timeouts. For example, the span from
+ * 100 to 300 allows 5 + 7 timeouts, so 13 make the share high.
  *
  * The share does not decay with time while these records keep timing out, because without
  * new records nothing is known of the service. It ends when the records succeed, or after
@@ -178,6 +178,8 @@ public final class TimeoutShare {
 	}
 
 	private synchronized void forgetIfDue(long nowNanos) {
+		// A long run shows no recovery while records wait for a hanging key, because the
+		// records that would time out do not start.
 		if (this.since != null && !this.hasLongRun && !this.blocksOthers
 				&& this.started.get() - this.runFrom > Math.max(ONE_IN, LONG_RUN * this.usualRun)) {
 			this.hasLongRun = true;
