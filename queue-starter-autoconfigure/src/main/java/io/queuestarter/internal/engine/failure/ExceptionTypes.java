@@ -225,7 +225,11 @@ public final class ExceptionTypes {
 		return isBadData ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
 	}
 
-	/** Whether a record could not be decoded or converted because of an outage. */
+	/**
+	 * Whether a record could not be decoded or converted because of an outage. An I/O
+	 * error about corrupt bytes is no outage, unless its type is in {@code outageFor}.
+	 * The failure of a schema registry is an outage even if its type is not in the table.
+	 */
 	boolean isOutageWhileReading(Throwable error) {
 		List<Throwable> chain = Failures.chain(error);
 		return switch (reasonOf(error)) {

@@ -129,6 +129,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 			return DeadLetterReason.OUTAGE;
 		}
 		boolean isUndecodable = Failures.isUndecodable(error);
+		// A conversion or validation error means an unreadable record only if it came
+		// before the call. Afterwards, it is the handler's own exception.
 		if (!isUndecodable && (isCalled || !Failures.isUnprocessable(error))) {
 			return this.exceptions.applyRetryFor(this.exceptions.reasonInHandler(error), error);
 		}
@@ -138,6 +140,11 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 		return isUndecodable ? DeadLetterReason.UNDECODABLE : DeadLetterReason.UNPROCESSABLE;
 	}
 
+	/**
+	 * Whether a full or closing resource, such as an executor, has refused the call, and
+	 * the settings allow a retry. A cancelled Kotlin scope always counts, because its
+	 * cause is the failure of an earlier record.
+	 */
 	private boolean isOfBusyResource(Throwable error) {
 		return BusyResources.isCancelledScope(error) || (BusyResources.isAmongCauses(error) && this.exceptions
 			.applyRetryFor(this.exceptions.reasonOf(error), error) != DeadLetterReason.NOT_RETRYABLE);

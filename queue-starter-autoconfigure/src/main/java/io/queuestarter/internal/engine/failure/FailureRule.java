@@ -77,6 +77,11 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		};
 	}
 
+	/**
+	 * Why a record is dead-lettered at once, or null if it may be retried. In an outage
+	 * pause, even an exception that is not retryable is retried, because the outage may
+	 * have caused it.
+	 */
 	private static @Nullable String reasonNotToRetry(Kind kind, State state) {
 		return switch (kind) {
 			case REJECTED -> "the handler has rejected it";
@@ -106,7 +111,9 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 
 	/**
 	 * Whether the service is down although its circuit breaker is closed. With few
-	 * records or keys, too few fail in a row to open the breaker.
+	 * records or keys, too few fail in a row to open the breaker. So it is enough that
+	 * five keys hang, or that several records have met an outage for half of {@code
+	 * giveUpAfter} while none has succeeded.
 	 */
 	private boolean doAllFail(Evidence evidence) {
 		return evidence.hangingKeys() >= HANGING_KEYS
