@@ -194,7 +194,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	 * Returns a problem if the setting is {@code fresh-first} and the queue's ordering or
 	 * delay rules it out; otherwise null.
 	 */
-	static @Nullable Problem conflict(Queue queue, String setting) {
+	static @Nullable Problem freshFirstConflict(Queue queue, String setting) {
 		boolean isExcluded = setting.equals(LiveSetting.FRESH_FIRST.id())
 				&& !queue.settings().properties().allowsFreshFirst();
 		return isExcluded ? Problem.of("queue/oldest-first", "Records must run oldest first", 409,
@@ -203,7 +203,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	}
 
 	/** Changes a limit for all instances, or ends such a change. */
-	CommandResult limit(Queue queue, String name, @Nullable String value, Request request) {
+	CommandResult changeLimit(Queue queue, String name, @Nullable String value, Request request) {
 		LiveSetting setting = settingOf(name);
 
 		List<String> lanes = setting.isForLanes() ? queue.servedLanes().stream().map(QueueLane::name).toList()
@@ -268,7 +268,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 					List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change")));
 	}
 
-	/** Returns what {@link #limit} would store for a value, and changes nothing. */
+	/** Returns what {@link #changeLimit} would store for a value, and changes nothing. */
 	static String previewValue(Queue queue, String name, @Nullable String value) {
 		LiveSetting setting = settingOf(name);
 		String text = (value != null) ? value.trim() : "";

@@ -194,11 +194,11 @@ public class QueuesEndpoint {
 		if (queue == null) {
 			return Problem.unknownQueue(id, this.queues).response();
 		}
-		Problem conflict = QueueCommands.conflict(queue, setting);
+		Problem conflict = QueueCommands.freshFirstConflict(queue, setting);
 		if (conflict != null) {
 			return conflict.response();
 		}
-		CommandResult result = this.commands.limit(queue, setting, value,
+		CommandResult result = this.commands.changeLimit(queue, setting, value,
 				new QueueCommands.Request(target, duration, reason, DeadLetterActions.nameOf(securityContext)));
 		return new WebEndpointResponse<>(detail(queue, null, result));
 	}
