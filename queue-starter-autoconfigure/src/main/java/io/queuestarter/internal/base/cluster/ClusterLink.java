@@ -50,8 +50,8 @@ public final class ClusterLink implements Supplier<KafkaCluster>, CopyProducers 
 	}
 
 	@Override
-	public boolean failed(String topic, Throwable error) {
-		return get().producers().failed(topic, error);
+	public boolean onWriteFailure(String topic, Throwable error) {
+		return get().producers().onWriteFailure(topic, error);
 	}
 
 	@Override

@@ -159,7 +159,7 @@ final class ClusterProducers implements CopyProducers {
 	}
 
 	@Override
-	public boolean failed(String topic, Throwable error) {
+	public boolean onWriteFailure(String topic, Throwable error) {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
 		Writer writer = this.writers.get(topic);
 		// The user may write the topic, so a denial on the cluster concerns idempotence.
@@ -186,7 +186,7 @@ final class ClusterProducers implements CopyProducers {
 						+ "To avoid that, grant IDEMPOTENT_WRITE on the cluster (kafka-cluster:WriteDataIdempotently on Amazon MSK), and restart",
 						user.address());
 		}
-		return user.isDenialRecent();
+		return user.isIdempotenceDenialRecent();
 	}
 
 	/**

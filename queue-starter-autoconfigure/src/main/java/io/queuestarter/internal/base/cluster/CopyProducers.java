@@ -17,7 +17,7 @@ public interface CopyProducers {
 	 * @return whether the write can simply be repeated, because nothing was written and
 	 * the next write avoids the cause
 	 */
-	default boolean failed(String topic, Throwable error) {
+	default boolean onWriteFailure(String topic, Throwable error) {
 		return false;
 	}
 

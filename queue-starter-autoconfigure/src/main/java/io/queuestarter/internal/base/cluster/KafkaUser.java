@@ -52,7 +52,7 @@ final class KafkaUser {
 	 * Whether idempotence was denied so recently that writes of the old, idempotent
 	 * producers may still fail.
 	 */
-	boolean isDenialRecent() {
+	boolean isIdempotenceDenialRecent() {
 		Long nanos = this.idempotenceDeniedNanos.get();
 		return nanos != null && this.clients.time().nanoTime() - nanos < TimeUnit.SECONDS.toNanos(30);
 	}

@@ -386,7 +386,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 					+ "' refuses the timestamps of copies, because the clocks of this host and the broker differ; synchronize them",
 					error));
 		}
-		else if (!this.producers.failed(topic, error)) {
+		else if (!this.producers.onWriteFailure(topic, error)) {
 			topicFailed(copy, error);
 		}
 		else if (!backlog(copy).isPausing()) {

@@ -227,7 +227,7 @@ final class ReportChannel {
 			}
 			this.failing.remove(topic.name());
 		}
-		else if (error != null && this.producers.failed(topic.name(), error)) {
+		else if (error != null && this.producers.onWriteFailure(topic.name(), error)) {
 			reporter.failed();
 		}
 		else {

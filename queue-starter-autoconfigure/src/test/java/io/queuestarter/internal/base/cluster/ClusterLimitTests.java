@@ -115,7 +115,8 @@ class ClusterLimitTests {
 		CopyProducers plain = Broker.cluster(Map.of("compression.type", "none")).newReportProducers();
 		assertThat(write.apply(usual)).succeedsWithin(Duration.ofMinutes(1));
 
-		assertThat(usual.failed(topic, new UnsupportedForMessageFormatException("As Event Hubs answers"))).isTrue();
+		assertThat(usual.onWriteFailure(topic, new UnsupportedForMessageFormatException("As Event Hubs answers")))
+			.isTrue();
 
 		for (CopyProducers producers : List.of(usual, plain)) {
 			assertThat(write.apply(producers)).failsWithin(Duration.ofMinutes(1))

@@ -207,7 +207,7 @@ public final class TopicMover implements Mover {
 	}
 
 	private boolean isTransient(String topic, Exception error) {
-		return this.producers.failed(topic, error) || WriteErrors.isOtherRecordRefused(error)
+		return this.producers.onWriteFailure(topic, error) || WriteErrors.isOtherRecordRefused(error)
 				|| error instanceof BufferExhaustedException;
 	}
 

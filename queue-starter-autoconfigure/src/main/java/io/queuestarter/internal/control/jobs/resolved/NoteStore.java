@@ -81,7 +81,7 @@ final class NoteStore implements AutoCloseable {
 		}
 		catch (ExecutionException | KafkaException ex) {
 			Throwable cause = Objects.requireNonNullElse(ex.getCause(), ex);
-			throw (this.producers.failed(partition.topic(), cause) || cause instanceof RetriableException)
+			throw (this.producers.onWriteFailure(partition.topic(), cause) || cause instanceof RetriableException)
 					? new QueueException(failure + cause, ex) : new JobFailedException(failure + cause, ex);
 		}
 		catch (TimeoutException ex) {
