@@ -58,7 +58,7 @@ public final class BackgroundScheduler implements AutoCloseable {
 	 */
 	public void startUninterrupted(String name, Duration delay, RecurringTask task) {
 		task.runOn(new RecurringTask.Pool(name, this.poolFactory.apply(name), this.timer));
-		task.wakeAfter(delay);
+		task.markIdleAndSchedule(delay);
 	}
 
 	public void every(String name, Duration interval, Runnable work) {
@@ -82,7 +82,7 @@ public final class BackgroundScheduler implements AutoCloseable {
 	 */
 	public void start(String name, Duration delay, RecurringTask task) {
 		add(name, task);
-		task.wakeAfter(delay);
+		task.markIdleAndSchedule(delay);
 	}
 
 	/** Interrupts the tasks, and waits briefly for them. */

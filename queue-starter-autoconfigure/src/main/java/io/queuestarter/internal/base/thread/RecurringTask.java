@@ -91,7 +91,7 @@ public final class RecurringTask {
 		}
 		catch (RejectedExecutionException | OutOfMemoryError ex) {
 			// All threads are busy, or the system starts no further one.
-			wakeAfter(BUSY_PAUSE);
+			markIdleAndSchedule(BUSY_PAUSE);
 		}
 	}
 
@@ -110,7 +110,7 @@ public final class RecurringTask {
 			}
 		}
 		finally {
-			wakeAfter(pause);
+			markIdleAndSchedule(pause);
 		}
 	}
 
@@ -118,7 +118,7 @@ public final class RecurringTask {
 	 * Marks the task as idle and schedules its next run: after the pause, or at once if a
 	 * wake-up is pending.
 	 */
-	synchronized void wakeAfter(Duration pause) {
+	synchronized void markIdleAndSchedule(Duration pause) {
 		this.isRunning = false;
 		try {
 			this.nextRun = Objects.requireNonNull(this.pool)
