@@ -41,7 +41,7 @@ public final class Queues implements AutoCloseable {
 	}
 
 	/** Calls a listener for each existing queue and for each queue added later. */
-	public void forEach(Consumer<Queue> listener) {
+	public void forEachPresentAndFuture(Consumer<Queue> listener) {
 		this.additionListeners.add(listener);
 		all().forEach(listener);
 	}

@@ -57,7 +57,7 @@ public final class BackgroundTasks implements AutoCloseable {
 		this.scheduler.every("pauses", Duration.ofSeconds(1),
 				() -> queues.all().forEach((queue) -> QueueControl.of(queue).expireCommands()));
 		queues.onRemoval(renewal::remove);
-		queues.forEach((queue) -> {
+		queues.forEachPresentAndFuture((queue) -> {
 			QueueControl control = QueueControl.of(queue);
 			this.scheduler.add("commands", control.readCommands());
 

@@ -72,7 +72,7 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 
 	@Override
 	public void bindTo(MeterRegistry registry) {
-		this.queues.forEach((queue) -> bind(queue, Tags.of("queue", queue.id()), registry));
+		this.queues.forEachPresentAndFuture((queue) -> bind(queue, Tags.of("queue", queue.id()), registry));
 	}
 
 	private void bind(Queue queue, Tags tags, MeterRegistry registry) {

@@ -122,7 +122,7 @@ public final class QueueMeters implements MeterBinder {
 
 	@Override
 	public void bindTo(MeterRegistry registry) {
-		this.queues.forEach((queue) -> bind(queue, registry));
+		this.queues.forEachPresentAndFuture((queue) -> bind(queue, registry));
 		this.queues.onRemoval((queue) -> registry.getMeters()
 			.stream()
 			.filter((meter) -> meter.getId().getName().startsWith("kafka.queue.")

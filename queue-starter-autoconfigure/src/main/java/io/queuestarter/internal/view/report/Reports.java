@@ -91,7 +91,7 @@ public final class Reports implements AutoCloseable {
 	 * Connects the commands of all present and future queues to the jobs and reports.
 	 */
 	public void start() {
-		this.queues.forEach((queue) -> {
+		this.queues.forEachPresentAndFuture((queue) -> {
 			QueueControl.of(queue).commands().oneTimeCommands().setJobHandler(new JobCommands(this.jobs)::carryOut);
 			QueueControl.of(queue).commands().onChange(() -> reportNow(queue));
 		});
@@ -113,7 +113,7 @@ public final class Reports implements AutoCloseable {
 	 * moved. Call it once.
 	 */
 	public void forEachHandoverTask(Consumer<RecurringTask> listener) {
-		this.queues.forEach((queue) -> {
+		this.queues.forEachPresentAndFuture((queue) -> {
 			if (queue.settings().reportTopicOf(queue.group()) != null) {
 				listener.accept(queue.handovers()
 					.connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel()),
