@@ -83,7 +83,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 			if (!isInForce(QueueControl.of(queue).commands().pauses(), target)) {
 				requirePauseTarget(queue, target);
 			}
-			audited(() -> QueueControl.of(queue).commands().resume(target), () -> this.audit
+			audited(() -> QueueControl.of(queue).commands().end(target), () -> this.audit
 				.publishCommand("QUEUE_RESUMED", queue.id(), target, request.by(), request.reason(), null));
 			CommandResult result = this.groupCommands.awaitConfirmation(queue, target, null);
 			String containerHint = queue.pausesAndLimits().container().targets().isEmpty() ? ""
@@ -153,7 +153,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		List<Integer> results = GroupCommands.results(asked, command);
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.
-			QueueControl.of(queue).commands().resume(command.target());
+			QueueControl.of(queue).commands().end(command.target());
 			return noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT).response();
 		}
 		event.run();
@@ -225,7 +225,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 				.of("none, or a lane with a rate of its own; this lane shares the rate of the queue, and would add to it"));
 		}
 		audited((change != null) ? () -> QueueControl.of(queue).commands().give(change)
-				: () -> QueueControl.of(queue).commands().resume(target),
+				: () -> QueueControl.of(queue).commands().end(target),
 				() -> this.audit.publishLimitChange(queue.id(), setting.id(), (change != null) ? change.value() : null,
 						request));
 		return this.groupCommands.awaitConfirmation(queue, target, change);

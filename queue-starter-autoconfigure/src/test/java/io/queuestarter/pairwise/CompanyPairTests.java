@@ -76,7 +76,7 @@ class CompanyPairTests {
 			assertThat(this.book.runs).filteredOn((run) -> run.value().startsWith("later"))
 				.allMatch((run) -> run.partition() == 0 && !run.time().isBefore(due));
 			awaitOneSourcePartitionEach(first, second);
-			QueueControl.of(second.queue(Charges.ID)).commands().resume(this.service.name() + "-1");
+			QueueControl.of(second.queue(Charges.ID)).commands().end(this.service.name() + "-1");
 			this.book.isRepaired = true;
 			send("live", 200, (record) -> record);
 			assertThat(Charges.runJob(first, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(10);
@@ -137,7 +137,7 @@ class CompanyPairTests {
 
 			send("live", 100, (record) -> record);
 			RigService.patiently().until(() -> this.book.runs.size() == 100);
-			QueueControl.of(app.queue(Charges.ID)).commands().resume("test");
+			QueueControl.of(app.queue(Charges.ID)).commands().end("test");
 			this.service.awaitCommitted(100 + 1_200 * SCALE);
 
 			assertThat(this.book.values("test")).hasSize(1_200 * SCALE);
@@ -165,7 +165,7 @@ class CompanyPairTests {
 			RigService.patiently()
 				.untilAsserted(() -> assertThat(log.texts(Level.ERROR))
 					.anyMatch((line) -> line.endsWith("2 of this instance are lost")));
-			QueueControl.of(app.queue(Charges.ID)).commands().resume("");
+			QueueControl.of(app.queue(Charges.ID)).commands().end("");
 			send("later", 2, (record) -> QueueSchedule.at(Instant.now().plusSeconds(5), record));
 			RigService.patiently().until(() -> this.book.values("later").size() == 2);
 		}

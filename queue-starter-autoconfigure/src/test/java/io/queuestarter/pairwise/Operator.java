@@ -80,7 +80,7 @@ final class Operator {
 		if (ended != null && ended.action() == Command.Action.PAUSE) {
 			this.resumed = this.world.millis() + (this.isHeardAtOnce ? 0 : LEARN_MILLIS);
 		}
-		tell((receiver) -> receiver.commands.resume(target));
+		tell((receiver) -> receiver.commands.end(target));
 	}
 
 	/** If no instance is reachable, it takes one whose queue is not started. */

@@ -152,7 +152,7 @@ public final class Commands {
 	 * Ends a pause or another command on all instances.
 	 * @throws QueueException if the broker did not accept or confirm the change
 	 */
-	public void resume(String target) {
+	public void end(String target) {
 		change(target, List.of());
 	}
 
@@ -227,7 +227,7 @@ public final class Commands {
 				advance(ends);
 				this.isReadable = true;
 				applyStored();
-				answer(request);
+				markRequestAnswered(request);
 				this.store.repair();
 				this.announcer.exchange(this.store);
 			}
@@ -244,13 +244,13 @@ public final class Commands {
 				}
 				// The queue runs without commands, because the permissions of a plain
 				// listener must be enough. TopicSurvey reports the missing permission.
-				answer(request);
+				markRequestAnswered(request);
 			}
 			this.queue.findings().report("commands", List.of());
 		}
 	}
 
-	private synchronized void answer(int request) {
+	private synchronized void markRequestAnswered(int request) {
 		if (this.answeredRequest != request) {
 			this.answeredRequest = request;
 			apply();

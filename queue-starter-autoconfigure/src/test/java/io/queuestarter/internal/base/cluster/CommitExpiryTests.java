@@ -105,7 +105,7 @@ class CommitExpiryTests {
 			RigService.patiently().until(() -> this.app.queue(Charges.ID).figures().buffered() >= 10);
 			assertThat(Charges.handled(this.app)).isEmpty();
 
-			QueueControl.of(this.app.queue(Charges.ID)).commands().resume("");
+			QueueControl.of(this.app.queue(Charges.ID)).commands().end("");
 			Charges.repair(this.app);
 
 			this.service.awaitCommitted(113);

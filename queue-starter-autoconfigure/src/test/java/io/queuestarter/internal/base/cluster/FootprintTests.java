@@ -93,7 +93,7 @@ class FootprintTests {
 			this.service.revoke((resource, operation) -> resource.equals(side.topic()));
 			RigService.patiently().until(() -> this.rig.commits(this.control).size() == 2);
 			assertThat(QueueControl.of(app.queue(Charges.ID)).commands().pauses()).hasSize(1);
-			QueueControl.of(app.queue(Charges.ID)).commands().resume("");
+			QueueControl.of(app.queue(Charges.ID)).commands().end("");
 			this.service.grantAll();
 
 			RigService.patiently()
@@ -109,7 +109,7 @@ class FootprintTests {
 		this.service.send("held", count);
 		assertThat(this.rig.lag(this.control).values()).allMatch((lag) -> lag >= 0);
 		assertThat(Charges.handled(one, two)).isEmpty();
-		QueueControl.of(two.queue(Charges.ID)).commands().resume("");
+		QueueControl.of(two.queue(Charges.ID)).commands().end("");
 		Charges.awaitHandled(count, one, two);
 	}
 

@@ -61,7 +61,7 @@ class MissingPermissionTests {
 		this.service.revoke((resource, operation) -> resource.equals(this.service.scheduled())
 				&& (!isVisible || operation == AclOperation.READ));
 		try (QueueApp app = this.service.app().start()) {
-			QueueControl.of(app.queue(Charges.ID)).commands().resume("");
+			QueueControl.of(app.queue(Charges.ID)).commands().end("");
 			Charges.awaitFinding(app, "PERMISSION_MISSING", "--topic " + this.service.scheduled());
 			this.service.send("good", 2);
 			Charges.awaitHandled(2, app);

@@ -73,7 +73,7 @@ class ReplicatedClusterTests {
 			try (QueueApp app = service.app().start()) {
 				Charges.repair(app);
 				RigService.patiently().until(() -> app.queue(Charges.ID).state() == QueueState.PAUSED);
-				QueueControl.of(app.queue(Charges.ID)).commands().resume("");
+				QueueControl.of(app.queue(Charges.ID)).commands().end("");
 
 				assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(30);
 				Charges.awaitHandled(40, app);
