@@ -80,7 +80,7 @@ public final class ResolvedGroupMember {
 		this.hadNoCommits = commits.isEmpty();
 		Set<String> topics = (commits.isEmpty() || mustStayOut(cluster, commits)) ? Set.of()
 				: JobLock.subscription(cluster, group, Set.of());
-		if (!isMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {
+		if (!keepOrStopMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {
 			join(new Member(cluster, group, topics));
 		}
 	}
@@ -106,7 +106,7 @@ public final class ResolvedGroupMember {
 	 * Keeps the member of this instance and returns true, if it is running with this
 	 * cluster and these topics. Otherwise stops the member, and throws its error, if any.
 	 */
-	private synchronized boolean isMember(KafkaCluster cluster, Set<String> topics) {
+	private synchronized boolean keepOrStopMember(KafkaCluster cluster, Set<String> topics) {
 		Member current = this.member;
 		if (current == null) {
 			return false;
