@@ -116,7 +116,7 @@ final class FormerTopics {
 		for (TopicState topic : new TreeMap<>(this.queue.cluster().topics().withDenialBackoff().states(names))
 			.values()) {
 			try {
-				if (isReadable(topic, search, grants)) {
+				if (checkReadable(topic, search, grants)) {
 					Optional.ofNullable(this.found.get(topic.name()))
 						.or(() -> search.roleOf(topic))
 						.flatMap((role) -> drain(topic, role, commits))
@@ -152,7 +152,7 @@ final class FormerTopics {
 	 * permission is reported if records probably wait there; otherwise the topic is
 	 * forgotten.
 	 */
-	private boolean isReadable(TopicState topic, FormerTopicSearch search, MissingGrants grants) {
+	private boolean checkReadable(TopicState topic, FormerTopicSearch search, MissingGrants grants) {
 		String name = topic.name();
 		if (topic.allows(AclOperation.READ)) {
 			return true;

@@ -83,7 +83,7 @@ public final class OldCopies {
 	 * delays.
 	 */
 	private static final Comparator<Copy> EARLIEST_FIRST = Comparator.comparingLong(Copy::timestamp)
-		.thenComparing(Copy::waitMillis, Comparator.reverseOrder())
+		.thenComparing(Copy::partitionDelayMillis, Comparator.reverseOrder())
 		.thenComparingLong(Copy::offset);
 
 	private final Queue queue;
@@ -261,7 +261,8 @@ public final class OldCopies {
 	 * records, or -1 in the side topic. {@code mayRun} is false if the copy counts as
 	 * finished.
 	 */
-	private record Copy(TopicPartition partition, long offset, long timestamp, long waitMillis, boolean mayRun) {
+	private record Copy(TopicPartition partition, long offset, long timestamp, long partitionDelayMillis,
+			boolean mayRun) {
 	}
 
 }
