@@ -395,7 +395,7 @@ public final class QueueConsumer {
 	 */
 	private void admitPendingRecords(long now) {
 		this.crashSearch.advanceIfDue(now);
-		this.flowControl.readAhead(this.positions, now);
+		this.flowControl.measureReadAheadIfDue(this.positions, now);
 		admit();
 	}
 

@@ -163,7 +163,7 @@ public final class FetchFlowControl {
 	 * Measures, if due, whether full partitions must be fetched ahead because others are
 	 * at their end. {@link #proceed} applies the result.
 	 */
-	public void readAhead(Positions positions, long nowNanos) {
+	public void measureReadAheadIfDue(Positions positions, long nowNanos) {
 		this.readAhead.measureIfDue(readers(), positions::isAtEnd, nowNanos);
 	}
 
@@ -238,7 +238,7 @@ public final class FetchFlowControl {
 
 	private boolean mustPause(RangeReader partition) {
 		PartitionRange range = partition.range();
-		return isWaiting(partition) || range.window().isFull() || partition.isOverBytes()
+		return isFetchUseless(partition) || range.window().isFull() || partition.isOverBytes()
 				|| waiting(partition) >= this.limits.partitionRecords();
 	}
 
@@ -248,7 +248,7 @@ public final class FetchFlowControl {
 	 */
 	private boolean mayResume(RangeReader partition) {
 		PartitionRange range = partition.range();
-		return !isWaiting(partition) && !range.window().isFull() && !partition.isOverBytes()
+		return !isFetchUseless(partition) && !range.window().isFull() && !partition.isOverBytes()
 				&& waiting(partition) <= this.limits.partitionRecords() / 2;
 	}
 
@@ -257,7 +257,7 @@ public final class FetchFlowControl {
 	 * gap is read completely. Records that were evicted from memory are not fetched again
 	 * before they can be dispatched.
 	 */
-	private boolean isWaiting(RangeReader partition) {
+	private boolean isFetchUseless(RangeReader partition) {
 		return partition.hasPending() || partition.isAtEnd() || (partition.nextPending() != null && (partition.isHeld()
 				|| partition.nanosUntilDue(this.time) > 0 || this.priorityCheck.remainingFor(partition) <= 0));
 	}

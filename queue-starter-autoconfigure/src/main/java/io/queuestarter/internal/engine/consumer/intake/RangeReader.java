@@ -207,7 +207,7 @@ public final class RangeReader {
 		return this.readsAhead;
 	}
 
-	void readAhead(boolean isAhead) {
+	void setReadsAhead(boolean isAhead) {
 		this.readsAhead = isAhead;
 	}
 

@@ -64,7 +64,7 @@ final class ReadAhead {
 		long freeBytes = maxAheadBytes + maxAheadBytes / 2 - pendingBytes;
 		long aheadBytes = 0;
 		for (RangeReader partition : busy) {
-			partition.readAhead(
+			partition.setReadsAhead(
 					this.isNeeded && partition.pending().pollBytes() <= freeBytes && needsMoreRecords(partition));
 			// A lower priority must not delay the fetch of a higher one.
 			aheadBytes += (partition.readsAhead() && !PriorityCheck.isLowerPriority(partition))

@@ -161,7 +161,7 @@ class ReadAheadTests {
 			this.occupied.clear();
 			finished.forEach(this.dispatcher::release);
 			processed += finished.size();
-			this.flowControl.readAhead(this.positions, this.clock.nanoTime());
+			this.flowControl.measureReadAheadIfDue(this.positions, this.clock.nanoTime());
 			this.intake.proceed(false, Integer.MIN_VALUE);
 			this.mostPending = Math.max(this.mostPending, this.flowControl.pendingBytes());
 			poll(this.flowControl.paused());
