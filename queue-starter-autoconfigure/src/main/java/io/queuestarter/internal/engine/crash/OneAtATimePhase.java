@@ -279,8 +279,8 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		boolean getsCloser = this.passed >= 2 && this.settled.entrySet()
 			.stream()
 			.allMatch((range) -> range.getValue() >= 2 || range.getKey().outstanding() == 0);
-		boolean mayTry = this.passed >= 2 && !this.plan.equals(WIDENED);
-		if ((getsCloser || mayTry) && nowNanos - this.startNanos >= SINGLE_NANOS) {
+		boolean mayWidenWithoutProgress = this.passed >= 2 && !this.plan.equals(WIDENED);
+		if ((getsCloser || mayWidenWithoutProgress) && nowNanos - this.startNanos >= SINGLE_NANOS) {
 			// Without progress, the next owner would meet the same failing records. The
 			// mark WIDENED keeps it from widening past them again.
 			this.suspects.mark(getsCloser ? this.plan : WIDENED);
