@@ -218,7 +218,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
 			ProducerRecord<byte[], byte[]> written = copy.toProducerRecord(record, form, this.settings,
 					() -> producer.partitionsFor(topic).size(), backlog(copy).timestamps().next(), this.time);
-			markIfListened(copy, written.headers());
+			addListenerHeader(copy, written.headers());
 			write(producer, written, copy, form, compression);
 		}
 		catch (Throwable ex) {
@@ -575,7 +575,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	 * Adds the group of the dead-letter listener to a dead letter. The listener can then
 	 * distinguish it from the letters that were written before its first deployment.
 	 */
-	void markIfListened(PendingCopy copy, Headers headers) {
+	void addListenerHeader(PendingCopy copy, Headers headers) {
 		String group = this.listenerGroup;
 		if (group != null && copy.isDeadLetter()) {
 			headers.remove(DeadLetterHeaders.NOTIFY)

@@ -111,9 +111,9 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * @return the record, or null if it was settled, released or taken back
 	 */
 	@Nullable ConsumerRecord<byte[], byte[]> beginWrite() {
-		boolean isWritten = !isOver() && (this.delivery.move(DeliveryState.COPY_FAILED, DeliveryState.COPYING)
+		boolean mayWrite = !isOver() && (this.delivery.move(DeliveryState.COPY_FAILED, DeliveryState.COPYING)
 				|| this.delivery.state() == DeliveryState.COPYING);
-		return isWritten ? this.delivery.record() : null;
+		return mayWrite ? this.delivery.record() : null;
 	}
 
 	/**
