@@ -204,7 +204,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	/** The handler of the batch has returned. */
 	public void leaveBatch() {
-		leftBatch();
+		markLeft();
 		this.resultListener.left(this);
 	}
 

@@ -116,7 +116,7 @@ public abstract class Interruptible {
 			}
 		}
 		Thread.interrupted();
-		leftBatch();
+		markLeft();
 	}
 
 	/** The calling thread starts the batch that contains this task. */
@@ -125,7 +125,7 @@ public abstract class Interruptible {
 	}
 
 	/** Notes that the handler has returned, for this task alone or for its batch. */
-	void leftBatch() {
+	void markLeft() {
 		this.left = true;
 	}
 
