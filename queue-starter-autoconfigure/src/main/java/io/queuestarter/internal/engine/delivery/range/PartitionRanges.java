@@ -374,17 +374,17 @@ public final class PartitionRanges {
 			return this.codec.load(range.ledger(), open.applyAsInt(range));
 		}
 		PartitionRange last = last();
-		double own = 0;
+		double loadOfShare = 0;
 		double total = 0;
 		long lowest = Long.MAX_VALUE;
 		for (PartitionRange each : this.all) {
 			double load = this.codec.runsLoad(each.ledger(), open.applyAsInt(each));
-			own += ((each == last) == (range == last)) ? load : 0;
+			loadOfShare += ((each == last) == (range == last)) ? load : 0;
 			total += load;
 			lowest = Math.min(lowest, each.ledger().watermark());
 		}
 		return Math.min(this.codec.bitmapLoad(last.ledger().knownEnd() - lowest),
-				Math.max(own / MAX_METADATA_SHARE, total));
+				Math.max(loadOfShare / MAX_METADATA_SHARE, total));
 	}
 
 }
