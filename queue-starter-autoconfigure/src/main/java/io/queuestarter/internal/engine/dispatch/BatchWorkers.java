@@ -177,7 +177,7 @@ final class BatchWorkers<T> {
 	 * not join.
 	 */
 	private boolean shouldLinger(List<TaskInSlot<T>> batch, long nanos) {
-		return nanos > 0 && batch.size() < this.size && !this.allocator.isStopped()
+		return nanos > 0 && batch.size() < this.size && !this.allocator.isStoppedOrPaused()
 				&& !this.allocator.isWithheldFrom(batch.get(0).task());
 	}
 

@@ -132,7 +132,7 @@ final class SlotAllocator<T> {
 	void forEachNext(ObjIntConsumer<? super T> visitor) {
 		this.lock.lock();
 		try {
-			if (!isStopped()) {
+			if (!isStoppedOrPaused()) {
 				this.waitingTasks.forEachNext(visitor);
 			}
 		}
@@ -282,12 +282,12 @@ final class SlotAllocator<T> {
 		this.workers.tryStart(workersToStart);
 	}
 
-	boolean isStopped() {
+	boolean isStoppedOrPaused() {
 		return this.stopped || this.paused;
 	}
 
 	boolean mayTake() {
-		return !isStopped() && this.slots.available() > 0;
+		return !isStoppedOrPaused() && this.slots.available() > 0;
 	}
 
 	/**
@@ -359,7 +359,7 @@ final class SlotAllocator<T> {
 	 * lock
 	 */
 	int reserveWorkers() {
-		return isStopped() ? 0 : this.workers.reserve(workersWanted());
+		return isStoppedOrPaused() ? 0 : this.workers.reserve(workersWanted());
 	}
 
 	/**
