@@ -50,7 +50,7 @@ final class OverloadDetector {
 		if (this.successes.isEarly(startedNanos, nowNanos)) {
 			return TimeoutCause.TASK;
 		}
-		long calls = this.successes.calls();
+		long calls = this.successes.remoteCalls();
 		double earned = (double) (calls - this.seenCalls) / SUCCESSES_PER_TIMEOUT;
 		this.credit = Math.max(-1, Math.min(this.maxCredit, this.credit + earned) - 1);
 		this.seenCalls = calls;
@@ -69,7 +69,7 @@ final class OverloadDetector {
 		// have gone to another service, so it is disregarded if a success was close to
 		// the timeout and too many calls time out. Tasks that returned at once may have
 		// called no service, so they do not count here.
-		if (this.successes.hasCallOvertaken(startedNanos, nowNanos)) {
+		if (this.successes.hasRemoteCallOvertaken(startedNanos, nowNanos)) {
 			return (wasClose && this.credit < 0) ? TimeoutCause.SERVICE : TimeoutCause.TASK;
 		}
 		return wasClose ? TimeoutCause.SERVICE : TimeoutCause.UNKNOWN;

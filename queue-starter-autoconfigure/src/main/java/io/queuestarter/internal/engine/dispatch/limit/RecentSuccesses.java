@@ -36,9 +36,9 @@ final class RecentSuccesses {
 	private volatile @Nullable Success last;
 
 	/** Volatile; the successful remote call that started last. */
-	private volatile @Nullable Success newestCall;
+	private volatile @Nullable Success newestRemoteCall;
 
-	private final LongAdder calls = new LongAdder();
+	private final LongAdder remoteCalls = new LongAdder();
 
 	/** Volatile; the slowest success that is remembered. */
 	private volatile @Nullable Success slowest;
@@ -52,7 +52,7 @@ final class RecentSuccesses {
 	void add(long startedNanos, long nowNanos) {
 		long nanos = Math.max(1, nowNanos - startedNanos);
 		if (!isInstant(nanos)) {
-			addCall(nowNanos, nanos);
+			addRemoteCall(nowNanos, nanos);
 		}
 		Success before = this.last;
 		if (before != null && nowNanos - before.endNanos < RESOLUTION_NANOS
@@ -74,12 +74,12 @@ final class RecentSuccesses {
 	 * save writes, a call that ends within a millisecond of the remembered call replaces
 	 * it only if it was over a millisecond quicker.
 	 */
-	private void addCall(long nowNanos, long nanos) {
-		this.calls.increment();
-		Success newest = this.newestCall;
-		if (newest == null || (newest.startedBy(nowNanos - nanos)
+	private void addRemoteCall(long nowNanos, long nanos) {
+		this.remoteCalls.increment();
+		Success newest = this.newestRemoteCall;
+		if (newest == null || (newest.startedNoLaterThan(nowNanos - nanos)
 				&& (nowNanos - newest.endNanos >= RESOLUTION_NANOS || nanos < newest.nanos - RESOLUTION_NANOS))) {
-			this.newestCall = new Success(nowNanos, nanos);
+			this.newestRemoteCall = new Success(nowNanos, nanos);
 		}
 	}
 
@@ -89,8 +89,8 @@ final class RecentSuccesses {
 	}
 
 	/** Number of successes so far that were not instant. */
-	long calls() {
-		return this.calls.sum();
+	long remoteCalls() {
+		return this.remoteCalls.sum();
 	}
 
 	private long slowestNanos(long nowNanos) {
@@ -112,12 +112,12 @@ final class RecentSuccesses {
 	boolean hasOvertaken(long startedNanos, long nowNanos) {
 		Success success = this.last;
 		return (success != null && success.overtakes(startedNanos, nowNanos))
-				|| hasCallOvertaken(startedNanos, nowNanos);
+				|| hasRemoteCallOvertaken(startedNanos, nowNanos);
 	}
 
 	/** Like {@link #hasOvertaken}, but instant tasks do not count. */
-	boolean hasCallOvertaken(long startedNanos, long nowNanos) {
-		Success success = this.newestCall;
+	boolean hasRemoteCallOvertaken(long startedNanos, long nowNanos) {
+		Success success = this.newestRemoteCall;
 		return success != null && success.overtakes(startedNanos, nowNanos);
 	}
 
@@ -160,7 +160,7 @@ final class RecentSuccesses {
 		/**
 		 * Whether this success started no later than a time, with a tolerance of 2 ms.
 		 */
-		boolean startedBy(long timeNanos) {
+		boolean startedNoLaterThan(long timeNanos) {
 			return this.endNanos - this.nanos - timeNanos <= 2 * RESOLUTION_NANOS;
 		}
 
