@@ -107,7 +107,7 @@ public final class QueueFigures {
 
 	/** Whether all lanes are in an outage pause. */
 	public boolean isPausedByOutage() {
-		return this.lanes.isPaused();
+		return this.lanes.isPausedByOutage();
 	}
 
 	/**

@@ -198,7 +198,7 @@ public final class QueueLanes {
 	}
 
 	/** Whether all lanes are in an outage pause. */
-	boolean isPaused() {
+	boolean isPausedByOutage() {
 		return this.engines.stream().allMatch((engine) -> engine.circuits().isPaused());
 	}
 
