@@ -138,7 +138,7 @@ final class ManualAcknowledgment implements Acknowledgment {
 				}
 			}
 		}
-		awaited.forEach((attempt) -> this.results.await(attempt, this.result));
+		awaited.forEach((attempt) -> this.results.add(attempt, this.result));
 	}
 
 	/**

@@ -57,7 +57,7 @@ final class PendingResults {
 	 * Makes a record pending until the result completes. Does not block. If the result
 	 * has succeeded already, the record is settled as usual when its call ends.
 	 */
-	void await(Attempt attempt, CompletableFuture<?> result) {
+	void add(Attempt attempt, CompletableFuture<?> result) {
 		if (result.isDone() && !result.isCompletedExceptionally()) {
 			return;
 		}
