@@ -95,7 +95,7 @@ public final class BackgroundTasks implements AutoCloseable {
 	 * database.
 	 */
 	public void startInbox(Inbox inbox) {
-		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.removeOldIds());
+		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.cleanupTask());
 	}
 
 	public void startOutbox(RecurringTask relay) {

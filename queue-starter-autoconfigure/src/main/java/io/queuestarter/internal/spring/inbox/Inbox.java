@@ -62,7 +62,7 @@ public final class Inbox implements AutoCloseable {
 		this.missingIdWarnings = new LogLimit(time::nanoTime);
 	}
 
-	public RecurringTask removeOldIds() {
+	public RecurringTask cleanupTask() {
 		return this.cleaner.task();
 	}
 
