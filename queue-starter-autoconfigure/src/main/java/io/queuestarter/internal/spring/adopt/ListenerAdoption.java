@@ -204,7 +204,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		// The test kit keeps all queues stopped.
 		boolean mayStart = new ApplicationFactory(QueueListener.CONTAINER_FACTORY, containerFactory).isAutoStartup();
 		AdoptedContainer container = containerFactory.builder()
-			.adopt(plain.definition(), settings, plain.subscription(), plain.consumers(), handler,
+			.addWithHandler(plain.definition(), settings, plain.subscription(), plain.consumers(), handler,
 					(parts) -> new AdoptedContainer(parts, handler, obstaclesWithoutRecoverer, this.context));
 		container.setAutoStartup(container.isAutoStartup() && mayStart);
 		container.complete(containerFactory.builder().binderOf(plain.id()));

@@ -105,7 +105,7 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		QueueSettings settings = containerFactory.builder().settingsOf(definition);
 		refuseSharedGroup(sourceQueue.queue(), settings, firstMethod);
 		ConcurrentMessageListenerContainer<?, ?> container = containerFactory.builder()
-			.adopt(definition, settings, subscription, sourceQueue.beans().consumers(), handler, (parts) -> {
+			.addWithHandler(definition, settings, subscription, sourceQueue.beans().consumers(), handler, (parts) -> {
 				Queue queue = parts.queue();
 				queue.topics().keepOnly(handler::wants);
 				sourceQueue.queue().copyWriter().setListenerGroup(queue.group());

@@ -129,7 +129,7 @@ final class ClassPayloadTypes implements PayloadTypes {
 	}
 
 	@Override
-	public Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
+	public Message<?> fitToHandler(Message<?> message, ConsumerRecord<?, ?> record) {
 		if (this.hasDefault || !matching((type) -> type.isInstance(message.getPayload())).isEmpty()) {
 			return message;
 		}

@@ -65,7 +65,7 @@ final class MethodPayloadTypes implements PayloadTypes {
 	 * list has another element type.
 	 */
 	@Override
-	public Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
+	public Message<?> fitToHandler(Message<?> message, ConsumerRecord<?, ?> record) {
 		return (this.signature.takesBatch() && ElementConverter.isNeeded(message.getPayload(), this.payloadClass))
 				? MessageBuilder.createMessage(this.elements.convert(message.getPayload(), this.payloadClass),
 						message.getHeaders())

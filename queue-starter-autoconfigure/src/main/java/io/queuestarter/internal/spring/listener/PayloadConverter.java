@@ -31,14 +31,14 @@ record PayloadConverter(RecordMessageConverter converter, PayloadTypes types) im
 	@Override
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Object acknowledgment, @Nullable Object consumer,
 			@Nullable Type inferred) {
-		return this.types.check(this.converter.toMessage(record, acknowledgment, consumer, typeOf(record, inferred)),
-				record);
+		return this.types
+			.fitToHandler(this.converter.toMessage(record, acknowledgment, consumer, typeOf(record, inferred)), record);
 	}
 
 	@Override
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Acknowledgment acknowledgment,
 			@Nullable Consumer<?, ?> consumer, @Nullable Type inferred) {
-		return this.types.check(
+		return this.types.fitToHandler(
 				PortableConverter.call(this.converter, record, acknowledgment, consumer, typeOf(record, inferred)),
 				record);
 	}

@@ -34,7 +34,7 @@ sealed interface PayloadTypes permits MethodPayloadTypes, ClassPayloadTypes {
 	 * Returns the converted message in a form that a method takes, or fails with a {@code
 	 * ConversionException}.
 	 */
-	default Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
+	default Message<?> fitToHandler(Message<?> message, ConsumerRecord<?, ?> record) {
 		return message;
 	}
 

@@ -161,9 +161,9 @@ public final class QueueBuilder {
 	 * @param subscription its topics and consumer properties
 	 * @param containers creates its container
 	 */
-	public <C extends QueueMessageListenerContainer> C adopt(QueueDefinition definition, QueueSettings queueSettings,
-			MethodKafkaListenerEndpoint<?, ?> subscription, ConsumerFactory<?, ?> factory, Handler handler,
-			Function<QueueMessageListenerContainer.Parts, C> containers) {
+	public <C extends QueueMessageListenerContainer> C addWithHandler(QueueDefinition definition,
+			QueueSettings queueSettings, MethodKafkaListenerEndpoint<?, ?> subscription, ConsumerFactory<?, ?> factory,
+			Handler handler, Function<QueueMessageListenerContainer.Parts, C> containers) {
 		// The handler brings its own converter. Pass a placeholder, because the built-in
 		// converter would need a unique JSON mapper.
 		ApplicationBeans beans = this.application.with(factory, new MessagingMessageConverter());
