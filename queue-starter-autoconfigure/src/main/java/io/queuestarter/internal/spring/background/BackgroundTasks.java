@@ -79,7 +79,7 @@ public final class BackgroundTasks implements AutoCloseable {
 		this.scheduler.every("doctor", Duration.ofSeconds(1), doctor::checkNewGaps);
 		this.scheduler.every("doctor", Duration.ofSeconds(2), doctor::sampleDemand);
 		this.scheduler.every("doctor", Duration.ofSeconds(2), doctor::checkClockAndHeaders);
-		this.scheduler.start("dead-letter-watch", deadLetters.interval(), deadLetters.countLetters());
+		this.scheduler.start("dead-letter-watch", deadLetters.interval(), deadLetters.countingTask());
 		reports.forEachCluster((cluster, writeReports) -> {
 			this.scheduler.add("reports", writeReports);
 			this.scheduler.every("reports", Duration.ofSeconds(2), () -> reports.readPausedEnds(cluster));

@@ -94,7 +94,7 @@ public final class DeadLetterWatch {
 	}
 
 	/** The task that counts for all queues. */
-	public RecurringTask countLetters() {
+	public RecurringTask countingTask() {
 		return this.task;
 	}
 
