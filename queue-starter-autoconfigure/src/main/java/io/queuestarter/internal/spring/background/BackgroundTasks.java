@@ -84,7 +84,7 @@ public final class BackgroundTasks implements AutoCloseable {
 			this.scheduler.add("reports", writeReports);
 			this.scheduler.every("reports", Duration.ofSeconds(2), () -> reports.readPausedEnds(cluster));
 		});
-		this.scheduler.add("reports", reports.takeSamples());
+		this.scheduler.add("reports", reports.newSamplingTask());
 		this.scheduler.every("doctor", Duration.ofSeconds(10), new IdleInstanceCheck(reports)::check);
 		reports.forEachHandoverTask((exchange) -> this.scheduler.add("handover", exchange));
 	}

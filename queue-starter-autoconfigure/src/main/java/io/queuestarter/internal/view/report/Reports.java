@@ -126,7 +126,7 @@ public final class Reports implements AutoCloseable {
 	 * Creates the task that updates the outcomes and samples of all started queues every
 	 * second.
 	 */
-	public RecurringTask takeSamples() {
+	public RecurringTask newSamplingTask() {
 		RecurringTask task = new RecurringTask(this::sample, () -> false);
 		task.wake();
 		return task;
