@@ -184,8 +184,8 @@ public @interface QueueListener {
 	String timeout() default "";
 
 	/**
-	 * Number of attempts before a record is dead-lettered; 1 disables retries. Property:
-	 * {@code retry.max-attempts}.
+	 * Number of attempts before a record is dead-lettered; 1 disables retries, except
+	 * during an outage. Property: {@code retry.max-attempts}.
 	 * @return a number from 1, 3 by default
 	 */
 	String maxAttempts() default "";

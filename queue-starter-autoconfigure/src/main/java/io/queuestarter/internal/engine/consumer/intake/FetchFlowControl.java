@@ -206,7 +206,7 @@ public final class FetchFlowControl {
 	 * @param held whether all polled records stay pending
 	 * @param minRank lowest priority whose records may enter
 	 */
-	void admit(boolean held, int minRank) {
+	void setAdmission(boolean held, int minRank) {
 		this.isHeld = held;
 		this.priorityCheck.setMinRank(minRank);
 	}

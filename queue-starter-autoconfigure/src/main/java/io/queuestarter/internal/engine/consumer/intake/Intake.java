@@ -255,8 +255,8 @@ public final class Intake {
 	 * @param minRank lowest priority whose records may be dispatched
 	 */
 	public void proceed(boolean isHeld, int minRank) {
-		this.flowControl.admit(isHeld, minRank);
-		this.gapFlowControl.admit(isHeld, minRank);
+		this.flowControl.setAdmission(isHeld, minRank);
+		this.gapFlowControl.setAdmission(isHeld, minRank);
 		this.splitPartitions.forEach((partition) -> partition.ranges().advance());
 		this.flowControl.proceed();
 		if (!this.splitPartitions.isEmpty()) {

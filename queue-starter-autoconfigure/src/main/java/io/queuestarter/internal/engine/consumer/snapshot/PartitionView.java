@@ -34,7 +34,8 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param waitsSince timestamp of the record that has waited longest for a slot, or {@code
  * null} if none waits or this is no source partition
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
- * @param held whether an operator has paused the partition
+ * @param held whether the partition is paused by an operator, by the application, or
+ * because the group does not answer
  * @param excused last time at which the watermark waited for a reason that is no fault,
  * such as a pause; only the time after it counts as stuck
  * @param old the old records that {@code fresh-first} has jumped over
