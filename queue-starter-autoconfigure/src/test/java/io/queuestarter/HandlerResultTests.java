@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.MessageHandlingException;
@@ -121,13 +122,14 @@ class HandlerResultTests {
 		}
 	}
 
-	@Test
-	void resultOfAMethodThatDeclaresObjectIsAwaited() {
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void resultOfAMethodThatDeclaresObjectIsAwaited(boolean isInList) {
 		String topic = Broker.newTopic("results-object", 1);
 		Broker.send(topic, null, "later");
 		Broker.send(topic, null, "now");
 
-		try (QueueApp app = QueueApp.of(ObjectHandler.class).with("topic", topic).start()) {
+		try (QueueApp app = QueueApp.of(ObjectHandler.class).with("in-list", isInList).with("topic", topic).start()) {
 			ObjectHandler handler = app.bean(ObjectHandler.class);
 			QueueApp.eventually().until(() -> app.queue("results").outcomes().acknowledgedCount() == 1);
 			QueueApp.eventually().until(() -> hasSettledAboveWatermark(app));
@@ -327,9 +329,12 @@ class HandlerResultTests {
 
 	static class ObjectHandler extends ResultHandler {
 
+		@Value("${in-list:false}")
+		boolean isInList;
+
 		@QueueListener(id = "results", topics = "${topic}", groupId = "ObjectHandler")
 		@Nullable Object object(String value) {
-			return handle(value);
+			return this.isInList ? List.of("other", handle(value)) : handle(value);
 		}
 
 	}

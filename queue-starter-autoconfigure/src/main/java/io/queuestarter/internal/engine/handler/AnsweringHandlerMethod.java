@@ -32,6 +32,8 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private final boolean takesAcknowledgment;
 
+	private final boolean mayReturnFutures;
+
 	private final @Nullable SendTransactionLimiter transactions;
 
 	private final @Nullable TypedRecords records;
@@ -44,6 +46,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		this.records = records;
 		this.transactions = transactions;
 		this.takesAcknowledgment = ResultKind.takesAcknowledgment(delegate.getMethod());
+		this.mayReturnFutures = kind == ResultKind.RETURN && ResultKind.mayReturnAnyCollection(delegate.getMethod());
 	}
 
 	@Override
@@ -58,7 +61,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		// A @Transactional method that is marked rollback-only returns normally,
 		// although its work is lost. That is a failure, unless the call already has one.
 		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.hasEndedWithoutSuccess();
-		ResultKind actualKind = this.kind.refinedBy(result);
+		ResultKind actualKind = this.mayReturnFutures ? ResultKind.ofValue(result) : this.kind.refinedBy(result);
 		switch (actualKind) {
 			case RETURN -> {
 				// Without a rollback, the caller settles the record when this method

@@ -114,6 +114,16 @@ enum ResultKind {
 				|| Flow.Publisher.class.isAssignableFrom(type) || type.getName().equals("kotlinx.coroutines.flow.Flow");
 	}
 
+	/**
+	 * Whether a method may return a collection of futures, although its signature does
+	 * not say so.
+	 */
+	static boolean mayReturnAnyCollection(Method method) {
+		ResolvableType declared = ResolvableType.forMethodReturnType(method);
+		return declared.toClass() == Object.class || (Iterable.class.isAssignableFrom(declared.toClass())
+				&& declared.as(Iterable.class).getGeneric(0).toClass() == Object.class);
+	}
+
 	static boolean takesAcknowledgment(Method method) {
 		return Arrays.asList(method.getParameterTypes()).contains(Acknowledgment.class);
 	}
@@ -139,7 +149,10 @@ enum ResultKind {
 		return (result instanceof CompletionStage) ? STAGE : RETURN;
 	}
 
-	/** The kind of what a future or a {@code suspend} function has completed with. */
+	/**
+	 * The kind of a value whose type is not declared, such as the value with which a
+	 * future has completed.
+	 */
 	static ResultKind ofValue(@Nullable Object value) {
 		// Only the JDK's own collections are searched, because reading a lazy JPA
 		// collection may fail.
