@@ -3,7 +3,8 @@ package io.queuestarter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Base class of this library's exceptions.
+ * Base class of most of this library's exceptions. {@code EndpointException} and
+ * {@code RolledBackException}, for example, do not extend it.
  *
  * @since 0.1.0
  */

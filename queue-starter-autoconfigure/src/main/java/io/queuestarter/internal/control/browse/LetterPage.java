@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> type of the results
  * @param records the matches
  * @param scanned number of records read
- * @param complete whether the search reached the end offsets
+ * @param complete whether nothing is left to search
  * @param nextCursor cursor of the next page, or {@code null} if complete
  * @param stoppedBy why the search ended
  */

@@ -12,10 +12,11 @@ import java.util.zip.CRC32C;
  * @param value a hash of 31 bits, or 0 for metadata without a stamp
  */
 /*
- * The stamp shares a number with the count of started offsets: bit 61 says that there is
- * one, bits 30 to 60 hold it, and the bits below hold the count. Readers of versions 1
- * and 2 use that number only for a meter. So they keep the settled offsets during a
- * rolling upgrade or after a rollback, which a new prefix would not allow.
+ * The metadata stores how many offsets lie from the watermark through the highest started
+ * record. The stamp shares a long with that count: bit 61 says that there is one, bits 30
+ * to 60 hold it, and the bits below hold the count. Readers of versions 1 and 2 use that
+ * number only for a meter. So they keep the settled offsets during a rolling upgrade or
+ * after a rollback, whereas they could not read metadata with a new format prefix.
  */
 public record PartitionStamp(int value) {
 

@@ -81,7 +81,7 @@ public final class TimeoutShare {
 	@GuardedBy("this")
 	private boolean hasLongRun;
 
-	/** Whether new records wait for the key of a record that times out. */
+	/** Whether new records waited for any ordering key at the last repeated timeout. */
 	@GuardedBy("this")
 	private boolean blocksOthers;
 
@@ -116,7 +116,8 @@ public final class TimeoutShare {
 	/**
 	 * Notes the first timeout of a record.
 	 * @param number result of {@link #started()}
-	 * @param weight number of timeouts that it counts as
+	 * @param weight number of timeouts that it counts as; more than 1 if, for example,
+	 * its ordering key hung before, because records waiting behind it cannot time out
 	 */
 	public synchronized void timedOut(long number, int weight, long tookNanos, long nowNanos) {
 		forgetIfDue(nowNanos);

@@ -151,8 +151,9 @@ final class ContainerSettings {
 		HARMLESS,
 
 		/**
-		 * The setting is ignored with a warning. It is no obstacle, because released
-		 * versions adopt such listeners, and an upgrade must not change that.
+		 * The setting is ignored or applied only in part, with a warning. It is no
+		 * obstacle, because released versions adopt such listeners, and an upgrade must
+		 * not change that.
 		 */
 		WARNING,
 

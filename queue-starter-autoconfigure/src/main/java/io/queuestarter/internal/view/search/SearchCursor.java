@@ -45,8 +45,9 @@ final class SearchCursor {
 
 	/**
 	 * Hash codes of the source positions of records that were found as copies, so that
-	 * their originals are not shown as processed. An inverted hash code marks a record
-	 * that may have a copy.
+	 * their originals are not shown as processed. {@code ~hash} marks a record whose copy
+	 * the search could not match, such as a dead letter without its payload. That record
+	 * is shown as settled instead of processed.
 	 */
 	final Set<Integer> copies = new HashSet<>();
 

@@ -22,9 +22,10 @@ import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 /**
  * Measures the backlog of one partition for {@code fresh-first}, which <em>jumps</em> to
  * the end of the log and leaves the old records as a gap. It tracks when another jump is
- * allowed, how fast the backlog shrinks, and whether retention threatens it. With a
- * retention of ten hours, the backlog is threatened once its oldest record is five hours
- * old, and until that age is below four hours. <em>Consumer thread only.</em>
+ * allowed, how fast the backlog shrinks, and whether retention threatens it. Retention by
+ * age and by size both count. With ten hours and no size limit, the backlog is threatened
+ * once its oldest record is five hours old, and until that age is below four hours.
+ * <em>Consumer thread only.</em>
  */
 final class BacklogTracker {
 

@@ -56,9 +56,9 @@ public final class PendingRecordEvictor {
 
 	/**
 	 * Drops pending records if they block another partition. It does so at once if the
-	 * buffer has spare bytes for the records of that partition, or if a lower priority
-	 * has records, because these must not delay a higher priority. Otherwise it waits two
-	 * seconds, or only until the pending bytes have not changed for 250 ms.
+	 * buffer has spare bytes for the records of that partition, or if a topic of lower
+	 * priority has records, because these must not delay a higher priority. Otherwise it
+	 * waits two seconds, or only until the pending bytes have not changed for 250 ms.
 	 * <p>
 	 * Call it between polls, after the records of the last poll were accepted.
 	 */

@@ -127,21 +127,22 @@ public final class PartitionViews {
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), ranges.isTruncated(),
 				this.commits.failingSince());
 		OpenRecord head = headOf(ranges.first());
-		boolean isPaused = isPaused(partition);
-		boolean isHeld = ranges.last().queues().isPaused();
+		boolean isFetchLimited = isPaused(partition);
+		boolean isPaused = ranges.last().queues().isPaused();
 		boolean readsOldestRange = partition.gapReader() == null || partition.gapReader().range() == ranges.first();
-		// It is no fault either if the oldest gap waits while another gap is read.
-		if (!StallReason.of(head, isPaused || !readsOldestRange, isHeld).isFault()) {
+		// While another gap is read, the oldest gap is not fetched. That counts as a
+		// fetch limit, which is no fault.
+		if (!StallReason.of(head, isFetchLimited || !readsOldestRange, isPaused).isFault()) {
 			this.lastWithoutFault.put(partition, this.time.now());
 		}
-		Instant waitsSince = (isHeld || !reader.usesQueueBuffer()) ? null
+		Instant waitsSince = (isPaused || !reader.usesQueueBuffer()) ? null
 				: waitsSince(partition, isBehind && delay == 0);
 		return new PartitionView(partition.id(), this.queue.sideTopics().isScheduleTopic(partition.id().topic()),
-				(int) ranges.sum((range) -> range.scheduled().get()), isPaused, commit, ranges.watermark(),
+				(int) ranges.sum((range) -> range.scheduled().get()), isFetchLimited, commit, ranges.watermark(),
 				partition.unmovedSince(isBehind, this.time.now()), reader.ledger().next(), log,
 				(int) Math.min(ranges.sum((range) -> range.window().size()), Integer.MAX_VALUE), tracked,
 				(int) ranges.sum((range) -> range.ledger().settled()), (int) ranges.sum(PartitionRange::outstanding),
-				outstandingByLane(ranges), head, waitsSince, delayedUntil(reader, delay), isHeld,
+				outstandingByLane(ranges), head, waitsSince, delayedUntil(reader, delay), isPaused,
 				this.lastWithoutFault.getOrDefault(partition, Instant.EPOCH),
 				this.freshFirst.view(partition, waitsSince), reader.ledger().restoredAhead(log.start(), log.end()));
 	}
