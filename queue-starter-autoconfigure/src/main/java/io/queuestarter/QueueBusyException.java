@@ -21,8 +21,8 @@ public class QueueBusyException extends QueueException {
 
 	/**
 	 * Reports a busy service.
-	 * @param delay time after which the service accepts the record; at most ten minutes
-	 * are used, and a negative time means now
+	 * @param delay time after which the service accepts the record; the queue uses at
+	 * least 100 ms and at most ten minutes
 	 * @param cause the cause, or {@code null}
 	 */
 	public QueueBusyException(Duration delay, @Nullable Throwable cause) {

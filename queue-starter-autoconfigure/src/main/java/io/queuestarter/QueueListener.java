@@ -31,8 +31,9 @@ import org.springframework.kafka.annotation.KafkaListener;
  * <p>
  * <b>Batches.</b> A method with a {@code List} parameter receives a batch and cannot take
  * a {@link QueueContext}. To report single failed records, throw a
- * {@link QueueBatchException} or Spring Kafka's {@code BatchListenerFailedException}.
- * After any other exception, each record is retried alone.
+ * {@link QueueBatchException} or Spring Kafka's {@code BatchListenerFailedException}. The
+ * latter also reruns all later records. After any other exception, each record is retried
+ * alone.
  * <p>
  * <b>Several payload types.</b> On a class, it calls the {@code @KafkaHandler} method for
  * the type of each record.
@@ -134,12 +135,14 @@ public @interface QueueListener {
 	/**
 	 * Maximum number of records in flight per instance, over all partitions. Property:
 	 * {@code dispatch.max-in-flight}.
-	 * @return a number from 1, 250 by default
+	 * @return a number from 1; by default 250, or fewer to fit the connection pool if
+	 * each record holds a connection
 	 */
 	String maxInFlight() default "";
 
 	/**
-	 * Whether a {@code List} parameter is a batch of records, which is the default. With
+	 * Whether a {@code List} parameter is a batch of records, which is the default unless
+	 * {@link #containerFactory()} names a factory, whose batch flag then applies. With
 	 * {@code false}, it is the JSON array of one record.
 	 * @return {@code true}, {@code false} or empty
 	 */
@@ -149,7 +152,8 @@ public @interface QueueListener {
 	/**
 	 * Maximum batch size of a method with a {@code List} parameter. Property:
 	 * {@code batch.size}.
-	 * @return a number from 1 to {@link #maxInFlight()}, 100 by default
+	 * @return a number from 1 to {@link #maxInFlight()}, by default 100, or
+	 * {@link #maxInFlight()} if that is lower
 	 */
 	String batchSize() default "";
 

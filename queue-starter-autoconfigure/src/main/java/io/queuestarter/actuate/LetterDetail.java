@@ -14,7 +14,7 @@ import io.queuestarter.internal.view.search.RecordOutcome;
  * @param topic dead-letter topic
  * @param dlq partition and offset in that topic, such as {@code 0@88}
  * @param timestamp when the record was dead-lettered
- * @param resolved whether it was merged or purged
+ * @param resolved whether it was merged, replayed or purged
  * @param origin where the record was first read
  * @param group consumer group that dead-lettered it
  * @param listener queue that dead-lettered it

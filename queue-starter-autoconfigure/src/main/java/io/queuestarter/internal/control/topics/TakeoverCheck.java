@@ -88,9 +88,9 @@ public final class TakeoverCheck {
 
 	/**
 	 * Whether the commits seem to come from a plain consumer. Empty metadata is not
-	 * enough, because a queue that has finished all records commits none either. So the
-	 * leader epoch, which a queue commits, must be missing too, unless the queue has
-	 * never run.
+	 * enough, because a queue that has finished all records also commits empty metadata.
+	 * So the leader epoch, which a queue commits, must be missing too, unless the queue
+	 * has never run.
 	 */
 	private boolean areOfPlainConsumer(List<OffsetAndMetadata> commits) {
 		return commits.stream().anyMatch((commit) -> commit.offset() > 0) && commits.stream()

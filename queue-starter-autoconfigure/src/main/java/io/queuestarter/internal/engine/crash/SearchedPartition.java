@@ -49,7 +49,7 @@ public interface SearchedPartition {
 	boolean isAheadOfCommit();
 
 	/**
-	 * Limits the polled records that enter the ledger, until the next call.
+	 * Limits how many more records may enter each range's ledger, until the next call.
 	 * @param records their number; {@link Long#MAX_VALUE} for no limit
 	 */
 	void limitIntake(long records);

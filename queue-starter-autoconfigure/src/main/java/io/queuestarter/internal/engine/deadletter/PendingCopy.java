@@ -39,9 +39,9 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
  * null} if the write must be repeated until it succeeds
  */
 /*
- * While the copy waits for another write, its record is COPY_FAILED, and a rebalance or
- * stop releases the record at once. From the write until the broker's response the record
- * is COPYING, and a rebalance or stop waits for it.
+ * While the copy waits for its write to be retried, its record is COPY_FAILED, and a
+ * rebalance or stop releases the record at once. From the write until the broker's
+ * response the record is COPYING, and a rebalance or stop waits for it.
  *
  * A producer may throw although it has accepted the record, so an acknowledgement may
  * arrive in either state. Both can be settled.
@@ -93,8 +93,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	}
 
 	/**
-	 * Lets the record wait for another write. An optional copy is withdrawn instead, and
-	 * its record is given back.
+	 * Lets the record wait for its write to be retried. An optional copy is withdrawn
+	 * instead, and {@code onNotWritten} decides what happens to its record.
 	 */
 	void hold() {
 		if (this.onNotWritten == null) {

@@ -115,9 +115,10 @@ final class TenantSlots {
 	}
 
 	/**
-	 * The slots that a tenant needs. A tenant without a task in flight needs none, unless
-	 * the largest tenant has slow calls that take over twice as long. Then its average
-	 * slots must be kept free between two bursts.
+	 * The slots that a tenant needs. If the largest tenant's calls are slow and take over
+	 * twice as long as this tenant's, this tenant needs its average slots, even between
+	 * two bursts. Otherwise it needs the larger of its current and average slots, or none
+	 * if it is idle.
 	 */
 	private double slotsNeeded(SlotUsage usage) {
 		boolean isKept = this.largestNanos >= SLOW_NANOS && 2 * usage.callTime().recentNanos() < this.largestNanos;

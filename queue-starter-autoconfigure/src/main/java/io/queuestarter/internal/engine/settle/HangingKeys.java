@@ -31,8 +31,8 @@ final class HangingKeys {
 	}
 
 	/**
-	 * Whether an attempt that has just timed out began less than its own duration after
-	 * the dead letter of its key. Forgets the key.
+	 * Whether an attempt that has just timed out began soon after its key's dead letter.
+	 * For an attempt that ran 30 seconds, soon means within 30 seconds. Forgets the key.
 	 */
 	synchronized boolean hangsAgain(@Nullable Object key, long startedNanos, long nowNanos) {
 		Long time = (key != null) ? this.times.remove(key) : null;

@@ -117,8 +117,9 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 	}
 
 	/**
-	 * Chooses the home. A queue keeps its home, unless the planned home has just joined
-	 * or the current home asks for a move.
+	 * Chooses the home. A queue keeps its home, unless the instance that {@link Spread}
+	 * plans for it has just joined, or the current home names another instance in its
+	 * subscription data.
 	 */
 	private String home(Spread spread, int partitions) {
 		Set<String> instances = this.members.stream()

@@ -62,7 +62,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	/**
 	 * The interceptors and error handlers that were set on this factory, which queues
-	 * ignore, until a warning has named them.
+	 * ignore. Cleared after the warning.
 	 */
 	private final Set<String> ignored = new ConcurrentSkipListSet<>();
 

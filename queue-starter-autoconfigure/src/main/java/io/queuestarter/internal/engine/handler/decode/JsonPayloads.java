@@ -27,7 +27,8 @@ public interface JsonPayloads {
 
 	/**
 	 * Reads a payload like {@link #read}, but refuses any number with a decimal point
-	 * where the type has a whole number.
+	 * where the type has a whole number, unless the application enables
+	 * {@code ACCEPT_FLOAT_AS_INT}.
 	 */
 	default @Nullable Object readStrictly(byte[] json, Type type) throws Exception {
 		return read(json, type);
