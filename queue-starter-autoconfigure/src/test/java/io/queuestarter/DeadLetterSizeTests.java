@@ -155,7 +155,11 @@ class DeadLetterSizeTests {
 
 		@QueueListener(id = "size", topics = "${topic}", groupId = "size", maxAttempts = "1")
 		void handle(String value) {
-			throw new IllegalStateException(value.repeat(2), new IllegalStateException(value.repeat(2)));
+			RuntimeException error = new IllegalStateException(value.repeat(2),
+					new IllegalStateException(value.repeat(2)));
+			// A trace is cut between frames, so its length would depend on their names.
+			error.setStackTrace(new StackTraceElement[0]);
+			throw error;
 		}
 
 	}

@@ -246,9 +246,9 @@ class MergeFaultTests {
 
 	@Test
 	void commitsThatFailForAMomentAreRepeated() {
-		TopicPartition partition = new TopicPartition("orders-dlq", 0);
+		TopicPartition partition = new TopicPartition(Broker.newTopic("orders-dlq", 1), 0);
 		FailingCommits consumer = new FailingCommits();
-		consumer.updateEndOffsets(Map.of(partition, 2L));
+		Broker.sendNumbers(partition.topic(), 1, 2);
 		ResolvedLog log = new ResolvedLog(new LetterSource(ReadAccess.toOwnTopics(Broker.cluster(Map.of())),
 				Set.of(partition.topic()), "billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L),
 				() -> {
@@ -275,9 +275,9 @@ class MergeFaultTests {
 
 	@Test
 	void nothingIsCommittedWhileTheBrokerDoesNotSayWhetherItMay() {
-		TopicPartition partition = new TopicPartition("orders-dlq", 0);
+		TopicPartition partition = new TopicPartition(Broker.newTopic("orders-dlq", 1), 0);
 		FailingCommits consumer = new FailingCommits();
-		consumer.updateEndOffsets(Map.of(partition, 2L));
+		Broker.sendNumbers(partition.topic(), 1, 2);
 		Queue<RuntimeException> answers = new ConcurrentLinkedQueue<>();
 		ResolvedLog log = new ResolvedLog(new LetterSource(ReadAccess.toOwnTopics(Broker.cluster(Map.of())),
 				Set.of(partition.topic()), "billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L),
