@@ -72,7 +72,7 @@ class ArchitectureTests {
 	private static final List<String> PARTS = List.of("internal.base", "internal.engine", "internal.control",
 			"internal.view", "internal.spring", "actuate", "autoconfigure", "test");
 
-	/** The same within the engine. */
+	/** The packages of the engine. Each may use those before it. */
 	private static final List<String> ENGINE = Stream
 		.of("ledger", "dispatch", "outage", "spread", "delivery", "journal", "crash", "handler", "deadletter",
 				"waiting", "failure", "settle", "admission", "consumer", "queue")

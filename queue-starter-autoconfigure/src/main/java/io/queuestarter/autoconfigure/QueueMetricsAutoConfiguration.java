@@ -20,7 +20,10 @@ import io.queuestarter.internal.view.observe.QueueMeters;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
- * Auto-configuration of the meters.
+ * Registers the Micrometer meters of the queues, including those for the problems that
+ * the health checks ({@link Doctor}) find. Some deprecated meters are always registered.
+ * Further old names and tags are added if {@code kafka-queue.metrics.legacy-names} is
+ * true.
  *
  * @since 0.1.0
  */

@@ -297,8 +297,8 @@ public final class QueueSimulator implements AutoCloseable {
 	}
 
 	/**
-	 * Keeps the listener containers from starting, and turns side topics off, so that
-	 * records wait in memory.
+	 * Keeps the listener containers from starting, and turns side topics off by setting
+	 * their name in the retry settings to {@code null}, so that records wait in memory.
 	 */
 	private static final class WithoutBroker implements BeanPostProcessor {
 

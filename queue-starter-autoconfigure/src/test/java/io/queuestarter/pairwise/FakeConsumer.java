@@ -252,7 +252,7 @@ final class FakeConsumer implements InvocationHandler {
 		if (this.listener != null) {
 			revoke(List.copyOf(this.positions.keySet()));
 			this.kafka.remove(this);
-			// The same object serves as the next consumer of its instance.
+			// Reset, because the instance reuses this object as its next consumer.
 			this.isBroken = false;
 			this.hasJoined = false;
 			this.fatalError = null;

@@ -284,7 +284,7 @@ public final class Broker {
 		return records(bootstrap(), topic);
 	}
 
-	/** The same on another broker. */
+	/** All records of a topic on the given broker, up to its current end. */
 	public static List<ConsumerRecord<byte[], byte[]>> records(String bootstrap, String topic) {
 		Map<String, Object> config = new HashMap<>();
 		config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap);

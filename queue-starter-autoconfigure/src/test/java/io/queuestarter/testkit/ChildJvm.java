@@ -45,7 +45,9 @@ public final class ChildJvm implements AutoCloseable {
 		return start(System.getProperty("java.class.path"), main, output, arguments);
 	}
 
-	/** The same with another class path. */
+	/**
+	 * Starts the main class on the given class path, and appends its output to a file.
+	 */
 	public static ChildJvm start(String classPath, Class<?> main, Path output, List<String> arguments) {
 		return start(Stream.concat(Stream.of("-cp", classPath, main.getName()), arguments.stream()).toList(), output);
 	}
@@ -89,7 +91,7 @@ public final class ChildJvm implements AutoCloseable {
 				}
 			}
 			catch (IOException ex) {
-				// The same.
+				// A broken stream also means that the parent has ended.
 			}
 			Runtime.getRuntime().halt(1);
 		}, "parent-watch");

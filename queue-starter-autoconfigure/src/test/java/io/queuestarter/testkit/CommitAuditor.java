@@ -20,11 +20,11 @@ import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Checks every commit at the moment it is made, below the queue's gate: that each offset
- * it covers, by watermark or by metadata, was settled before; that the offset does not go
- * back, neither within an assignment nor behind what the broker has acknowledged; that
- * the partition is assigned; and that one asynchronous commit at most is under way.
- * <em>Thread-safe.</em>
+ * Checks every commit at the moment it is made, below the queue's consumer proxy: that
+ * each offset it covers, by watermark or by metadata, was settled before; that the offset
+ * does not go back, neither within an assignment nor behind what the broker has
+ * acknowledged; that the partition is assigned; and that one asynchronous commit at most
+ * is under way. <em>Thread-safe.</em>
  */
 public final class CommitAuditor {
 

@@ -40,17 +40,17 @@ public final class Http {
 		return actuator(Objects.requireNonNull(app.context().getEnvironment().getProperty("local.server.port")));
 	}
 
-	/** The same for another process. */
+	/** Talks to the actuator at a local port, such as that of another process. */
 	public static Http actuator(String port) {
 		return new Http("http://localhost:" + port + "/actuator/", Map.of());
 	}
 
-	/** The same for paths from the root of the application. */
+	/** Returns a client whose paths start at the root of the application. */
 	public Http root() {
 		return new Http(this.base.replace("/actuator/", ""), this.headers);
 	}
 
-	/** The same as a user, whose password is the name. */
+	/** Returns a client that logs in as a user, with the name as the password. */
 	public Http as(String user) {
 		String credentials = Base64.getEncoder().encodeToString((user + ":" + user).getBytes(StandardCharsets.UTF_8));
 		return with("Authorization", "Basic " + credentials);

@@ -27,7 +27,10 @@ public final class Interleavings {
 		explore(operations, SCENARIOS);
 	}
 
-	/** The same, with fewer scenarios in the normal run: for operations of many steps. */
+	/**
+	 * Tries schedules like {@link #explore(Class)}, but with fewer scenarios in the
+	 * normal run. Use it for operations of many steps.
+	 */
 	public static void exploreFew(Class<?> operations) {
 		explore(operations, FEW_SCENARIOS);
 	}

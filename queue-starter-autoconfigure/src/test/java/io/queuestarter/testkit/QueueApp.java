@@ -136,7 +136,8 @@ public final class QueueApp implements AutoCloseable {
 		}
 
 		/**
-		 * The same with all else that Spring Boot configures, which takes twice as long.
+		 * Serves HTTP at a free port, with all of Spring Boot's auto-configuration except
+		 * security. It takes twice as long to start as with {@link #web()}.
 		 */
 		public Builder completeWeb() {
 			return secured().with("spring.autoconfigure.exclude", UnusedConfigurations.SECURITY);

@@ -46,12 +46,15 @@ public record RigService(CompanyRig rig, String name) {
 		return on(rig, Map.of());
 	}
 
-	/** The same with settings for the topic. */
+	/** Creates the topic with the given settings, and a user without permissions. */
 	public static RigService on(CompanyRig rig, Map<String, String> config) {
 		return named("service", rig, config);
 	}
 
-	/** The same with the limits of {@link RigPolicy} and {@link RigAuthorizer}. */
+	/**
+	 * Creates a topic and a user that are subject to the limits of {@link RigPolicy} and
+	 * {@link RigAuthorizer}.
+	 */
 	public static RigService managed(CompanyRig rig, Map<String, String> config) {
 		return named(MANAGED, rig, config);
 	}
@@ -96,7 +99,7 @@ public record RigService(CompanyRig rig, String name) {
 		return grant(this.name, which);
 	}
 
-	/** The same to another user. */
+	/** Grants some of the permissions of the guide to the given user. */
 	public RigService grant(String user, BiPredicate<String, AclOperation> which) {
 		List<AclBinding> bindings = bindings(user, which);
 		this.rig.ask((admin) -> admin.createAcls(bindings).all());
@@ -127,7 +130,7 @@ public record RigService(CompanyRig rig, String name) {
 		return app(Charges.class);
 	}
 
-	/** The same with another handler. */
+	/** An instance with the given handler, default settings, and TLS by an SSL bundle. */
 	public QueueApp.Builder app(Class<?> handler) {
 		QueueApp.Builder app = QueueApp.of(handler);
 		properties().forEach(app::with);
@@ -149,7 +152,7 @@ public record RigService(CompanyRig rig, String name) {
 		send(prefix, count, UnaryOperator.identity());
 	}
 
-	/** The same with changed records. */
+	/** Sends numbered values, and applies a change to each record before it is sent. */
 	public void send(String prefix, int count, UnaryOperator<ProducerRecord<String, String>> change) {
 		Map<String, Object> properties = new HashMap<>(this.rig.administrator());
 		properties.put("max.request.size", 16 << 20);

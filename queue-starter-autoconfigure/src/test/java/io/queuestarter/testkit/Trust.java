@@ -33,8 +33,8 @@ public final class Trust {
 		return circuits().of(null);
 	}
 
-	/** A gate that lets every record pass. */
-	public static StartCondition gate() {
+	/** A start condition that lets every record start. */
+	public static StartCondition startCondition() {
 		Circuit circuit = circuit();
 		return (delivery) -> circuit;
 	}

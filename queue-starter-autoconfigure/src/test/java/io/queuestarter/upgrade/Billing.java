@@ -62,7 +62,7 @@ class Billing {
 			.with("kafka-queue.defaults.shutdown.drain-timeout", "0s");
 	}
 
-	/** The same with all endpoints open. */
+	/** The billing application with a web server, and all endpoints open. */
 	static QueueApp.Builder web(String topic, Class<?>... beans) {
 		return app(topic, beans).web()
 			.with("management.endpoints.web.exposure.include",

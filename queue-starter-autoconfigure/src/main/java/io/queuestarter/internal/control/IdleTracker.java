@@ -26,8 +26,9 @@ public final class IdleTracker {
 	private volatile long busyNanos;
 
 	/**
-	 * Hash of the poll positions and the commands, which changes with each polled record,
-	 * rebalance and command. Only the thread that calls {@link #refresh} uses it.
+	 * Hash of the poll positions, the pauses and limits in force, and the results of
+	 * one-time commands. It changes with each polled record, rebalance and command. Only
+	 * the thread that calls {@link #refresh} uses it.
 	 */
 	private int activityHash;
 
@@ -68,7 +69,6 @@ public final class IdleTracker {
 
 	/**
 	 * Whether a recurring check may skip its current run.
-	 * @param check name of the check
 	 * @return {@code true} at every other call while the queue is idle
 	 */
 	public boolean skips(String check) {

@@ -12,7 +12,7 @@ import { number, plain } from './words.js';
 /** The count of the exceptions beyond the limit. No filter finds them. */
 const OTHERS = '(others)';
 
-/** The same width as in the style sheet. */
+/** Media query for narrow screens. Its width must match the style sheet. */
 const NARROW = '(max-width: 45rem)';
 
 const REASONS = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',

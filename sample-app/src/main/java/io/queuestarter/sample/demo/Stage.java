@@ -77,7 +77,9 @@ final class Stage {
 		return restart(design, start, usual());
 	}
 
-	/** The same, with other traffic. */
+	/**
+	 * Starts a new count at an offset, with the given load. The listener keeps running.
+	 */
 	Run restart(Design design, long start, Load load) {
 		Tally tally = this.providers.newTally();
 		this.traffic.start(design, tally, load);

@@ -74,7 +74,7 @@ final class Tally {
 		this.failed++;
 	}
 
-	/** The same trips one by one. */
+	/** The latest trips, and what has happened to each. */
 	Ribbon ribbon() {
 		return this.ribbon;
 	}

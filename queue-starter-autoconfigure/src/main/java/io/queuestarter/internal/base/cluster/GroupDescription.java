@@ -12,7 +12,6 @@ import org.apache.kafka.clients.admin.MemberDescription;
  *
  * @param awaitsMembers whether a rebalance of the classic protocol is under way, in which
  * members send no heartbeats
- * @param memberIds the ids of its members
  */
 public record GroupDescription(boolean awaitsMembers, List<String> memberIds) {
 

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lane and zone of a record. They are determined once, when the record is polled.
  *
- * @param lane name of the lane
  * @param index index of the lane among those served by this instance, or -1
  * @param zone name of the zone, or {@code null} if the record has none
  * @param remote whether the record comes from another zone than this instance

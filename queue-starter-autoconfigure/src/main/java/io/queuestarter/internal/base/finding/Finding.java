@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A problem that can cause lost, repeated or delayed records, or overload the brokers.
  *
- * @param kind kind of problem
  * @param topic the affected topic, or {@code null} if the finding concerns no single
  * topic
  * @param partition number of the affected partition, or {@code null}

@@ -22,8 +22,6 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * timestamp. The chunks grow fourfold in each round. For a page of 50 and one partition
  * that ends at 1,000, it reads the offsets 900 to 999, then 500 to 899, and so on until
  * the page is full. <em>Not thread-safe.</em>
- *
- * @param <T> type of the results
  */
 final class BackwardSearch<T> {
 

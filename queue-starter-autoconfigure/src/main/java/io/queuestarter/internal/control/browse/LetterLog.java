@@ -8,9 +8,7 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * A snapshot of one dead-letter partition: which offsets it has, and which of them are
  * resolved.
  *
- * @param topicId id of its topic
  * @param span start and end offset
- * @param resolved resolved offsets
  */
 public record LetterLog(Uuid topicId, LogSpan span, Resolved resolved) {
 

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * One page of search results.
  *
- * @param <T> type of the results
  * @param records the matches
  * @param scanned number of records read
  * @param complete whether nothing is left to search

@@ -63,7 +63,6 @@ final class LetterStatistics {
 	 * Limits the distinct names over all statistics of a queue.
 	 *
 	 * @param exceptions the names of exception classes
-	 * @param reasons the names of reasons
 	 */
 	record Names(CountedNames exceptions, CountedNames reasons) {
 

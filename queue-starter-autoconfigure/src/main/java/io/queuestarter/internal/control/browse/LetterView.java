@@ -3,8 +3,6 @@ package io.queuestarter.internal.control.browse;
 /**
  * Converts a dead letter into a search result. The caller of {@link DeadLetterBrowser}
  * supplies it, so that a page holds only what is shown, and not whole records.
- *
- * @param <T> type of the result
  */
 @FunctionalInterface
 public interface LetterView<T> {

@@ -9,7 +9,6 @@ import io.queuestarter.internal.engine.queue.Queue;
  * The cluster and isolation level with which a queue reads. Queues for which both are
  * equal can share a {@link LetterScanner} and its consumer.
  *
- * @param cluster the queue's cluster
  * @param isolation whether it sees the records of open and aborted transactions
  */
 public record ReadAccess(KafkaCluster cluster, IsolationLevel isolation) {

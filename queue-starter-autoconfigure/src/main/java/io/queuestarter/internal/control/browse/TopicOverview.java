@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Summary of a queue's letters in a dead-letter topic.
  *
- * @param topic the topic
  * @param partitions number of partitions; 0 if the topic does not exist
  * @param depth number of unresolved dead letters
  * @param oldest timestamp of the oldest unresolved dead letter

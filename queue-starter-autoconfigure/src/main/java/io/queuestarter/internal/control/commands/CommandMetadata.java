@@ -328,7 +328,6 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	/**
 	 * A source topic.
 	 *
-	 * @param topic its name
 	 * @param identity distinguishes it from an earlier topic with the same name
 	 */
 	record Source(String topic, String identity) {

@@ -26,10 +26,8 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  *
  * @param queue id of the queue
  * @param consumes whether a topic is a source of the queue
- * @param sideTopics side topics of the queue
  * @param partitionOfTarget returns the partition that the target of a command names; for
  * a target such as a lane, any source partition, or {@code null} if none is known
- * @param cluster cluster of the queue
  */
 record CommandPartitions(String queue, Predicate<String> consumes, SideTopics sideTopics,
 		Function<String, @Nullable TopicPartition> partitionOfTarget, Supplier<KafkaCluster> cluster) {

@@ -8,8 +8,6 @@ import io.queuestarter.internal.control.commands.Command;
  * Carries out stored commands that pause, resume or cancel a job. An operator's request
  * may reach another instance than the one that runs the job. It is then stored as a
  * command, which every instance reads and passes to this class. <em>Thread-safe.</em>
- *
- * @param jobs the jobs of this instance
  */
 public record JobCommands(DeadLetterJobs jobs) {
 

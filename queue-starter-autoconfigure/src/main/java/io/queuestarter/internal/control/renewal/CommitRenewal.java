@@ -17,9 +17,9 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * Prevents Kafka from deleting the commits of queues after {@code
  * offsets.retention.minutes}. A queue stores three things in commits. Its offsets and the
- * commands of operators are committed again regularly. The list of resolved dead letters
- * is kept by a {@link ResolvedGroupMember}, an idle member of the group that stores the
- * list. <em>Thread-safe.</em>
+ * commands of operators are committed again regularly. The list of resolved (merged,
+ * replayed or purged) dead letters is kept by a {@link ResolvedGroupMember}, an idle
+ * member of the group that stores the list. <em>Thread-safe.</em>
  */
 public final class CommitRenewal implements AutoCloseable {
 

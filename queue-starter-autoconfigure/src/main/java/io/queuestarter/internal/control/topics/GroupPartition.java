@@ -21,7 +21,6 @@ import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 /**
  * The progress of a consumer group in one partition, as the broker knows it.
  *
- * @param topic topic of the partition
  * @param partition number of the partition
  * @param reader client id and host of the consumer that reads it, or {@code null} if none
  * does

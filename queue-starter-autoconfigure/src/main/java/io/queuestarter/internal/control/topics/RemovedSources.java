@@ -30,7 +30,6 @@ import io.queuestarter.internal.engine.queue.Queue;
  *
  * @param queue the queue that reports them
  * @param catalog the topics of its cluster
- * @param commits the commits of its group
  * @param earlier the findings of the previous check, whose topics need not be searched
  * again
  */

@@ -45,7 +45,6 @@ sealed interface AdmissionDecision {
 	 * The record waits in memory until a time of day.
 	 *
 	 * @param reason what it waits for
-	 * @param dueMillis the time
 	 */
 	record WaitUntil(WaitReason reason, long dueMillis) implements AdmissionDecision {
 

@@ -19,7 +19,6 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
  *
  * @param isOrdered whether the queue is ordered, so that the record must not run on this
  * instance if the move fails
- * @param time clock
  */
 record CountdownRule(boolean isOrdered, TimeSource time) implements Rule {
 

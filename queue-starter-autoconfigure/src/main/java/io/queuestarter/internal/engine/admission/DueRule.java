@@ -15,7 +15,6 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
  * @param sortsOverdue whether overdue records are parked for a moment, too, so that they
  * can be sorted. An ordered queue needs that, because they reach the side topic in any
  * order.
- * @param time clock
  */
 record DueRule(boolean sortsOverdue, TimeSource time) implements Rule {
 

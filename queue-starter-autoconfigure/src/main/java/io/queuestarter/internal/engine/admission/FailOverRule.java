@@ -18,7 +18,6 @@ import io.queuestarter.setting.QueueProperties.ZoneMode;
  * of that wait, this rule lets it pass, because the schedule delays it longer.
  *
  * @param zone what happens to records of other zones
- * @param time clock
  */
 record FailOverRule(Zone zone, TimeSource time) implements Rule {
 

@@ -17,7 +17,6 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  *
  * @param applies whether the record must run on that owner now
  * @param mayRunHere whether the record runs on this instance if the write fails
- * @param time clock
  */
 record MoveToOwnerRule(BooleanSupplier applies, boolean mayRunHere, TimeSource time) implements Rule {
 

@@ -24,7 +24,6 @@ import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
  * @param isOrdered whether the queue is ordered, so that the record must not run on this
  * instance if the move fails
  * @param cutOffs the offsets that the operator's command covers, by partition
- * @param time clock
  */
 record RetryNowRule(boolean movesToOwner, boolean isOrdered, Function<TopicPartition, RetryCutOff> cutOffs,
 		TimeSource time) implements Rule {

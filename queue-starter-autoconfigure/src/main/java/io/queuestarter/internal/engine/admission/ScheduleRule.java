@@ -18,7 +18,6 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
  * within a second.
  *
  * @param isOrdered whether the queue is ordered
- * @param time clock
  */
 record ScheduleRule(boolean isOrdered, TimeSource time) implements Rule {
 

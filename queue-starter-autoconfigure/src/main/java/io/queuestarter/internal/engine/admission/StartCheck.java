@@ -26,7 +26,6 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
  * record that must wait is parked without a slot, and does not count towards the rate
  * limit. <em>Thread-safe.</em>
  *
- * @param dispatcher dispatcher of the lane
  * @param circuits circuit breakers of the lane
  * @param parkedRecords holds the records that must wait
  * @param order tells which records have the same key, or {@code null} in an unordered

@@ -6,7 +6,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  * The data from which the headers of a copy are built, when a record is written to a
  * dead-letter, side or schedule topic, or to another lane.
  *
- * @param record the record
  * @param isFromOwnTopic whether the record was read from a topic that the queue itself
  * writes
  * @param failure why it is moved

@@ -13,8 +13,7 @@ import io.queuestarter.setting.TooLarge;
  * Settings for the copies that one queue writes to dead-letter, side and schedule topics,
  * and to the topics of other lanes.
  *
- * @param queueId id of the queue
- * @param group its consumer group
+ * @param group the queue's consumer group
  * @param fallback returns the dead-letter topic, to which a record goes if another topic
  * refuses it or finds it too large; with {@code null}, the record waits in memory
  * @param onWritten called with the name of a side or schedule topic after a record was

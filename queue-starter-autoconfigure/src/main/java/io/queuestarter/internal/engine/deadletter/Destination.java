@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The topic to which the copy of a record is written.
  *
- * @param kind type of the topic
- * @param topic name of the topic
  * @param partition partition of a side topic, otherwise {@code null}. The partition of a
  * schedule topic depends on the time that is left, so it is chosen only at the write,
  * which may be much later

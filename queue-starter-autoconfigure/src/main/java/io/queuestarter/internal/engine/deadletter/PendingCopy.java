@@ -31,7 +31,6 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
  *
  * @param delivery the polled record with its state
  * @param failure why the record is moved
- * @param destination topic to write to
  * @param log log context for log lines about the copy
  * @param withdrawn whether this copy is no longer wanted, for example because an operator
  * has taken the record back; the record may have a new pending copy

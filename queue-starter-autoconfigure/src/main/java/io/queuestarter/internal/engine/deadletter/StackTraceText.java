@@ -89,7 +89,6 @@ public final class StackTraceText {
 	/**
 	 * A root cause.
 	 *
-	 * @param type its class
 	 * @param message its message, or {@code null}
 	 */
 	public record Root(String type, @Nullable String message) {

@@ -20,16 +20,12 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
  * modelled on the source topics, and has as many partitions as the largest of them; a
  * schedule topic has a fixed number.
  *
- * @param name name of the topic
- * @param kind type of the topic
  * @param sources source topics whose records go there
  */
 public record TargetTopic(String name, Destination.Kind kind, List<String> sources) {
 
 	/**
 	 * Checks that the topic can be used, and creates it if it is missing. May block.
-	 * @param state its current state
-	 * @param cluster its cluster
 	 * @param creator creates the topic; {@code null} if it must not be created
 	 * @return its state afterwards
 	 * @throws QueueException if it cannot be used; the message contains the cause and the

@@ -57,7 +57,6 @@ public final class FailedAttempts {
 
 	/**
 	 * Creates the retry state that a copy of the record must carry in its headers.
-	 * @param nowMillis current time
 	 * @param workingNanos current time on the clock that {@link #add} was given
 	 * @param dueMillis time of the next attempt
 	 */

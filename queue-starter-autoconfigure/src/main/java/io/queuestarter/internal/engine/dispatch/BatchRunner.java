@@ -5,8 +5,6 @@ import java.util.List;
 
 /**
  * Runs several tasks together on a worker thread.
- *
- * @param <T> type of the tasks
  */
 @FunctionalInterface
 public interface BatchRunner<T> {

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
  * The loop that the worker threads of a {@link Dispatcher} run if the handler takes
  * batches. Tasks of regular queues, which hold first attempts, share batches; retries run
  * alone. The dispatcher's lock guards all state.
- *
- * @param <T> type of the tasks
  */
 /*
  * A worker takes the waiting tasks, up to the batch size, and then lingers for more, like

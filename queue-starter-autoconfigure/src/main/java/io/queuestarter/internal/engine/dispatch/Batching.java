@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.dispatch;
 /**
  * Batch settings of a {@link Dispatcher}.
  *
- * @param <T> type of the tasks
  * @param size maximum number of tasks in a batch, at least 1
  * @param lingerNanos how long a worker waits for more tasks if its batch is not full
  * @param runner runs the batches

@@ -21,8 +21,6 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue.Buffer;
  * <em>secondary</em> queue, such as that of the retries, may use only a quota of the
  * slots while regular tasks wait. When the number of waiting tasks falls to a <em>low
  * mark</em>, a listener is called, so that the consumer can add more records.
- *
- * @param <T> type of the tasks
  */
 public final class Dispatcher<T> {
 

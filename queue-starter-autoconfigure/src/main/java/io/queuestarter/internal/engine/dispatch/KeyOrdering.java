@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p>
  * A key is stored only while one of its tasks is unfinished. The {@link Dispatcher}'s
  * lock guards all state.
- *
- * @param <T> type of the tasks
  */
 final class KeyOrdering<T> {
 
@@ -243,8 +241,6 @@ final class KeyOrdering<T> {
 	 * A task that waits for its key.
 	 *
 	 * @param queue where the task goes when it may run
-	 * @param task the task
-	 * @param <T> type of the task
 	 */
 	record Follower<T>(TaskQueue<T> queue, T task) {
 

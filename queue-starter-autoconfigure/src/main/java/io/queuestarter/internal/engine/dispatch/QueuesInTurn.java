@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  * hold the backlog of {@code fresh-first}, mostly go last. And while regular tasks (first
  * attempts) wait, a queue that has used up its quota of slots is skipped. The
  * dispatcher's lock guards all state.
- *
- * @param <T> type of the tasks
  */
 final class QueuesInTurn<T> extends WaitingTasks<T> {
 

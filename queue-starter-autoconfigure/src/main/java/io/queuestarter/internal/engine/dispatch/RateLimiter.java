@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
  * {@link Dispatcher}s start per second. Each start is deducted from a balance, and
  * {@link #refill} adds to it. At 200 tasks a second, a refill after 100 ms adds 20, and
  * the balance is capped at 50. <em>Thread-safe.</em>
- *
- * @param <T> type of the tasks
  */
 /*
  * Each dispatcher checks and deducts under its own lock, so two dispatchers may both take

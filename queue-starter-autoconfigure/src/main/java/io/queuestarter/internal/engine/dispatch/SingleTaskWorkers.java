@@ -4,8 +4,6 @@ package io.queuestarter.internal.engine.dispatch;
  * The loop that the worker threads of a {@link Dispatcher} run if there are no batches. A
  * worker runs one task after the other, and ends when it can take no further task. All
  * workers share this object.
- *
- * @param <T> type of the tasks
  */
 final class SingleTaskWorkers<T> implements Runnable {
 

@@ -16,8 +16,6 @@ import io.queuestarter.internal.base.lock.BriefLock;
 /**
  * Gives the slots of a {@link Dispatcher} to its waiting tasks, and starts workers for
  * them. Unless a method takes the lock or says otherwise, the caller must hold it.
- *
- * @param <T> type of the tasks
  */
 /*
  * A slot is the right to run one task. A worker runs one task after the other and ends
@@ -34,7 +32,7 @@ final class SlotAllocator<T> {
 
 	final WaitingTasks<T> waitingTasks;
 
-	/** The same object as {@code waitingTasks} if tasks have tenants, otherwise null. */
+	/** Refers to {@code waitingTasks} if tasks have tenants, otherwise null. */
 	private final @Nullable TenantsInTurn<T> tenants;
 
 	final Slots<T> slots;

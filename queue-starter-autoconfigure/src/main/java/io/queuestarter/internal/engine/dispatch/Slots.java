@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
  * The numbered slots of a {@link Dispatcher} and the tasks in them. A slot is available
  * if fewer than the limit are occupied, and the rate limit allows a start. The
  * dispatcher's lock guards all state; tasks can be read without it.
- *
- * @param <T> type of the tasks
  */
 final class Slots<T> {
 

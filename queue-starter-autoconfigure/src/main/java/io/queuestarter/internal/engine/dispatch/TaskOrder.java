@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells a {@link Dispatcher} which tasks must run one after the other. It is called under
  * the dispatcher's lock, so it must be fast and must not call the dispatcher.
- *
- * @param <T> type of the tasks
  */
 public interface TaskOrder<T> {
 

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tasks of one source, usually the records of a partition, that wait for a slot. The task
  * queues of a {@link Dispatcher} take turns. The dispatcher's lock guards all state.
- *
- * @param <T> type of the tasks
  */
 public final class TaskQueue<T> {
 

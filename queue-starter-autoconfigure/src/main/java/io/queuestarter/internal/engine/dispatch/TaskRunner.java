@@ -2,8 +2,6 @@ package io.queuestarter.internal.engine.dispatch;
 
 /**
  * Runs one task on a worker thread.
- *
- * @param <T> type of the tasks
  */
 @FunctionalInterface
 public interface TaskRunner<T> {

@@ -4,8 +4,7 @@ package io.queuestarter.internal.engine.dispatch;
  * A snapshot of the load that one recently active tenant puts on a {@link Dispatcher}.
  * The queue compares these snapshots to find tenants that delay others.
  *
- * @param name name of the tenant
- * @param inFlight its occupied slots
+ * @param inFlight the tenant's occupied slots
  * @param waiting its tasks without a slot, in queues that are not paused
  * @param slots slots that it has occupied on average, over the last seconds
  * @param callTime time for which its tasks keep their slot

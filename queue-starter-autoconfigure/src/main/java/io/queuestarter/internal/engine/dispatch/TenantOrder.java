@@ -15,8 +15,6 @@ import java.util.TreeMap;
  * There are two orders. Usually the tenant with the fewest occupied slots goes first.
  * While the rate limit is the bottleneck, the tenant that has waited longest for a start
  * goes first. The {@link Dispatcher}'s lock guards all state.
- *
- * @param <T> type of the tasks
  */
 /*
  * Tenants with the same number of slots share a bucket. So the cost depends on the number

@@ -5,8 +5,6 @@ import java.util.ArrayDeque;
 /**
  * The waiting tasks of one tenant in one queue. The {@link Dispatcher}'s lock guards all
  * state.
- *
- * @param <T> type of the tasks
  */
 final class TenantTasks<T> {
 

@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * of secondary queues, such as that of the retries. Queues that are equal in all three
  * form a category, which has its own order of tenants. The dispatcher's lock guards all
  * state.
- *
- * @param <T> type of the tasks
  */
 /*
  * The tenant is chosen before the queue. Otherwise a queue that holds only a slow tenant,

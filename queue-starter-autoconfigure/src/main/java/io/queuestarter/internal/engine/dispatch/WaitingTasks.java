@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  * that <em>yields</em> holds the backlog of {@code fresh-first}, and lets new records go
  * first. When the number of waiting tasks falls to a <em>low mark</em>, the consumer
  * should add more.
- *
- * @param <T> type of the tasks
  */
 abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 

@@ -16,7 +16,6 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * for example because of a pause. <em>Thread-safe.</em>
  *
  * @param resultListener receives the results of the attempts
- * @param time the clock
  * @param timeout returns the current timeout of an attempt
  * @param maxTimeout maximum duration of an attempt whose handler asks for more time
  * @param startCondition decides whether a record starts

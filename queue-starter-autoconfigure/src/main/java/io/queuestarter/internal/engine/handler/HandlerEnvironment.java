@@ -103,7 +103,6 @@ public final class HandlerEnvironment {
 
 	/**
 	 * Observes one call of a batch listener, in the trace of one of its records.
-	 * @param attempt the attempt of that record
 	 * @param call the call; if it throws, its outcome counts as retried
 	 */
 	public void observeCall(Attempt attempt, Runnable call) {

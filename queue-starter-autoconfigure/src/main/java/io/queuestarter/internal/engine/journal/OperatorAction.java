@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param at when it was requested
  * @param by the operator
- * @param reason the operator's reason
  * @param job id of the job, or {@code null} for a command
  * @param target where the job sent the records, or {@code null}
  */

@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Circuit breaker settings of a queue.
  *
- * @param name name of the circuit breaker
  * @param keyHeader header with the circuit key of a record, or {@code null} for one
  * common circuit breaker
  * @param pauses whether failures can start an outage pause

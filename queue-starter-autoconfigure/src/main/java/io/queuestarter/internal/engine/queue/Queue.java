@@ -203,7 +203,6 @@ public final class Queue {
 	 * @param members creates its Kafka consumer, and another one if that must be replaced
 	 * @param readers creates further consumers with its settings
 	 * @param reset where partitions without a committed offset start
-	 * @return the consumer for the container
 	 */
 	public Consumer<byte[], byte[]> createConsumer(Supplier<Consumer<byte[], byte[]>> members, Readers readers,
 			OffsetReset reset) {
@@ -305,7 +304,6 @@ public final class Queue {
 
 	/**
 	 * Applies the settings of the container of an adopted listener, before it starts.
-	 * @param concurrency its concurrency
 	 * @param context runs a worker on the calling thread, in the context that the
 	 * listener expects
 	 */

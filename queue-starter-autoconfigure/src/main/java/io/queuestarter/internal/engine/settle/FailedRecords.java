@@ -30,8 +30,6 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * @param interventions writes copies
  * @param routes has the dead-letter topic
  * @param outcomes counts retries
- * @param log the log of failures
- * @param time the clock
  */
 record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterventions interventions, Routes routes,
 		Outcomes outcomes, FailureLog log, TimeSource time) {

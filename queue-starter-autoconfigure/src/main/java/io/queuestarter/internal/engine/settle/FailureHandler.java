@@ -36,7 +36,6 @@ import io.queuestarter.internal.engine.outage.Scope;
  * @param failedRecords retries and dead-letters
  * @param listenerDecisions takes over if the error handler of an adopted
  * {@code @KafkaListener} decides about failures
- * @param time the clock
  */
 record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit concurrencyLimit, Refusals refusals,
 		FailedRecords failedRecords, ListenerDecisions listenerDecisions, TimeSource time) {

@@ -30,7 +30,6 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
  * With 7 partitions and 3 instances, the home gets 3 and the others get 2.
  *
  * @param queue id of the queue
- * @param topics topics of the queue
  * @param members members that subscribe to these topics
  * @param owners for each partition, the number of members of the whole group that still
  * own it

@@ -21,13 +21,15 @@ import io.queuestarter.internal.engine.dispatch.limit.RefusalLimit;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
- * Limits the records in flight of each {@link Caller}, which is a tenant or circuit key,
- * whose service has lately refused records as busy. So one busy service does not slow the
- * rest of the lane. A limit falls with refusals, rises with successes, and ends a minute
- * after the last refusal.
+ * Limits the records in flight of a {@link Caller} after its service has refused records
+ * as busy. A caller is a tenant, a circuit key, or a tenant within one circuit key. Each
+ * has its own limit, so one busy service does not slow the rest of the lane. A limit
+ * falls with refusals, rises with successes, and ends a minute after the last refusal.
  * <p>
- * The dispatcher enforces the limit of a whole tenant. It does not know circuit keys, so
- * the records of other callers are parked in a {@link SlotGroup}. <em>Thread-safe.</em>
+ * If a caller covers all records of a tenant (a <em>whole tenant</em>), the dispatcher
+ * enforces its limit. The dispatcher does not know circuit keys. So for a circuit key, or
+ * a tenant within a key, a {@link SlotGroup} parks the records above the limit.
+ * <em>Thread-safe.</em>
  */
 public final class CallerLimits {
 
@@ -87,9 +89,10 @@ public final class CallerLimits {
 	}
 
 	/**
-	 * Returns whether a record may start, or nothing if no slot group limits it. The
-	 * limit of its circuit key replaces that of its tenant, unless the tenant runs only
-	 * trials.
+	 * Returns whether a record may start, or nothing if no slot group limits it. Whole
+	 * tenants are left to the dispatcher, so at most two limits apply, listed in this
+	 * order: that of the record's tenant within its circuit key, and that of the entire
+	 * key. If both exist, the key's limit is used, unless the tenant runs only trials.
 	 */
 	private Optional<Boolean> applyGroupLimit(Delivery delivery, Circuit circuit) {
 		List<Limit> applicable = Caller.of(delivery, circuit)
@@ -148,15 +151,17 @@ public final class CallerLimits {
 	 */
 	public void lower(Caller caller, Attempt refused, boolean isByResource, long nowNanos) {
 		int inFlight = inFlight(caller);
-		// The caller must keep a slot in an outage pause, because the pause has its own
-		// trials, and parks only records that get a slot.
+		// Between two trials, a caller normally has no slot. In an outage pause it must
+		// keep one, because StartCheck sees a record only once it has a slot. Only then
+		// can the record test the service, or be parked for the pause.
 		boolean mayWait = !refused.circuit().isPaused();
 		change(caller, (limit) -> {
 			int used = Math.min(limit.refusalLimit.tasks(), Math.max(RefusalLimit.MIN_ASSUMED_IN_FLIGHT, inFlight));
 			limit.refusalLimit.refused(isByResource, used, inFlight, nowNanos);
 			limit.refusalLimit.forgetSuccesses();
-			// The caller must also keep a slot in a crash search, because all tenants
-			// wait until the older suspects have run.
+			// The caller must also keep a slot in a crash search. The records that may
+			// have crashed the process (suspects) run oldest first, so a suspect without
+			// a slot would delay the later suspects of all tenants.
 			if (refused.delivery().range().suspects().exist()) {
 				limit.lastSuspectNanos = nowNanos;
 			}

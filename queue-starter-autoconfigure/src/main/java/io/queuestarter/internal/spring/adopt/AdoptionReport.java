@@ -20,7 +20,6 @@ import io.queuestarter.setting.QueueProperties;
  * what the queue has taken over, what differs, and the next setting to try.
  *
  * @param plain the listener
- * @param queue its queue
  * @param rule applies the listener's error handler; {@code null} if the queue's retry
  * settings apply instead
  */

@@ -34,7 +34,6 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
  *
  * @param listener makes one call
  * @param rule the error handler
- * @param lane the lane of the records
  * @param isAtomic whether a failure rolls back the work for all records of a call
  */
 record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener,

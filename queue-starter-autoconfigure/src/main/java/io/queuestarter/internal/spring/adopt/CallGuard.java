@@ -14,7 +14,6 @@ import io.queuestarter.internal.spring.listener.ConsumerUseException;
  * paused, and a fatal failure stops the queue.
  *
  * @param plain the listener
- * @param lane its lane
  */
 record CallGuard(PlainListener plain, LaneEngine lane) {
 

@@ -19,8 +19,7 @@ import io.queuestarter.internal.engine.queue.QueueState;
  * idle while records are processed, and would miss a hanging call.
  *
  * @param application gets the events
- * @param queue the queue
- * @param calls its running calls
+ * @param calls the queue's running calls
  * @param nonResponsiveMillis the time without a poll after which a plain listener counts
  * as not responsive
  */

@@ -41,9 +41,7 @@ import io.queuestarter.internal.spring.listener.QueueDefinition;
  * container that its own factory has built and customized. That container starts only if
  * the listener turns out to be unable to run as a queue.
  *
- * @param id id of its queue
  * @param registration its endpoint
- * @param container its container
  * @param factoryProperties the properties that the code of its consumer factory adds
  */
 record PlainListener(String id, Registration registration, ConcurrentMessageListenerContainer<?, ?> container,

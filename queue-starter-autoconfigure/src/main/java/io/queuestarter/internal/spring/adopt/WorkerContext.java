@@ -37,7 +37,6 @@ final class WorkerContext implements Executor, AutoCloseable {
 
 	/**
 	 * Call it on the thread that starts the container.
-	 * @param stopQueue stops the queue
 	 */
 	WorkerContext(ExecutorDecorators decorators, ThreadFactory threads, Consumer<Throwable> stopQueue) {
 		this.decorators = decorators;

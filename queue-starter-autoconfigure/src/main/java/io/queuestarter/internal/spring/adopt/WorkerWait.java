@@ -16,9 +16,6 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
  * thread, where Spring Kafka would wait on the consumer's thread, for example in a
  * back-off. The wait does not count towards the timeout. A pause, a rebalance or a stop
  * ends the wait, and the records are postponed to a later call.
- *
- * @param call the call
- * @param lane its lane
  */
 record WorkerWait(HandlerCall call, LaneEngine lane) {
 

@@ -23,7 +23,6 @@ import io.queuestarter.outage.CircuitState;
  * Registers the meters of earlier releases, so that existing dashboards keep working. It
  * must be bound after the current meters, because it copies some of them.
  *
- * @param queues the queues
  * @param legacyNames whether to add the names that end in a unit, and to count under the
  * old tags
  */

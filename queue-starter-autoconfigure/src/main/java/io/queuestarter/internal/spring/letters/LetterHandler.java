@@ -32,9 +32,10 @@ import io.queuestarter.internal.spring.listener.Handler;
 
 /**
  * Passes each dead letter of one queue, the source queue, to the
- * {@code @QueueDeadLetterListener} method for its lane. A method that names no lane gets
- * the lanes that have neither their own listener nor their own handler. Letters of other
- * queues in the same topic are skipped. <em>Thread-safe.</em>
+ * {@code @QueueDeadLetterListener} method for its lane. If no such method names the lane,
+ * the letter goes to the method without a lane, unless the lane has its own
+ * {@code @QueueListener} method. Letters of other queues in the same topic are skipped.
+ * <em>Thread-safe.</em>
  */
 final class LetterHandler implements Handler {
 
@@ -94,9 +95,9 @@ final class LetterHandler implements Handler {
 
 	/**
 	 * Whether a record of a dead-letter topic is for one of the methods; the queue skips
-	 * the others. A letter without a group must at least name a source topic of the
-	 * queue. A letter for another listener in the same group is not skipped either, see
-	 * {@link #isForOtherListener}.
+	 * the others. If a letter has no header with its original consumer group, it must at
+	 * least name a source topic of the queue. As an exception, this also returns true for
+	 * a letter for another listener in the same group, see {@link #isForOtherListener}.
 	 */
 	boolean wants(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);

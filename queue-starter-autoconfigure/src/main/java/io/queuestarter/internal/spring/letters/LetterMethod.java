@@ -25,7 +25,6 @@ import io.queuestarter.internal.spring.listener.QueueDefinition;
 /**
  * A method with {@link QueueDeadLetterListener}, and the startup checks of its signature.
  *
- * @param bean its bean
  * @param method the method of the bean's own class
  * @param queue resolved id of the queue
  * @param lane resolved name of the lane, or empty

@@ -25,7 +25,6 @@ import io.queuestarter.QueueDeadLetterListener;
 /**
  * Finds the dead-letter listeners among the application's beans.
  *
- * @param beans the beans
  * @param expressions resolves the attributes
  */
 record LetterMethods(ConfigurableListableBeanFactory beans, UnaryOperator<String> expressions) {

@@ -22,13 +22,9 @@ import io.queuestarter.internal.engine.queue.Queue;
  * @param key key of the record, as text
  * @param reason why it was dead-lettered
  * @param exception exception of the last attempt
- * @param exceptionMessage message of that exception
  * @param attempts attempts since the record was sent or last merged
  * @param mergeCount how often the record was merged before it failed again
  * @param topic topic from which the queue read the record
- * @param partition partition of that topic
- * @param offset offset in that partition
- * @param lane lane of the record
  * @param id what {@link QueueContext#id()} returned to the handler
  */
 record StoredLetter(@Nullable String key, String reason, @Nullable String exception, @Nullable String exceptionMessage,

@@ -17,7 +17,6 @@ import io.queuestarter.internal.base.reflect.PrivateField;
  * read from private fields.
  *
  * @param name its name, for messages
- * @param factory the factory
  */
 public record ApplicationFactory(String name, AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
 

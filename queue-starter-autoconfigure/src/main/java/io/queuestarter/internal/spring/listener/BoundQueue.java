@@ -14,8 +14,6 @@ import io.queuestarter.internal.engine.queue.Queue;
  * A queue that is connected to its handler, with everything that it uses to read records.
  * A dead-letter listener needs these parts to read a letter as the queue read the record.
  *
- * @param queue the queue
- * @param container its container
  * @param beans the application's beans that it uses
  * @param converter converts its records
  * @param decoders returns a decoder, given a name under which its deserializers are kept

@@ -18,7 +18,6 @@ import io.queuestarter.internal.engine.handler.decode.PortableConverter;
  * Spring Kafka would infer another type or none. There are two {@code toMessage} methods,
  * because the signature differs between versions of Spring Kafka.
  *
- * @param converter does the conversion
  * @param types chooses the type for each record
  */
 record PayloadConverter(RecordMessageConverter converter, PayloadTypes types) implements PortableConverter {

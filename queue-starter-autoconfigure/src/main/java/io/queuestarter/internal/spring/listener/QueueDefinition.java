@@ -19,7 +19,6 @@ import io.queuestarter.internal.engine.queue.Queue;
  * What the application has declared about a queue, before its settings are resolved.
  * Usually this is a method or class annotated with {@link QueueListener}.
  *
- * @param id resolved id of the queue
  * @param annotation the annotation, with unresolved placeholders
  * @param methods the method, or the {@code @KafkaHandler} methods of the class
  * @param type the class, or {@code null} for a method

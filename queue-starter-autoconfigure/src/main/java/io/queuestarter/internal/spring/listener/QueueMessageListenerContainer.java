@@ -134,7 +134,6 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 	 *
 	 * @param consumers creates its consumers
 	 * @param properties has its topics
-	 * @param queue its queue
 	 * @param threads creates its threads
 	 */
 	public record Parts(ConsumerFactory<byte[], byte[]> consumers, ContainerProperties properties, Queue queue,

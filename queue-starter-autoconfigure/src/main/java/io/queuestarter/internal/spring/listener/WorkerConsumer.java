@@ -22,7 +22,6 @@ import io.queuestarter.internal.engine.queue.Queue;
  * thread, because the real consumer is not thread-safe. It answers questions about group,
  * topics and positions from the queue's state, and refuses all other calls.
  *
- * @param queue its queue
  * @param partitions caches the answers to {@code partitionsFor}
  */
 record WorkerConsumer(Queue queue, KnownPartitions partitions) implements InvocationHandler {

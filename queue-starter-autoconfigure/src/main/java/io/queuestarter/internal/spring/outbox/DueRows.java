@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * The expression {@code send_at + 0} keeps the database from using the index for that
  * term. <em>Relay thread only.</em>
  *
- * @param table the table
  * @param session has the transaction
  * @param now the database's time, in milliseconds since 1970
  * @param failingTopics topics to which this instance could not send lately

@@ -18,7 +18,6 @@ import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
  * The relay sends them to Kafka after the commit. Only a record that the application has
  * named can be replaced or cancelled. <em>Thread-safe.</em>
  *
- * @param table the table
  * @param caller checks the application's transaction
  * @param onCommit wakes the relay after a due row was committed
  */

@@ -20,11 +20,9 @@ import io.queuestarter.internal.base.log.Text;
  * <em>Immutable.</em>
  *
  * @param outbox stores the record
- * @param topic its topic
  * @param key its key, or {@code null}
  * @param name the name by which it can be replaced or cancelled, or {@code null}
  * @param due when it is to be sent, or {@code null} for at once
- * @param headers its headers
  */
 record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable String name,
 		OutboxStore.@Nullable Due due, List<Header> headers) implements QueueOutbox.Draft {

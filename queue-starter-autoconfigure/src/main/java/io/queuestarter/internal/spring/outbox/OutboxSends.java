@@ -82,8 +82,9 @@ final class OutboxSends {
 	}
 
 	/**
-	 * Whether more rows may be claimed. While sent rows cannot be deleted, each claim
-	 * would send them again.
+	 * Whether more rows may be claimed. If the results of a round could not be stored,
+	 * its sent rows are still in the table. Nothing is claimed until the results are
+	 * stored, because those rows would be sent again.
 	 */
 	boolean mayClaim() {
 		return this.results.isEmpty() && this.unanswered.isBelowMemoryLimit();

@@ -21,7 +21,6 @@ public interface OutboxStore {
 	/**
 	 * What identifies a named record.
 	 *
-	 * @param topic its topic
 	 * @param lane its lane; empty for the default one
 	 * @param text the name that the application has given
 	 */

@@ -13,7 +13,6 @@ import io.queuestarter.push.UnauthorizedException;
  * The response of an HTTP or gRPC service to which a queue has pushed a record, reduced
  * to what it means for that record.
  *
- * @param verdict the meaning
  * @param text the answer, for logs and dead letters
  * @param delay time after which the endpoint accepts the record, if it says so
  */

@@ -20,8 +20,6 @@ import io.queuestarter.internal.base.thread.QueueThreads;
  * Holds the HTTP client or gRPC channel with which a queue pushes records to a service.
  * The client is created on first use. It is replaced when its certificates change, or
  * when its connections may be dead. <em>Thread-safe.</em>
- *
- * @param <C> type of the client
  */
 final class Connections<C> {
 

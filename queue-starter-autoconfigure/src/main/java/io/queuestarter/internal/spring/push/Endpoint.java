@@ -24,7 +24,6 @@ interface Endpoint extends AutoCloseable {
 	/**
 	 * The request for one record.
 	 *
-	 * @param headers the request's headers
 	 * @param body the record's value
 	 * @param attempt has the deadline
 	 * @param sent must be run when the request has a connection, because an earlier

@@ -21,8 +21,7 @@ import io.queuestarter.QueueConfigurationException;
  * wrapper explains a wrong payload type, and keeps producers from closing the serializer.
  * <em>Thread-safe</em>, as Kafka requires of each serializer.
  *
- * @param serializer the configured serializer
- * @param isKey whether it writes keys
+ * @param isKey whether the serializer writes keys
  * @param isShared whether the application's producers use this instance, so that it must
  * stay open
  */

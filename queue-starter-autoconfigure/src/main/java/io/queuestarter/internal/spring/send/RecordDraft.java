@@ -24,11 +24,9 @@ import io.queuestarter.delivery.TimeSource;
  * payload. <em>Immutable.</em>
  *
  * @param sender sends the record
- * @param topic its topic
  * @param key its key, or {@code null}
  * @param time supplies its due time, so that a delay counts from the send; {@code null}
  * if it is not scheduled
- * @param headers its headers
  */
 record RecordDraft(Sender sender, String topic, @Nullable String key, @Nullable Supplier<Instant> time,
 		List<Header> headers) implements Draft {

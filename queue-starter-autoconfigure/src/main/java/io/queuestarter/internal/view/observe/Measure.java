@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
  * The definition of a Micrometer gauge or counter that reads its value on demand from a
  * subject, such as a queue or a lane.
  *
- * @param <T> type of the subject
- * @param name name of the meter
  * @param kind gauge or counter
  * @param unit {@code seconds}, {@code bytes}, or {@code null} for a plain number
  * @param value reads the value

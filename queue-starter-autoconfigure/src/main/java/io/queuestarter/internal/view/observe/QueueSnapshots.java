@@ -16,8 +16,6 @@ import io.queuestarter.outage.CircuitState;
 /**
  * Implements the public {@link QueueMonitor}: it copies the current figures of this
  * instance's queues into the snapshots that applications see. <em>Thread-safe.</em>
- *
- * @param queues the queues of this instance
  */
 public record QueueSnapshots(Queues queues) implements QueueMonitor {
 

@@ -80,7 +80,6 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	/**
 	 * One instance.
 	 *
-	 * @param name its name
 	 * @param age age of its report
 	 * @param silent whether it has stopped reporting
 	 * @param state state of the queue there
@@ -103,7 +102,6 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	/**
 	 * A source partition.
 	 *
-	 * @param name its name
 	 * @param instance the instance that reads it, or {@code null} if none reports on it
 	 * @param silent whether the figures are old or unknown
 	 * @param progress its offsets and records, or {@code null} if unknown
@@ -123,7 +121,6 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	/**
 	 * Offsets and records of a partition.
 	 *
-	 * @param name its name
 	 * @param paused whether this partition is paused: by an operator, by the application,
 	 * or because its consumer has lost contact with the group
 	 * @param committed committed offset, -1 if unknown

@@ -13,15 +13,12 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * A part of an instance's journal, stored as one record in the report topic. The journal
  * says what has happened to each record, such as processed or skipped, which a committed
  * offset does not show (ADR 12).
- *
- * @param entries its entries
  */
 public record JournalPage(List<Entry> entries) {
 
 	/**
 	 * Records of one source partition that have had the same event.
 	 *
-	 * @param event the event
 	 * @param partition name of the partition
 	 * @param earliest lowest timestamp of the records
 	 * @param latest highest timestamp; the two timestamps distinguish these records from

@@ -8,8 +8,6 @@ import java.util.Map;
  * Keeps the latest report for each name, such as the id of an instance or job, in limited
  * memory. If there are too many reports or bytes, the reports that were updated longest
  * ago are dropped. <em>Not thread-safe.</em>
- *
- * @param <T> the type of report
  */
 final class LatestReports<T> {
 

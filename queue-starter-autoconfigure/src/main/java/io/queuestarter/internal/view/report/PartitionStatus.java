@@ -12,7 +12,6 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 /**
  * What the owner of a partition reports on it.
  *
- * @param name name of the partition
  * @param source the source partition whose owner reads it; for a source partition, its
  * own name
  * @param isScheduled whether it belongs to a schedule topic
@@ -58,9 +57,6 @@ public record PartitionStatus(String name, String source, boolean isScheduled, b
 
 	/**
 	 * Offsets that are not polled yet.
-	 *
-	 * @param first first offset
-	 * @param last last offset
 	 */
 	public record Gap(long first, long last) {
 	}
@@ -68,8 +64,6 @@ public record PartitionStatus(String name, String source, boolean isScheduled, b
 	/**
 	 * Consecutive unsettled records in the same state.
 	 *
-	 * @param first first offset
-	 * @param last last offset
 	 * @param waitsFor what they wait for, or {@code null} while they run
 	 * @param until when that wait ends, or {@code null} if unknown
 	 */

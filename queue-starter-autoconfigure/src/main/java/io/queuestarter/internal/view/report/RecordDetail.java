@@ -11,11 +11,9 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 /**
  * A record that was polled and is not settled.
  *
- * @param offset offset of the record
  * @param lane lane of the record, served here or not
  * @param age time since the record was polled
- * @param state state of the record
- * @param running time since its handler was called, or {@code null} if none runs
+ * @param running time since the record's handler was called, or {@code null} if none runs
  * @param attempt number of the attempt
  * @param error error of the last attempt, or {@code null}
  * @param nextAttempt time of the next attempt, or {@code null} if none is scheduled

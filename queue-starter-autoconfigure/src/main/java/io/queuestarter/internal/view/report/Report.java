@@ -7,7 +7,6 @@ import java.time.Duration;
  *
  * @param run id of the instance; a restart changes it
  * @param age time since it wrote the status
- * @param status the status
  */
 public record Report(String run, Duration age, Status status) {
 

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * 17}. A report replaces earlier reports with the same key. The key names the group,
  * because groups may share a topic.
  *
- * @param kind kind of report
  * @param group consumer group of the queue
  * @param queue id of the queue
  * @param run id of the instance that wrote it; empty for a job
@@ -96,7 +95,8 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 
 		/**
 		 * A job, a handover notice, or a journal page with actions of operators and their
-		 * results.
+		 * results. In a handover notice, the former owner of a partition lists for the
+		 * new owner which records still run and which are settled.
 		 */
 		JOB(2, ReportTopic.RETENTION);
 

@@ -19,11 +19,9 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * payloads.
  *
  * @param instance name of the instance
- * @param state state of the queue
- * @param load its record counts, over all its partitions
+ * @param load the queue's record counts, over all its partitions
  * @param limitReason why no more records may be in flight
  * @param waiting number of polled records that wait, by reason
- * @param findings its findings
  * @param errors why it stopped, or cannot poll, commit or write dead letters
  * @param outages names of the open circuit breakers
  * @param sources total number of partitions of each source topic
@@ -52,7 +50,6 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 	 * @param backlog records that are due and not settled
 	 * @param moved how many of them are in side topics
 	 * @param scheduled records that are not due
-	 * @param inFlight records in flight
 	 * @param limit maximum number of records in flight
 	 * @param perSecond records processed per second, lately
 	 * @param freshFirst the part of the backlog that is read beside new records
@@ -73,8 +70,6 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 	/**
 	 * A lane, on one instance or on all.
 	 *
-	 * @param name name of the lane
-	 * @param inFlight records in flight
 	 * @param limit maximum number of records in flight
 	 * @param outstanding records polled but not settled
 	 * @param acked records processed since startup

@@ -14,8 +14,6 @@ import io.queuestarter.internal.engine.queue.Queue;
  * tenant has an id instead of its name.
  *
  * @param id short hash of group, queue and name
- * @param lane its lane
- * @param inFlight its records in flight
  */
 public record TenantStatus(String id, String lane, int inFlight) {
 

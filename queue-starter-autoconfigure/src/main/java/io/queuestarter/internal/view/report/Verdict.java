@@ -29,8 +29,7 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * backlog. The number of unresolved dead letters is appended.
  *
  * @param level how serious it is
- * @param text the sentence
- * @param partition the partition that it is about, or {@code null}
+ * @param partition the partition that the verdict is about, or {@code null}
  * @param exception class of the exception whose dead letters it is about, or {@code null}
  */
 public record Verdict(Level level, String text, @Nullable String partition, @Nullable String exception) {

@@ -32,7 +32,6 @@ import io.queuestarter.internal.view.report.Reports;
  * because another instance may not have written its page yet. <em>Thread-safe.</em>
  *
  * @param reports gives access to the journal
- * @param browser provides a consumer
  */
 public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 

@@ -107,7 +107,6 @@ public final class RecordSearch {
 	 * Starts or continues a search. Waits for the broker.
 	 * @param from the cursor of the last step, or {@code null} to start
 	 * @param reports shows which records run or wait on the instances
-	 * @param browser provides the consumer
 	 * @param reader decodes content for the query and the excerpts; this method sets
 	 * which records it must not decode
 	 * @param toExcerpts shortens the content of a record

@@ -9,7 +9,6 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 /**
  * The current status of a record that a search has found.
  *
- * @param state its state
  * @param waitsFor what it waits for, or {@code null}
  * @param until when that wait ends, or {@code null} if unknown
  * @param instance the instance that reads its partition, or {@code null} if that is

@@ -33,8 +33,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * The gate over a consumer that the test scripts, without a broker: what the container
- * may do to the consumer, and what becomes of records that it does not hand over.
+ * The queue's consumer proxy over a consumer that the test scripts, without a broker:
+ * what the container may do to the consumer, and what becomes of records that it does not
+ * hand over.
  */
 class ConsumerProxyHandlerTests {
 

@@ -34,8 +34,8 @@ import io.queuestarter.internal.engine.waiting.Readers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * One consumer thread of the simulation: a real gate in front of a simulated consumer,
- * and what the listener container does with it.
+ * One consumer thread of the simulation: a real {@link QueueConsumer} in front of a
+ * simulated consumer, and what the listener container does with it.
  */
 final class SimulatedMember {
 

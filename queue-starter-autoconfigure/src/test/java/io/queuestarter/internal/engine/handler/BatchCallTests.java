@@ -134,7 +134,7 @@ class BatchCallTests {
 	@Test
 	void springsExceptionIsFoundInsideOfOthersAndNamesByIndexOrByRecord() {
 		BatchCall call = enter(3);
-		ConsumerRecord<?, ?> second = call.decode(this.decoder, Trust.gate()).get(1);
+		ConsumerRecord<?, ?> second = call.decode(this.decoder, Trust.startCondition()).get(1);
 		call.leave();
 
 		call.failed(new ListenerExecutionFailedException("wrapped", new BatchListenerFailedException("bad", 1)));

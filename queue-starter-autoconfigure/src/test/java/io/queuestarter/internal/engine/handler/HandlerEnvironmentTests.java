@@ -176,7 +176,7 @@ class HandlerEnvironmentTests {
 	}
 
 	private AttemptOpener opener() {
-		return new AttemptOpener(this.answers, new ManualClock(), TIMEOUT, Trust.gate());
+		return new AttemptOpener(this.answers, new ManualClock(), TIMEOUT, Trust.startCondition());
 	}
 
 	private BatchHandlerRunner batchRunner() {

@@ -80,8 +80,8 @@ class BatchOutOfOrderTests {
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(records, acknowledgment, consumer) -> {
 					throw new QueueBatchException(Map.of(0, new QueueRejectException("bad")));
-				}, new MockConsumer<>("earliest"), new AttemptOpener(settler, this.clock, timeout, Trust.gate()),
-				HandlerEnvironment.NONE);
+				}, new MockConsumer<>("earliest"),
+				new AttemptOpener(settler, this.clock, timeout, Trust.startCondition()), HandlerEnvironment.NONE);
 		Delivery first = this.range.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
 		Delivery second = this.range.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);
 		this.range.queues().own().get(0).submit(List.of(first, second));

@@ -133,7 +133,7 @@ final class EngineArm implements Arm {
 
 		@Override
 		public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-			// The same.
+			// The queue's own rebalance listener handles the revocation.
 		}
 
 		@Override

@@ -107,7 +107,7 @@ public class HandlerBenchmark {
 		RecordDecoder decoder = new RecordDecoder(PartDecoder.pooled("key", ByteArrayDeserializer::new),
 				PartDecoder.pooled("value", ByteArrayDeserializer::new));
 		AttemptOpener opener = new AttemptOpener(this.stages.settler(), TimeSource.SYSTEM, Stages.TIMEOUT,
-				this.stages.gate());
+				this.stages.startCheck());
 		return new HandlerRunner(decoder, listener, new MockConsumer<>("earliest"), opener,
 				new HandlerEnvironment("orders", new IdentityRule("group", IdentityRule.RECORD), this.mdc, null));
 	}
@@ -132,7 +132,8 @@ public class HandlerBenchmark {
 	}
 
 	/**
-	 * The same, by way of Spring Kafka to a method that takes the value.
+	 * Admits, handles and settles records, with Spring Kafka calling a handler method
+	 * that takes the value.
 	 * @param hole what handlers do
 	 * @return the watermark
 	 * @throws NoSuchMethodException never

@@ -32,7 +32,7 @@ record ProviderCase(By by, int partitions, int slowSeconds, int tenants, boolean
 		return equals(of(this.by, 1, 2));
 	}
 
-	/** The same calls on a queue that knows no header. */
+	/** The case to compare with: equally slow calls on a queue that uses no header. */
 	ProviderCase baseline() {
 		return of(By.NO_HEADER, 1, this.slowSeconds);
 	}

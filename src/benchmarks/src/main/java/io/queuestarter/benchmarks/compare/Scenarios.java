@@ -18,7 +18,7 @@ final class Scenarios {
 	private static final Set<String> PARALLEL = arms(Arms.THREADS, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.REACTOR,
 			Arms.SHARE, Arms.QUEUE);
 
-	/** The same, and in one run with them those that keep the order of a key. */
+	/** The arms of {@link #PARALLEL}, plus those that keep the order of a key. */
 	private static final Set<String> KEYED = arms(Arms.THREADS, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS,
 			Arms.PARALLEL_KEY, Arms.PARALLEL_KEY_DEFAULTS, Arms.REACTOR, Arms.SHARE, Arms.QUEUE, Arms.QUEUE_KEY);
 

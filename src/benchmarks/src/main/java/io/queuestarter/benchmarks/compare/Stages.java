@@ -50,7 +50,7 @@ final class Stages {
 
 	private final Settler settler;
 
-	private final StartCheck gate;
+	private final StartCheck startCheck;
 
 	Stages(int inFlight, int buffer, Executor workers, ScheduledExecutorService timer, TaskRunner<Delivery> runner,
 			Runnable roomListener) {
@@ -60,7 +60,7 @@ final class Stages {
 				new ExceptionTypes(List.of(), List.of()));
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
 		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
-		this.gate = new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
+		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
 				new FreezeDetector(TimeSource.SYSTEM));
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
@@ -82,8 +82,8 @@ final class Stages {
 		return this.circuits;
 	}
 
-	StartCheck gate() {
-		return this.gate;
+	StartCheck startCheck() {
+		return this.startCheck;
 	}
 
 	Dispatcher<Delivery> dispatcher() {

@@ -45,7 +45,7 @@ final class Workers implements Executor, AutoCloseable {
 		return new Workers(pool, pool::shutdownNow);
 	}
 
-	/** The same, but {@link #execute} waits while that many tasks run. */
+	/** Creates workers whose {@link #execute} waits while {@code count} tasks run. */
 	static Workers limited(int count) {
 		Workers workers = of(count);
 		Semaphore slots = new Semaphore(count);

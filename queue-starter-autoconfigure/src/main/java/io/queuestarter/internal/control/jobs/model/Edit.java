@@ -45,7 +45,8 @@ public record Edit(byte @Nullable [] value, Map<String, @Nullable String> header
 			}
 		});
 		if (this.value != null) {
-			// The record has a value again.
+			// This header marks a letter that was too large and was stored without its
+			// value. It no longer applies, because the edit supplies a value.
 			changed.remove(DeadLetterHeaders.DROPPED_BYTES);
 		}
 		changed.remove(EDITED_FROM);

@@ -13,11 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Snapshot of a job.
  *
- * @param id id of the job
  * @param queue id of the queue
- * @param action what it does
- * @param status status of the job
- * @param by who requested it
+ * @param by who requested the job
  * @param reason reason given by the requester
  * @param filter conditions that select the dead letters
  * @param target where merged dead letters go, or {@code null} for a purge

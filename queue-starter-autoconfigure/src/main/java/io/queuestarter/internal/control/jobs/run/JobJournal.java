@@ -14,7 +14,6 @@ import io.queuestarter.internal.engine.journal.RecordJournal;
  * how records have ended, so a later search can show who merged, replayed or purged a
  * record, and why.
  *
- * @param journal the journal of the queue
  * @param kind the event for a resolved letter
  * @param action who has started the job, when and why
  */

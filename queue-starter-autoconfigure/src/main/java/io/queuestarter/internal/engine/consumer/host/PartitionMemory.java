@@ -80,7 +80,6 @@ public final class PartitionMemory {
 	 * A partition that was lost before its first commit.
 	 *
 	 * @param progress its progress at that time
-	 * @param topicId id of its topic
 	 * @param incarnation how often the topic had been recreated
 	 */
 	public record Uncommitted(Progress progress, String topicId, int incarnation) {

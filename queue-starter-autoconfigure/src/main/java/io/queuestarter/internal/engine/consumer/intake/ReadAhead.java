@@ -19,8 +19,12 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * resumes meanwhile must wait, so it would get only a megabyte in each half second.
  *
  * So a partition that has consumed 5 MB in the last second is fetched until 5 MB are
- * pending. If that exceeds the size of the buffer, the partition is very fast. Then no
- * partition is fetched until it needs records again, which is soon.
+ * pending.
+ *
+ * Reading ahead may use half of IntakeLimits.pendingBytes(). That half equals
+ * buffer.max-size, unless the heap is small. Above it, no source partition is fetched,
+ * because the broker would hold a fetch of only the idle partitions. The stop is short,
+ * because only fast partitions read that far ahead.
  */
 final class ReadAhead {
 
@@ -59,8 +63,8 @@ final class ReadAhead {
 	/** Decides which of the full partitions are fetched. */
 	void choose(Collection<RangeReader> busy, long pendingBytes) {
 		long maxAheadBytes = this.limits.pendingBytes() / 2;
-		// Pending records are evicted at twice that size, so the next poll must stay
-		// well below.
+		// Pending records are evicted above limits.pendingBytes(), so the next poll must
+		// fit into three quarters of that limit.
 		long freeBytes = maxAheadBytes + maxAheadBytes / 2 - pendingBytes;
 		long aheadBytes = 0;
 		for (RangeReader partition : busy) {
@@ -75,7 +79,9 @@ final class ReadAhead {
 
 	/**
 	 * Whether a full partition makes progress, and has fewer bytes pending than it has
-	 * consumed recently.
+	 * consumed recently. Here {@code partition.isPaused()} means that flow control treats
+	 * the partition as full, whereas {@code queues().isPaused()} means that its
+	 * processing is paused.
 	 */
 	private static boolean needsMoreRecords(RangeReader partition) {
 		PartitionRange range = partition.range();
@@ -86,8 +92,8 @@ final class ReadAhead {
 	}
 
 	/**
-	 * Whether reading ahead has used up its memory. No partition may be fetched then,
-	 * because the broker would hold a fetch that leaves out the fast partition.
+	 * Whether reading ahead has used up its memory. No source partition may be fetched
+	 * then, because the broker would hold a fetch that leaves out the fast partition.
 	 */
 	boolean isAtLimit() {
 		return this.isAtLimit;

@@ -29,8 +29,10 @@ import io.queuestarter.internal.engine.waiting.LogStart;
  * same fetch: its metric 'records-lead' is the distance from the log start to the
  * position.
  *
- * If a poll returns no records, harmless jumps appear in its next offsets, and are then
- * expected. So a position beyond the expected offset must have been reset.
+ * A poll without records may also move the position, for example past transaction
+ * markers. It reports that in ConsumerRecords.nextOffsets(), from which
+ * FetchFlowControl.reached() advances the expected offset. So if the position is still
+ * beyond the expected offset, the client must have reset it.
  */
 public final class RetentionLoss {
 

@@ -16,7 +16,6 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * @param partition the partition's state in this assignment
  * @param intake knows the consumer's current partitions
  * @param positions knows whether the consumer is at the end of the log
- * @param time the clock
  */
 record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions positions,
 		TimeSource time) implements SearchedPartition {

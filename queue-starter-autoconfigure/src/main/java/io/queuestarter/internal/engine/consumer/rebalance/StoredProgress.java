@@ -27,7 +27,6 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * Finds out how far partitions have been processed, from their commits and from the
  * memory of this instance. <em>Consumer thread only.</em>
  *
- * @param queue the queue
  * @param consumer asks for the ends of the logs
  * @param recreatedTopics knows whether a commit belongs to its topic
  * @param reset where a partition starts whose commit lies beyond its end

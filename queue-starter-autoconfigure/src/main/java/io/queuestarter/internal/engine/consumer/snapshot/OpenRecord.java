@@ -23,10 +23,8 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
  * A record that was polled and is not settled, for operators.
  *
  * @param record the record; without key, value and headers while its content is dropped
- * @param lane lane of the record
  * @param age time since the record entered the ledger
- * @param state state of the record
- * @param waitsFor what it waits for, or {@code null} while it runs
+ * @param waitsFor what the record waits for, or {@code null} while it runs
  * @param running time since its handler was called, or {@code null} if none runs
  * @param attempt number of the last attempt, or 0 before the first
  * @param error failure of the last attempt, or {@code null}

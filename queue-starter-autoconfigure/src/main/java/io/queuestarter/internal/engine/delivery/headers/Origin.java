@@ -16,8 +16,6 @@ import org.springframework.kafka.support.KafkaHeaders;
  * stays the same in side topics, dead-letter topics and merges.
  *
  * @param topic source topic
- * @param partition partition of that topic
- * @param offset offset in the partition
  * @param timestamp timestamp of the record, which distinguishes it from a record at the
  * same offset of a deleted topic with the same name
  * @param topicId short form of the source topic's id, or empty if it is unknown

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The role of a topic in a queue: source, side, schedule or dead-letter topic. All but
  * source topics hold copies that the queue has written, so the role decides which headers
- * are trusted and how the records are read. Only the code for admission and side topics
- * checks the {@link Kind}; all other code calls a method for the behaviour that it needs.
+ * are trusted and how the records are read. Only the code that manages side topics, or
+ * decides whether a polled record runs, waits or is moved (admission), checks the
+ * {@link Kind}; all other code calls a method for the behaviour that it needs.
  *
  * @param source source topic that the records originally come from
- * @param kind type of the topic
  * @param delay minimum age at which the records run
  * @param rank priority of the records: 0 for the highest of the queue, negative for lower
  * priorities
@@ -39,8 +39,8 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	}
 
 	/**
-	 * Creates the role of a source topic's dead-letter topic, as it is read during a
-	 * merge.
+	 * Creates the role of a source topic's dead-letter topic. It is used in a merge, a
+	 * job that passes dead letters straight from their topic to the queue's handler.
 	 */
 	public static TopicRole merge(String source) {
 		return new TopicRole(source, Kind.DEAD_LETTER);
@@ -81,8 +81,9 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	}
 
 	/**
-	 * Returns a copy with the position and timestamp that it had in its source topic, and
-	 * any other record unchanged.
+	 * Returns a record as it was in its source topic. If the queue has copied the record
+	 * to this topic, its original position and timestamp are restored. A record of a
+	 * source topic is returned unchanged.
 	 */
 	public <K, V> ConsumerRecord<K, V> original(ConsumerRecord<K, V> record) {
 		return holdsCopies() ? Origin.restore(record) : record;
@@ -214,7 +215,9 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 		SOURCE,
 
 		/**
-		 * Side topic, whose partitions are read by the owners of the source partitions.
+		 * Side topic, which holds records that were moved out of the source topic so that
+		 * they do not block it, for example while they wait for a retry. Its partitions
+		 * are read by the owners of the source partitions.
 		 */
 		SIDE,
 

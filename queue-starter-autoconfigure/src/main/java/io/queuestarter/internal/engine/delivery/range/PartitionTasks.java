@@ -12,14 +12,16 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
  * The dispatcher's queues in which the records of one partition, or of one of its gaps,
- * wait for a slot. Each list has one queue for each lane, at the lane's index.
- * <em>Immutable.</em>
+ * wait for a slot. A gap is a range of old records that {@code fresh-first} has jumped
+ * over. Each list has one queue for each lane, at the lane's index. A record's lane (its
+ * class of traffic) and zone (where it comes from, such as an availability zone) are read
+ * from its headers. <em>Immutable.</em>
  *
  * @param own records of this instance's zone, or without a zone
  * @param remote records of other zones, which run only while no regular record waits;
  * empty if zones are not separated
- * @param failed records that had an attempt before they were moved, which share the quota
- * of slots for retries; empty for a source topic
+ * @param failed records that had an attempt before they were moved to a side or schedule
+ * topic, which share the quota of slots for retries; empty for a source topic
  */
 public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Delivery>> remote,
 		List<TaskQueue<Delivery>> failed) {

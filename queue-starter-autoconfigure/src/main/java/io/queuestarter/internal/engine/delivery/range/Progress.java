@@ -125,7 +125,6 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	/**
 	 * A part of a partition that is read on its own.
 	 *
-	 * @param progress its progress
 	 * @param end offset after it; {@link Long#MAX_VALUE} unless it is a gap
 	 */
 	public record Part(Progress progress, long end) {

@@ -15,8 +15,6 @@ package io.queuestarter.internal.engine.delivery.range;
  * A full window stops the partition. The lower thresholds let the queue act before that,
  * by moving waiting records to another topic or dropping their content. <em>Consumer
  * thread only.</em>
- *
- * @param range the range
  */
 public record RangeWindow(PartitionRange range) {
 

@@ -26,13 +26,23 @@ final class LimitDoubling {
 	/** Up to this relative standard error, durations count as hardly varying. */
 	private static final double SMALL_ERROR = 0.03;
 
-	/** A doubled limit that makes a round this much longer was too high. */
+	/**
+	 * The limit is too high if the service is full, and the round is longer than the
+	 * previous round by more than this factor plus a margin for noise.
+	 */
 	private static final double SLOWER = 1.3;
 
-	/** Tasks that take this much longer than in the last round have been slowed. */
+	/**
+	 * The service counts as full if the mean duration of a task grows by more than this
+	 * factor from one round to the next.
+	 */
 	private static final double SLOWER_TASKS = 1.1;
 
-	/** A round that is this much longer has hardly gained from the doubled limit. */
+	/**
+	 * The service also counts as full if the duration of a round grows by more than this
+	 * factor. Twice the tasks then take nearly twice the time or more, so the throughput
+	 * has hardly risen.
+	 */
 	private static final double NO_GAIN = 1.7;
 
 	/** Standard errors by which chance may make a round longer. */
@@ -84,15 +94,16 @@ final class LimitDoubling {
 		}
 		double round = nanos * this.exactLimit / tasks.count();
 		double slowdown = (this.roundNanos > 0) ? round / this.roundNanos : 1;
-		// A longer round alone proves little, because rare slow tasks accumulate in the
-		// slots at any limit.
+		// A slightly longer round does not prove that the service is full. If a few
+		// tasks are very slow, they occupy more and more slots over time, which makes
+		// rounds longer even if the service has spare capacity.
 		boolean isServiceFull = slowdown > NO_GAIN || tasks.meanNanos() > SLOWER_TASKS * this.taskNanos;
 		boolean isTooHigh = isServiceFull && slowdown > SLOWER + NOISE_MARGIN * tasks.relativeError();
 		if (isTooHigh && tasks.count() < CONFIRMING_TASKS && tasks.relativeError() > SMALL_ERROR) {
 			return false;
 		}
 		// Noise may have hidden that the previous limit was too high already, so its
-		// slowdown counts, too.
+		// slowdown counts, too. At most two doublings are undone, a factor of 4.
 		double overshoot = Math.min(4, slowdown * Math.max(1, this.lastSlowdown));
 		this.isOver = isTooHigh || this.exactLimit == this.maxLimit;
 		this.exactLimit = isTooHigh ? Math.max(1, this.exactLimit / overshoot)

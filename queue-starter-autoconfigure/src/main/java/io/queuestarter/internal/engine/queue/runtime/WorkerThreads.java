@@ -18,8 +18,9 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
  * The threads that run the handler of one queue or lane, and the thread that checks its
- * timeouts. This is not a bean, because Spring shuts down executors before listener
- * containers. The dispatcher limits the number of threads.
+ * timeouts. A lane is a part of a queue's records, such as test traffic, that is selected
+ * by a header and has its own slots. This class is not a bean, because Spring shuts down
+ * executors before listener containers. The dispatcher limits the number of threads.
  */
 public final class WorkerThreads implements Executor, AutoCloseable {
 

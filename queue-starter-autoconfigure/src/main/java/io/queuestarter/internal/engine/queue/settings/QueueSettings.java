@@ -19,13 +19,11 @@ import io.queuestarter.setting.QueueProperties;
  * <em>adopted listener</em> is a plain {@code @KafkaListener} method that runs as a
  * queue.
  *
- * @param id id of the queue
  * @param properties the value of each setting
  * @param rateOwner name of the lane if it has its own rate; empty for the rate of the
  * queue
  * @param outage circuit breakers and pauses
  * @param retry how failed records are retried
- * @param lanes lane settings
  * @param origins value and source of every setting, by key
  * @param adopted further limits of an adopted listener, or {@code null} for any other
  * queue
