@@ -108,6 +108,8 @@
 		<maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
 		<maven-source-plugin.version>3.4.0</maven-source-plugin.version>
 		<maven-surefire-plugin.version>3.5.6</maven-surefire-plugin.version>
+		<pitest.version>1.30.2</pitest.version>
+		<pitest-junit5-plugin.version>1.2.3</pitest-junit5-plugin.version>
 
 		<!-- Compile Kotlin in the build, leave no daemon behind -->
 		<kotlin.compiler.daemon>false</kotlin.compiler.daemon>
@@ -508,6 +510,28 @@
 						<jvmTarget>${java.version}</jvmTarget>
 						<javaParameters>true</javaParameters>
 					</configuration>
+				</plugin>
+				<!-- For src/mutations/run -->
+				<plugin>
+					<groupId>org.pitest</groupId>
+					<artifactId>pitest-maven</artifactId>
+					<version>${pitest.version}</version>
+					<configuration>
+						<parseSurefireConfig>false</parseSurefireConfig>
+						<excludedGroups>broker,slow,lincheck</excludedGroups>
+						<jvmArgs>-ea,-Xmx512m,-XX:TieredStopAtLevel=1,-XX:+UseSerialGC,-XX:MetaspaceSize=128m,-Dfile.encoding=UTF-8,-Duser.timezone=UTC</jvmArgs>
+						<outputFormats>CSV,HTML</outputFormats>
+						<mutationThreshold>90</mutationThreshold>
+						<!-- A timeout counts as a kill, so the first test of a cold JVM must not reach it -->
+						<timeoutConstant>8000</timeoutConstant>
+					</configuration>
+					<dependencies>
+						<dependency>
+							<groupId>org.pitest</groupId>
+							<artifactId>pitest-junit5-plugin</artifactId>
+							<version>${pitest-junit5-plugin.version}</version>
+						</dependency>
+					</dependencies>
 				</plugin>
 				<plugin>
 					<groupId>org.springframework.boot</groupId>
