@@ -28,9 +28,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 	public enum Kind {
 
 		/**
-		 * Records may expire before they run: the oldest unsettled record or the queue's
-		 * delay is close to the retention, or {@code fresh-first} runs the backlog first
-		 * to save it.
+		 * Kafka may delete records before they run, because the age of the oldest
+		 * unsettled record, or the queue's delay, is close to the retention. It is also
+		 * reported while a {@code fresh-first} queue runs its backlog before new records,
+		 * because that backlog has used half of the retention.
 		 */
 		RETENTION,
 

@@ -67,8 +67,9 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 	private @Nullable Object @Nullable [] subscription;
 
 	/**
-	 * Side and schedule topics whose source topic does not exist. The subscription
-	 * includes them, because no owner of a source partition can read them.
+	 * Side and schedule topics whose source topic does not exist. Normally, the consumer
+	 * that owns a source partition reads such topics without subscribing. Without a
+	 * source topic there is no such owner, so the group subscribes to them.
 	 */
 	private Set<String> orphans = Set.of();
 

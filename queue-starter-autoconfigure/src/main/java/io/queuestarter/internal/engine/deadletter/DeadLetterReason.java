@@ -25,8 +25,9 @@ public enum DeadLetterReason {
 	OUTAGE,
 
 	/**
-	 * It would have blocked its partition, and the queue has no side topic. Copies that
-	 * wait for a retry in a side or schedule topic carry this reason, too.
+	 * It would have blocked its partition, and the queue has no side topic. This reason
+	 * does not always mark a dead letter: a record also gets it when it moves to a side
+	 * or schedule topic, to free its partition or to wait for a long retry delay.
 	 */
 	BLOCKING,
 

@@ -40,8 +40,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	 */
 	public AttemptFailure classify(Throwable error, boolean isCalled, RecordHistory history) {
 		Throwable own = ownExceptionIn(error);
-		// A wrapped rejection from before the call comes from a deserializer, and counts
-		// as an unreadable record.
+		// A rejection counts if the handler was called, or if it is not wrapped.
+		// Otherwise a deserializer threw it, and reasonOf finds the record unreadable.
 		if (own instanceof QueueRejectException && (isCalled || error instanceof QueueRejectException)) {
 			return failure(Kind.REJECTED, DeadLetterReason.NACK, error, null);
 		}

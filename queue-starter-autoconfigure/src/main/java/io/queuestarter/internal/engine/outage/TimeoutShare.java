@@ -20,9 +20,10 @@ import io.queuestarter.delivery.TimeSource;
  */
 /*
  * Records are numbered in the order in which they start, so the share does not depend on
- * the rate. The share is high if some span of numbers that ends with the last timeout
- * exceeds one timeout in forty by more than seven timeouts. For example, the span from
- * 100 to 300 allows 5 + 7 timeouts, so 13 make the share high.
+ * the rate. A span of records is allowed one timeout for every forty records, plus seven.
+ * Every span from an earlier timeout to the last one is checked, and the share is high if
+ * any span has too many. For example, the span from 100 to 300 allows 5 + 7 timeouts, so
+ * 13 make the share high. So do 8 in a row, because their short span allows only 7.
  *
  * The share does not decay with time while these records keep timing out, because without
  * new records nothing is known of the service. It ends when the records succeed, or after
@@ -116,8 +117,10 @@ public final class TimeoutShare {
 	/**
 	 * Notes the first timeout of a record.
 	 * @param number result of {@link #started()}
-	 * @param weight number of timeouts that it counts as; more than 1 if, for example,
-	 * its ordering key hung before, because records waiting behind it cannot time out
+	 * @param weight how many timeouts this one counts as, usually 1. It is more if the
+	 * same ordering key, or a tenant at its limit, hangs again. The timeout then also
+	 * represents the records that wait behind it, which cannot start and so cannot time
+	 * out
 	 */
 	public synchronized void timedOut(long number, int weight, long tookNanos, long nowNanos) {
 		forgetIfDue(nowNanos);

@@ -175,7 +175,10 @@ public final class Settler implements AttemptResultListener {
 		}
 	}
 
-	/** Handles a record whose whole batch has failed without naming a record. */
+	/**
+	 * Handles a record of a failed batch, if the exception does not say which record is
+	 * bad.
+	 */
 	@Override
 	public void failedTogether(Attempt attempt, Throwable error) {
 		this.applier.applyResult(attempt, () -> this.failureHandler.threw(attempt, Failures.unwrap(error), true));

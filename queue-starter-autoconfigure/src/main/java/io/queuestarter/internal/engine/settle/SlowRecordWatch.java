@@ -40,8 +40,8 @@ public final class SlowRecordWatch {
 	private static final int FACTOR = 10;
 
 	/**
-	 * The fraction of the samples that must be quick. If calls only vary by chance, about
-	 * one in seven is that quick.
+	 * The fraction of the samples that must be quick. It lies above the 15 % that are
+	 * quick by chance if all calls have the same exponential distribution of durations.
 	 */
 	private static final double MIN_QUICK_FRACTION = 0.2;
 

@@ -12,9 +12,10 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.thread.RecurringTask;
 
 /**
- * Removes the ids that are older than the retention from the inbox. Age is the only safe
- * criterion, because a merge by another group or an offset reset can deliver any record
- * again. <em>Thread-safe.</em>
+ * Removes the ids that are older than the retention from the inbox. An id must outlive
+ * the commit of its offset, because its record can still arrive again: an operator may
+ * reset the offsets, or another group may send its dead letter back to the shared source
+ * topic. <em>Thread-safe.</em>
  */
 final class InboxCleaner {
 
@@ -58,6 +59,8 @@ final class InboxCleaner {
 
 	/**
 	 * Removes batches until no old id is left, and returns the time until the next run.
+	 * The limit is a time on this instance's clock; {@link JdbcInbox} converts it to the
+	 * database's clock.
 	 */
 	private Duration clean() {
 		Instant limit = this.time.now().minus(this.retention);

@@ -24,7 +24,8 @@ import io.queuestarter.delivery.TimeSource;
  * The two database transactions of a round of the outbox's relay. Before the sends,
  * {@link #claim} takes the lease, which lets one instance at a time claim rows, and reads
  * the due rows. After the sends, {@link #finish} deletes the acknowledged rows and delays
- * the others. <em>Relay thread only.</em>
+ * the others. {@link DueRows} defines ordered, timed and held rows. <em>Relay thread
+ * only.</em>
  */
 /*
  * The rows of a key keep their order although a send fails. Say that rows 1, 2 and 3 have
@@ -39,9 +40,10 @@ import io.queuestarter.delivery.TimeSource;
 final class OutboxClaims {
 
 	/**
-	 * The delay of a refused row doubles (1, 2, 4 seconds and so on) up to this limit.
-	 * The instance whose send has failed waits {@link DueRows#YIELD_SECONDS} longer, so
-	 * even that instance retries the row every 30 seconds.
+	 * The delay of a refused row doubles (1, 2, 4 seconds and so on) up to this limit of
+	 * 28 seconds. The instance whose send has failed waits 2 seconds longer
+	 * ({@link DueRows#YIELD_SECONDS}), so that a healthy instance gets the row first.
+	 * Together, that is at most 30 seconds.
 	 */
 	private static final long LONGEST_DELAY_SECONDS = 30 - DueRows.YIELD_SECONDS;
 
@@ -117,7 +119,8 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * Gives each named row a new id and no name, because it is about to be sent.
+	 * A sender can name a row, to replace or cancel it later. It is too late for that
+	 * once the row is claimed, so this gives each named row a new id and no name.
 	 * Afterwards a cancel finds nothing, and a send with that name creates a new row.
 	 */
 	private List<OutboxRow> removeNames(OutboxSession session, List<OutboxRow> rows) {
@@ -204,9 +207,12 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * Deletes the acknowledged rows, and delays the refused and slow rows. That needs no
-	 * lease, because no earlier row of their keys is left. A slow row waits as long as a
-	 * lease lasts, and then any instance may send it.
+	 * Deletes the acknowledged rows, and delays the refused and slow rows. Deleting and
+	 * delaying need no lease, because no earlier row of their keys is left. A slow row
+	 * waits as long as a lease lasts, and then any instance may send it.
+	 * <p>
+	 * It also releases the rows that were held behind an acknowledged row. Only that step
+	 * needs the lease. If another instance has the lease, a later claim releases them.
 	 */
 	void finish(Results results) {
 		this.connection.inTransaction((session) -> {

@@ -55,12 +55,14 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 	}
 
 	/**
-	 * The lane that the headers select; empty for the default lane. The outbox asks,
-	 * because the name of a record is unique only within its topic and lane.
+	 * The lane that a record's headers select; empty for the default lane. A sender can
+	 * name a record in the outbox, to replace or cancel it later. The outbox needs the
+	 * lane, because that name is unique only within a topic and lane.
 	 * <p>
-	 * The rules come from a queue whose lane header is present, preferably a queue that
-	 * consumes the topic, or else from the defaults. If no configured lane matches, the
-	 * result is the header's value.
+	 * If the record has the lane header of a queue, that queue's lanes apply. Among
+	 * several such queues, one that consumes the topic is preferred. Without such a
+	 * queue, the default settings apply. If no configured lane matches, the result is the
+	 * header's value.
 	 */
 	public String laneOf(String topic, Headers headers) {
 		Queue queue = this.queues.all()

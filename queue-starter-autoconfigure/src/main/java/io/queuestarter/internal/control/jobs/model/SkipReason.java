@@ -7,7 +7,10 @@ import java.util.Locale;
  */
 public enum SkipReason {
 
-	/** It has reached the maximum number of merges. */
+	/**
+	 * Its record was already merged (run again from the dead-letter topic)
+	 * {@code kafka-queue.dlq.max-merges} times.
+	 */
 	MAX_MERGES,
 
 	/** Its headers do not name a source topic. */

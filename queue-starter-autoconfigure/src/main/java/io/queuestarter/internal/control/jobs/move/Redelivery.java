@@ -28,9 +28,9 @@ import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Feeds the dead letters of a job into a queue's engine, as if they had been polled. They
- * take turns with the partitions of their priority, and use only a share of the slots
- * while new records wait.
+ * Feeds the dead letters of a job into a queue's engine, as if they had been polled. A
+ * dead letter has the priority of its source topic, and takes turns with new records of
+ * that priority. While new records wait, dead letters use only a share of the slots.
  * <p>
  * The engine tracks each record in the ledger of a {@link PartitionRange}. So this class
  * creates a range for each source topic and dead-letter partition. These ranges exist for
@@ -39,8 +39,8 @@ import io.queuestarter.setting.QueueProperties;
 public final class Redelivery implements AutoCloseable {
 
 	/**
-	 * The window of each range. It is larger than the number of dead letters a job has in
-	 * flight.
+	 * How many dead letters the ledger of a range can track, from its oldest unsettled
+	 * letter on. That is more than a job has in flight.
 	 */
 	private static final int WINDOW = 10_000;
 
@@ -105,8 +105,9 @@ public final class Redelivery implements AutoCloseable {
 	}
 
 	/**
-	 * Whether the ledger of a range is less than half full. If it is not, cancelled dead
-	 * letters are first removed from it; they stay in their topic.
+	 * Whether the ledger of a range is less than half full. A fuller ledger first forgets
+	 * its cancelled dead letters, which stay in their topic.
+	 * {@link PartitionRange#forget} ignores the letters that still wait or run.
 	 */
 	private static boolean hasCapacity(PartitionRange range) {
 		PartitionLedger<Delivery> ledger = range.ledger();

@@ -191,10 +191,11 @@ public final class TopicIdTracker {
 	}
 
 	/**
-	 * Whether the topic's previous incarnation was not seen after the sighting with this
-	 * number. A consumer asks this with the number of sightings at which Kafka's client
-	 * jumped back to offset 0. If the answer is yes, the client is already reading the
-	 * new topic, so the partition needs no restart.
+	 * For a recreated topic, whether Kafka's client jumped back to offset 0 after the old
+	 * topic was last seen. If so, the client already reads the new topic, and the
+	 * partition needs no restart. For example, if sighting 5 was the last with the old
+	 * id, that is true for a jump at 5 or more sightings.
+	 * @param sighting the value of {@link #sightings(String)} when the client jumped back
 	 */
 	boolean hadEnded(String name, int sighting) {
 		Topic topic = this.topics.get(name);

@@ -21,8 +21,8 @@ public interface HandoverChannel {
 	 * Whether notices can be written, and the next owner can be expected to read them.
 	 * The former owner asks before its first notice. While the answer is no, its consumer
 	 * keeps the partitions and waits for the calls.
-	 * @param isLeaving whether the consumer leaves its group, so that another instance
-	 * must be running
+	 * @param isLeaving whether the consumer leaves its group; if so, the answer is no
+	 * unless another instance is running
 	 */
 	boolean isUsable(boolean isLeaving);
 
