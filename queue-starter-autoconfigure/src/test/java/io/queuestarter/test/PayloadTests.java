@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaHandler;
@@ -165,6 +167,12 @@ class PayloadTests {
 	@Test
 	void failureInAListWithinAFutureFailsTheRecord() {
 		assertThat(QUEUES.send("fanned-out", "visa").awaitDeadLettered().exceptionMessage()).isEqualTo("visa");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "plain", "plain in a list", "stage in a list" })
+	void failureOfAFutureThatIsReturnedAsObjectFailsTheRecord(String kind) {
+		assertThat(QUEUES.send("undeclared", kind).awaitDeadLettered().exceptionMessage()).isEqualTo(kind);
 	}
 
 	@Test
@@ -320,6 +328,17 @@ class PayloadTests {
 		CompletableFuture<List<CompletableFuture<Void>>> fanOut(String card) {
 			return CompletableFuture
 				.completedFuture(List.of(CompletableFuture.failedFuture(new IllegalStateException(card))));
+		}
+
+		@QueueListener(id = "undeclared", topics = "undeclared", groupId = "undeclared")
+		Object undeclared(String kind) {
+			FutureTask<Void> plain = new FutureTask<>(() -> {
+				throw new IllegalStateException(kind);
+			});
+			plain.run();
+			Object future = kind.startsWith("plain") ? plain
+					: CompletableFuture.failedFuture(new IllegalStateException(kind));
+			return kind.endsWith("list") ? List.of(future) : future;
 		}
 
 		@QueueListener(id = "numbers", topics = "numbers", groupId = "numbers", batchSize = "1")

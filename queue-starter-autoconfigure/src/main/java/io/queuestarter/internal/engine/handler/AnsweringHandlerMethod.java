@@ -74,7 +74,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				call.expectAsyncResult();
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
 			}
-			case STAGE, MONO, JOB, ALL -> {
+			case STAGE, MONO, PLAIN_FUTURE, JOB, ALL -> {
 				if (result == null) {
 					throw new NullPointerException(
 							getMethod() + " returned null instead of a CompletionStage, Mono or Job");

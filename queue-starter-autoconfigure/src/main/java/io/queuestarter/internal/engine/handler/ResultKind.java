@@ -40,6 +40,12 @@ enum ResultKind {
 	 */
 	MONO,
 
+	/**
+	 * Completion of a plain {@link Future} that the signature does not declare. Startup
+	 * cannot refuse it, so it is polled.
+	 */
+	PLAIN_FUTURE,
+
 	/** Completion of the Kotlin {@code Job} returned. */
 	JOB,
 
@@ -146,7 +152,10 @@ enum ResultKind {
 			throw new IllegalStateException(
 					"The handler returned a Flux or Flow, which a queue does not run; return a Mono");
 		}
-		return (result instanceof CompletionStage) ? STAGE : RETURN;
+		if (result instanceof CompletionStage) {
+			return STAGE;
+		}
+		return (result instanceof Future) ? PLAIN_FUTURE : RETURN;
 	}
 
 	/**
@@ -164,6 +173,7 @@ enum ResultKind {
 	CompletionStage<?> toStage(Object result) {
 		return switch (this) {
 			case MONO -> Reactor.toFuture(result);
+			case PLAIN_FUTURE -> PlainFutures.toStage((Future<?>) result);
 			case JOB -> Coroutines.toStage(result);
 			case ALL -> allOf((Collection<?>) result);
 			default -> (CompletionStage<?>) result;
