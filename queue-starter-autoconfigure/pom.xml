@@ -529,6 +529,70 @@
 				<skipTests>true</skipTests>
 			</properties>
 		</profile>
+		<!-- Runs the soak instead of the tests; see src/docs/how-we-test.md -->
+		<profile>
+			<id>soak</id>
+			<properties>
+				<skipTests>true</skipTests>
+				<soak.minutes>10</soak.minutes>
+				<soak.seed>1</soak.seed>
+				<soak.rate>20</soak.rate>
+			</properties>
+			<dependencies>
+				<!-- The module queue-starter adds this to each application -->
+				<dependency>
+					<groupId>io.github.resilience4j</groupId>
+					<artifactId>resilience4j-spring-boot4</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<!-- For VerifiableProducer, whose libraries come with the broker -->
+				<dependency>
+					<groupId>org.apache.kafka</groupId>
+					<artifactId>kafka-tools</artifactId>
+					<version>${kafka.version}</version>
+					<scope>test</scope>
+					<exclusions>
+						<exclusion>
+							<groupId>*</groupId>
+							<artifactId>*</artifactId>
+						</exclusion>
+					</exclusions>
+				</dependency>
+			</dependencies>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.codehaus.mojo</groupId>
+						<artifactId>exec-maven-plugin</artifactId>
+						<executions>
+							<execution>
+								<id>soak</id>
+								<phase>integration-test</phase>
+								<goals>
+									<goal>exec</goal>
+								</goals>
+								<configuration>
+									<skip>false</skip>
+									<executable>${java.home}/bin/java</executable>
+									<classpathScope>test</classpathScope>
+									<arguments>
+										<argument>-XX:+UseSerialGC</argument>
+										<argument>-XX:TieredStopAtLevel=1</argument>
+										<argument>-Dproduct.jar=${project.build.directory}/${project.build.finalName}.jar</argument>
+										<argument>-Dsoak.minutes=${soak.minutes}</argument>
+										<argument>-Dsoak.seed=${soak.seed}</argument>
+										<argument>-Dsoak.rate=${soak.rate}</argument>
+										<argument>-classpath</argument>
+										<classpath />
+										<argument>io.queuestarter.soak.Soak</argument>
+									</arguments>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
 		<!-- A MariaDB server and a tracing agent; large, so only where their tests run -->
 		<profile>
 			<id>slow</id>

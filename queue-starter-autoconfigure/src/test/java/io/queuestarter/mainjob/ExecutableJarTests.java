@@ -1,25 +1,17 @@
 package io.queuestarter.mainjob;
 
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.spi.ToolProvider;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.loader.tools.Library;
-import org.springframework.boot.loader.tools.LibraryScope;
-import org.springframework.boot.loader.tools.Repackager;
 
 import io.queuestarter.testkit.ChildJvm;
-import io.queuestarter.testkit.Http;
-import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.ExecutableJar;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,8 +25,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Variant(of = "MainJobTests#twoInstancesDoTheMainJob")
 class ExecutableJarTests {
 
-	private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+) ");
-
 	/** The libraries of a web service, among those of the tests. */
 	private static final Pattern LIBRARY = Pattern
 		.compile("(?!.*(test|security|webflux|reactor|jdbc|-orm|loader|validation))"
@@ -46,13 +36,15 @@ class ExecutableJarTests {
 	@Test
 	void twoProcessesDoTheMainJob() throws IOException {
 		MainJob job = new MainJob(this.folder);
-		List<String> command = new ArrayList<>(List.of("-XX:ActiveProcessorCount=4", "-jar", build().toString()));
+		List<String> command = new ArrayList<>(List.of("-XX:ActiveProcessorCount=4", "-jar",
+				ExecutableJar.build(PaymentService.class, LIBRARY, this.folder).toString()));
 		job.properties().forEach((name, value) -> command.add("--" + name + "=" + value));
 
 		try (ChildJvm first = ChildJvm.start(command, this.folder.resolve("first.log"));
 				ChildJvm second = ChildJvm.start(command, this.folder.resolve("second.log"))) {
 			try {
-				job.run(actuator(first), actuator(second));
+				job.run(ExecutableJar.awaitActuator(first, PaymentService.class),
+						ExecutableJar.awaitActuator(second, PaymentService.class));
 			}
 			finally {
 				System.out.println(first.output() + second.output());
@@ -60,47 +52,6 @@ class ExecutableJarTests {
 			assertThat(first.output() + second.output()).doesNotContain("ClassNotFoundException",
 					"NoClassDefFoundError");
 		}
-	}
-
-	private static Http actuator(ChildJvm service) {
-		RigService.patiently()
-			.atMost(Duration.ofMinutes(5))
-			.failFast(() -> !service.isAlive())
-			.until(() -> service.output().contains("Started PaymentService"));
-		return Http.actuator(PORT.matcher(service.output()).results().findFirst().orElseThrow().group(1));
-	}
-
-	private File build() throws IOException {
-		File service = null;
-		List<File> libraries = new ArrayList<>();
-		for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-			File file = new File(entry);
-			if (file.getName().equals("test-classes")) {
-				service = pack(file, getClass().getPackageName().replace('.', '/'));
-			}
-			else if (file.isDirectory()) {
-				libraries.add(pack(file, "."));
-			}
-			else if (LIBRARY.matcher(file.getName()).matches()) {
-				libraries.add(file);
-			}
-		}
-		Repackager repackager = new Repackager(service);
-		repackager.setMainClass(PaymentService.class.getName());
-		repackager.repackage((jar) -> {
-			for (File library : libraries) {
-				jar.library(new Library(library, LibraryScope.COMPILE));
-			}
-		});
-		return service;
-	}
-
-	private File pack(File classes, String part) throws IOException {
-		Path jar = Files.createTempFile(this.folder, "classes", ".jar");
-		assertThat(ToolProvider.findFirst("jar")
-			.orElseThrow()
-			.run(System.out, System.err, "cf0", jar.toString(), "-C", classes.toString(), part)).isZero();
-		return jar.toFile();
 	}
 
 }

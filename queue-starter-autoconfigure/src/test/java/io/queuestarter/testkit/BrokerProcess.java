@@ -26,9 +26,10 @@ public final class BrokerProcess implements AutoCloseable {
 
 	private final String classPath;
 
-	private final String clusterId = Uuid.randomUuid().toString();
+	private final String clusterId;
 
-	private BrokerProcess(Path folder, int port, String classPath) {
+	private BrokerProcess(Path folder, int port, String classPath, String clusterId) {
+		this.clusterId = clusterId;
 		this.folder = folder;
 		this.port = port;
 		this.classPath = classPath;
@@ -40,18 +41,24 @@ public final class BrokerProcess implements AutoCloseable {
 		return start(folder, Map.of());
 	}
 
-	/** The same with properties. */
+	/** Starts a broker with further properties. */
 	public static BrokerProcess start(Path folder, Map<String, String> properties) {
 		return start(folder, System.getProperty("java.class.path"), properties);
 	}
 
 	/**
-	 * The same with a class path that has another version of Kafka, and with properties.
+	 * Starts a broker from a class path that may have another version of Kafka.
 	 */
 	static BrokerProcess start(Path folder, String classPath, Map<String, String> properties) {
 		int port = BrokerSettings.freePort();
 		BrokerSettings.write(folder, port, properties);
-		return new BrokerProcess(folder, port, classPath);
+		return new BrokerProcess(folder, port, classPath, Uuid.randomUuid().toString());
+	}
+
+	/** Starts a broker of a cluster whose controller is running. */
+	static BrokerProcess in(String clusterId, Path folder, int port, Map<String, String> properties) {
+		BrokerSettings.write(folder, port, properties);
+		return new BrokerProcess(folder, port, System.getProperty("java.class.path"), clusterId);
 	}
 
 	private ChildJvm run() {

@@ -1,18 +1,21 @@
 package io.queuestarter.testkit;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
@@ -39,6 +42,12 @@ public final class Cluster implements AutoCloseable {
 
 	private final List<InProcessBroker> brokers = new ArrayList<>();
 
+	private final List<BrokerProcess> processes = new ArrayList<>();
+
+	private final String clusterId = Uuid.randomUuid().toString();
+
+	private final Map<String, String> commonSettings;
+
 	private final AtomicInteger topics = new AtomicInteger();
 
 	/** The controller is a node of its own, so that tests can stop any broker. */
@@ -51,14 +60,14 @@ public final class Cluster implements AutoCloseable {
 			.putAll(Map.of("group.consumer.min.session.timeout.ms", "1000", "group.consumer.session.timeout.ms", "2000",
 					"group.consumer.min.heartbeat.interval.ms", "100", "group.consumer.heartbeat.interval.ms", "300"));
 		properties.putAll(config);
-		String clusterId = Uuid.randomUuid().toString();
+		this.commonSettings = properties;
 		int quorum = BrokerSettings.freePort();
 		properties.put("controller.quorum.voters", CONTROLLER_ID + "@localhost:" + quorum);
 		Map<String, String> ofController = new HashMap<>(properties);
 		ofController.remove("advertised.listeners");
 		ofController.putAll(Map.of("node.id", Integer.toString(CONTROLLER_ID), "process.roles", "controller",
 				"listeners", "CONTROLLER://localhost:" + quorum));
-		this.controller = InProcessBroker.in(clusterId, quorum, ofController);
+		this.controller = InProcessBroker.in(this.clusterId, quorum, ofController);
 		for (int id = 0; id < brokers; id++) {
 			int port = BrokerSettings.freePort();
 			Map<String, String> own = new HashMap<>(properties);
@@ -66,7 +75,7 @@ public final class Cluster implements AutoCloseable {
 			for (String key : List.of("listeners", "advertised.listeners")) {
 				own.merge(key, "PLAINTEXT://localhost:" + port, (relayed, plain) -> plain + "," + relayed);
 			}
-			this.brokers.add(InProcessBroker.in(clusterId, port, own));
+			this.brokers.add(InProcessBroker.in(this.clusterId, port, own));
 		}
 	}
 
@@ -86,9 +95,39 @@ public final class Cluster implements AutoCloseable {
 		return new Cluster(1, listeners);
 	}
 
+	/**
+	 * Adds a broker in a JVM of its own, which can be killed and frozen. It gets one more
+	 * listener for each relay. A client that connects through the second relay of one
+	 * broker is sent to the second relay of every other broker, too.
+	 */
+	public BrokerProcess addProcess(Path folder, List<Relay> relays) {
+		int port = BrokerSettings.freePort();
+		StringJoiner listeners = new StringJoiner(",").add("PLAINTEXT://localhost:" + port);
+		StringJoiner advertised = new StringJoiner(",").merge(listeners);
+		StringJoiner protocols = new StringJoiner(",").add("PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT");
+		for (Relay relay : relays) {
+			String name = "RELAYED" + relays.indexOf(relay);
+			int relayedPort = BrokerSettings.freePort();
+			relay.to(relayedPort);
+			listeners.add(name + "://localhost:" + relayedPort);
+			advertised.add(name + "://" + relay.bootstrap());
+			protocols.add(name + ":PLAINTEXT");
+		}
+		Map<String, String> settings = new HashMap<>(this.commonSettings);
+		settings.putAll(Map.of("node.id", Integer.toString(this.brokers.size() + this.processes.size()),
+				"process.roles", "broker", "listeners", listeners.toString(), "advertised.listeners",
+				advertised.toString(), "listener.security.protocol.map", protocols.toString()));
+		BrokerProcess broker = BrokerProcess.in(this.clusterId, folder, port, settings);
+		this.processes.add(broker);
+		return broker;
+	}
+
 	/** Address of the brokers, past any relay. */
 	public String bootstrap() {
-		return this.brokers.stream().map(InProcessBroker::bootstrap).collect(Collectors.joining(","));
+		return Stream
+			.concat(this.brokers.stream().map(InProcessBroker::bootstrap),
+					this.processes.stream().map(BrokerProcess::bootstrap))
+			.collect(Collectors.joining(","));
 	}
 
 	/**
@@ -198,6 +237,7 @@ public final class Cluster implements AutoCloseable {
 	@Override
 	public void close() {
 		this.brokers.forEach(InProcessBroker::close);
+		this.processes.forEach(BrokerProcess::close);
 		this.controller.close();
 	}
 

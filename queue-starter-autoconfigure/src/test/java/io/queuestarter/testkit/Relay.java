@@ -63,6 +63,10 @@ public final class Relay implements AutoCloseable {
 		this.target = port;
 	}
 
+	public int openConnections() {
+		return this.connections.size();
+	}
+
 	/** Resets all connections; new ones are made at once. */
 	public void cut() {
 		this.connections.forEach(Connection::reset);
@@ -176,7 +180,7 @@ public final class Relay implements AutoCloseable {
 				for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
 					LockSupport.parkNanos(Relay.this.delayNanosPerChunk);
 					while (!this.ended && (this.forgotten || Relay.this.state == State.STALLED)) {
-						LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+						LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
 					}
 					out.write(chunk, 0, count);
 				}

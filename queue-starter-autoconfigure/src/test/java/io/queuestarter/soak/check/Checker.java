@@ -1,0 +1,190 @@
+package io.queuestarter.soak.check;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+import io.queuestarter.soak.check.History.Call;
+import io.queuestarter.soak.check.History.Id;
+import io.queuestarter.soak.check.History.Result;
+import io.queuestarter.soak.check.History.Sent;
+import io.queuestarter.soak.service.Workload;
+
+/**
+ * Checks the product's guarantees against a {@link History}. This package uses no class
+ * of the product.
+ */
+public final class Checker {
+
+	private final History history;
+
+	private final RepeatCauses causes;
+
+	public Checker(History history) {
+		this.history = history;
+		this.causes = new RepeatCauses(history);
+	}
+
+	public List<Check> checkAll() {
+		return List.of(nothingIsLost(), nothingIsEarly(), nothingIsOutOfOrder(), noEffectHappensTwice(),
+				repeatsHaveACause(), onlyPoisonIsDeadLettered(), GrowthRule.check(this.history));
+	}
+
+	/** Poison counts, too, because the soak ends with a merge of all dead letters. */
+	public Check nothingIsLost() {
+		Set<Id> effects = new HashSet<>(this.history.effects());
+		List<String> violations = new ArrayList<>();
+		for (Sent sent : this.history.sent()) {
+			if (firstSuccess(sent) == Long.MAX_VALUE) {
+				violations.add(describe(sent, "was never processed"));
+			}
+			else if (sent.id().queue().equals(Workload.INBOX) && !effects.contains(sent.id())) {
+				violations.add(describe(sent, "has no effect in the database"));
+			}
+		}
+		Workload.QUEUES.stream()
+			.filter((queue) -> sentTo(queue).isEmpty())
+			.forEach((queue) -> violations.add("Kafka has acknowledged no record for " + queue));
+		return new Check("Nothing is lost", count(this.history.sent().size(), "acknowledged records"), violations);
+	}
+
+	private Check nothingIsEarly() {
+		List<Sent> scheduled = sentTo(Workload.SCHEDULED);
+		return new Check("Nothing is early", count(scheduled.size(), "scheduled records"),
+				scheduled.stream()
+					.filter((sent) -> firstStart(sent) < sent.due())
+					.map((sent) -> describe(sent, "ran " + (sent.due() - firstStart(sent)) + " ms early"))
+					.toList());
+	}
+
+	/**
+	 * The ordered queue keeps the order of each key, and the adopted listener that of
+	 * each partition.
+	 */
+	private Check nothingIsOutOfOrder() {
+		List<List<Sent>> sequences = new ArrayList<>();
+		sequences.addAll(sentTo(Workload.ORDERED).stream().collect(Collectors.groupingBy(Sent::key)).values());
+		sequences.addAll(sentTo(Workload.ADOPTED).stream().collect(Collectors.groupingBy(Sent::partition)).values());
+		List<String> violations = new ArrayList<>();
+		for (List<Sent> sequence : sequences) {
+			sequence.sort(Comparator.comparingLong(Sent::offset));
+			for (int index = 1; index < sequence.size(); index++) {
+				Sent earlier = sequence.get(index - 1);
+				if (firstStart(sequence.get(index)) < firstSuccess(earlier)) {
+					violations.add(describe(sequence.get(index), "started before " + earlier.id() + " had succeeded"));
+				}
+			}
+			violations.addAll(disorderAmongRepeats(sequence));
+		}
+		return new Check("Nothing is out of order",
+				count(sequences.stream().mapToInt(List::size).sum(), "ordered records"), violations);
+	}
+
+	/**
+	 * A record that runs again must not come after a later record, or run beside it. That
+	 * does not apply to calls that a fault has disturbed, because those may be repeated
+	 * themselves.
+	 */
+	private List<String> disorderAmongRepeats(List<Sent> sequence) {
+		List<String> violations = new ArrayList<>();
+		Call previous = null;
+		for (Sent sent : sequence) {
+			for (Call call : this.history.callsOf(sent.id())) {
+				if (this.causes.of(sent, call).isEmpty()) {
+					if (previous != null && call.start() < previous.end()) {
+						violations.add(describe(sent, "started before the end of " + previous));
+					}
+					previous = call;
+				}
+			}
+		}
+		return violations;
+	}
+
+	private Check noEffectHappensTwice() {
+		Set<Id> seen = new HashSet<>();
+		return new Check("No effect happens twice", count(this.history.effects().size(), "rows written with the inbox"),
+				this.history.effects()
+					.stream()
+					.filter((id) -> !seen.add(id))
+					.map((id) -> id + " has a second effect: " + this.history.callsOf(id))
+					.toList());
+	}
+
+	/**
+	 * A record may run again after its handler has thrown, and once more for each dead
+	 * letter that is merged. Each other repeat, and each second dead letter, needs a call
+	 * with one of the {@link RepeatCauses}.
+	 */
+	private Check repeatsHaveACause() {
+		Map<Id, Long> letters = this.history.letters()
+			.stream()
+			.collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
+		Map<String, Integer> repeatsByCause = new TreeMap<>();
+		List<String> violations = new ArrayList<>();
+		int undisturbed = 0;
+		for (Sent sent : this.history.sent()) {
+			List<Call> calls = this.history.callsOf(sent.id());
+			List<String> found = calls.stream().flatMap((call) -> this.causes.of(sent, call).stream()).toList();
+			long repeats = countRepeats(calls, letters.getOrDefault(sent.id(), 0L));
+			if (repeats > found.size()) {
+				violations.add(describe(sent, "was repeated without a cause"));
+			}
+			found.stream().limit(repeats).forEach((cause) -> repeatsByCause.merge(cause, 1, Integer::sum));
+			undisturbed += found.isEmpty() ? 1 : 0;
+		}
+		return new Check("Repeats have a cause",
+				count(undisturbed, "records had no cause to run twice; repeats of the others: ") + repeatsByCause,
+				violations);
+	}
+
+	private static long countRepeats(List<Call> calls, long letters) {
+		List<Call> lastAttempts = calls.stream().filter((call) -> call.result() != Result.FAILED).toList();
+		long merged = lastAttempts.stream().filter((call) -> call.merges() > 0).count();
+		long fromSource = Math.max(lastAttempts.size() - merged, letters);
+		return Math.max(0, fromSource - 1) + Math.max(0, merged - letters);
+	}
+
+	private Check onlyPoisonIsDeadLettered() {
+		return new Check("No healthy record is dead-lettered", count(this.history.letters().size(), "dead letters"),
+				this.history.letters()
+					.stream()
+					.filter((id) -> !Workload.isPoison(id.queue(), id.number()))
+					.map((id) -> id + " was dead-lettered: " + this.history.callsOf(id))
+					.toList());
+	}
+
+	private List<Sent> sentTo(String queue) {
+		return this.history.sent().stream().filter((sent) -> sent.id().queue().equals(queue)).toList();
+	}
+
+	private long firstStart(Sent sent) {
+		return this.history.callsOf(sent.id()).stream().mapToLong(Call::start).min().orElse(Long.MAX_VALUE);
+	}
+
+	private long firstSuccess(Sent sent) {
+		return this.history.callsOf(sent.id())
+			.stream()
+			.filter((call) -> call.result() == Result.SUCCEEDED)
+			.mapToLong(Call::end)
+			.min()
+			.orElse(Long.MAX_VALUE);
+	}
+
+	private String describe(Sent sent, String violation) {
+		return "%s (partition %d, offset %d) %s: %s".formatted(sent.id(), sent.partition(), sent.offset(), violation,
+				this.history.callsOf(sent.id()));
+	}
+
+	private static String count(int count, String things) {
+		return String.format(Locale.ROOT, "%,d %s", count, things);
+	}
+
+}

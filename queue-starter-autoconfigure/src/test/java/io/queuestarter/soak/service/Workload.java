@@ -1,0 +1,58 @@
+package io.queuestarter.soak.service;
+
+import java.util.List;
+
+/**
+ * What the records of the soak do. A record's value is its number, and each queue reads
+ * the topic that has its name.
+ */
+public final class Workload {
+
+	public static final String UNORDERED = "unordered";
+
+	public static final String ORDERED = "ordered";
+
+	public static final String SCHEDULED = "scheduled";
+
+	public static final String FAILING = "failing";
+
+	public static final String ADOPTED = "adopted";
+
+	public static final String INBOX = "inbox";
+
+	public static final List<String> QUEUES = List.of(UNORDERED, ORDERED, SCHEDULED, FAILING, ADOPTED, INBOX);
+
+	public static final List<String> QUEUES_WITH_POISON = List.of(FAILING, INBOX);
+
+	private Workload() {
+	}
+
+	/**
+	 * Whether the record fails until it is merged. Only such a record may be
+	 * dead-lettered.
+	 */
+	public static boolean isPoison(String queue, long number) {
+		return QUEUES_WITH_POISON.contains(queue) && number % 53 == 7;
+	}
+
+	/** Whether the first attempt fails, in the queues that have failures. */
+	static boolean isFlaky(long number) {
+		return number % 19 == 3;
+	}
+
+	public static String tenant(long number) {
+		return (number % 3 == 0) ? "slow" : "quick-" + number % 7;
+	}
+
+	/**
+	 * The longest calls outlast the drain timeout of ten seconds, but not the timeout of
+	 * thirty.
+	 */
+	static long callMillis(String queue, long number) {
+		if (queue.equals(UNORDERED) && tenant(number).equals("slow")) {
+			return (number % 100 == 0) ? 15_000 : 2_000;
+		}
+		return queue.equals(ADOPTED) ? 2 : 5 + number * 7 % 31;
+	}
+
+}
