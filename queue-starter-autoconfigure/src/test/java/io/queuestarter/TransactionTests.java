@@ -143,7 +143,7 @@ class TransactionTests {
 			QueueApp.eventually().until(() -> !lines.texts(Level.WARN).isEmpty());
 			assertThat(lines.texts(Level.WARN)).singleElement()
 				.asString()
-				.contains(topic + "-0@0", IllegalStateException.class.getName(), "the record stays settled");
+				.contains(topic + "-0@0", IllegalStateException.class.getName(), "that result still applies");
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 			assertThat(app.bean(Ledger.class).attempts).containsExactly(Map.entry(order, 1));
 		}

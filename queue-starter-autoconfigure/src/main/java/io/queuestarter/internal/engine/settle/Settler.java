@@ -170,7 +170,7 @@ public final class Settler implements AttemptResultListener {
 			// Only the class name is logged, because the exception's toString() is user
 			// code and may throw.
 			this.lateFailureLogLimit.warn(LOGGER,
-					"Handler of {} threw {} after it had settled its record; the record stays settled", attempt,
+					"Handler of {} threw {} after it had reported a result; that result still applies", attempt,
 					cause.getClass().getName());
 		}
 	}

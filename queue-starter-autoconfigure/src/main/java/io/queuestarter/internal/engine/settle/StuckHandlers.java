@@ -124,7 +124,7 @@ public final class StuckHandlers {
 				attempt.cancel();
 				add(attempt, nowNanos);
 				this.overdueLogLimit.warn(LOGGER,
-						"Handler of {} settled its record but did not return before its deadline; it was cancelled",
+						"Handler of {} was still running at its deadline, and was cancelled; the result that it had already reported still applies",
 						attempt);
 			}
 		}

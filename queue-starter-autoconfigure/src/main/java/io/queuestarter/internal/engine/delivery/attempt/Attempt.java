@@ -234,8 +234,8 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	/**
 	 * Whether the handler must be cancelled although the attempt has its result. For
-	 * example, a handler acknowledges its record and then hangs beyond the deadline. The
-	 * record stays settled, but the handler still holds the slot.
+	 * example, a handler acknowledges its record and then hangs beyond the deadline. That
+	 * result still applies, but the handler still holds the slot.
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
 	 */
 	public boolean isOverdueAfterResult(long nowNanos) {
