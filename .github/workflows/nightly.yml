@@ -32,6 +32,8 @@ jobs:
           - .ci/full long-brokers
           - .ci/full consumer-protocol
           - .ci/full oldest-broker
+          - .ci/full soak
+          - .ci/full mutations
           - .ci/full newest-jdk
           - .ci/full boot-3.4
           - .ci/full boot-3.5
@@ -67,5 +69,10 @@ jobs:
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: surefire-reports-${{ strategy.job-index }}
-          path: '**/target/surefire-reports/'
+          path: |
+            **/target/surefire-reports/
+            **/target/mutations/
+            **/target/soak/*/*.txt
+            **/target/soak/*/*.log
+            **/target/soak/*/*.svg
           retention-days: 7

@@ -152,6 +152,9 @@ public final class Soak {
 			progress("traffic has ended; " + open + " records are not processed yet");
 		}
 		while (open > 0 && System.nanoTime() - deadline < 0);
+		if (open == 0) {
+			this.system.awaitCommits();
+		}
 		this.system.instances().forEach((instance) -> instance.process().terminate());
 		this.system.instances().forEach((instance) -> instance.process().awaitEnd());
 		this.system.exportResults();

@@ -109,7 +109,7 @@ final class SoakPlot {
 		Map<String, Map<Long, Double>> series = new TreeMap<>();
 		long slice = Math.max(1000, 2 * this.millis / WIDTH);
 		for (Sent sent : this.history.sent()) {
-			long ready = Math.max(sent.acknowledged(), sent.due());
+			long ready = sent.ready();
 			this.history.callsOf(sent.id())
 				.stream()
 				.findFirst()

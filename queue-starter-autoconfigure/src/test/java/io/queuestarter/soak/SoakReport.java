@@ -5,9 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 import io.queuestarter.soak.check.Check;
 import io.queuestarter.soak.check.Checker;
+import io.queuestarter.soak.check.FaultKind;
 import io.queuestarter.soak.check.History;
 import io.queuestarter.soak.check.HistoryReader;
 
@@ -31,6 +33,13 @@ public final class SoakReport {
 		boolean hasPassed = checks.stream().allMatch(Check::holds);
 		String verdict = String.format(Locale.ROOT, "%s: %,d records through %d faults",
 				hasPassed ? "PASSED" : "FAILED", history.sent().size(), history.faults().size());
+		List<String> missing = Stream.of(FaultKind.values())
+			.filter((kind) -> history.faults().stream().noneMatch((fault) -> fault.kind() == kind))
+			.map(FaultKind::label)
+			.toList();
+		if (!missing.isEmpty()) {
+			verdict += "; too short for " + String.join(", ", missing);
+		}
 		Path all = Files.writeString(folder.resolve("verdict.txt"),
 				describe(checks, Integer.MAX_VALUE) + verdict + "\n");
 		Path plot = Files.writeString(folder.resolve("soak.svg"), new SoakPlot(history).draw(verdict));

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.awaitility.Awaitility;
@@ -26,6 +27,8 @@ import io.queuestarter.testkit.BrokerProcess;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.ExecutableJar;
+
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** Three brokers, PostgreSQL and three instances, all on loopback. */
 final class SoakSystem implements AutoCloseable {
@@ -97,6 +100,21 @@ final class SoakSystem implements AutoCloseable {
 							.flatMap((topic) -> topic.partitions().stream())
 							.allMatch((partition) -> partition.isr().size() == partition.replicas().size());
 			});
+	}
+
+	/**
+	 * Waits until the groups have committed all records, also those of side and schedule
+	 * topics.
+	 */
+	void awaitCommits() {
+		try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap()))) {
+			Awaitility.await("all processed records are committed")
+				.atMost(Duration.ofMinutes(2))
+				.pollInterval(Duration.ofSeconds(2))
+				.untilAsserted(() -> assertThat(Workload.QUEUES)
+					.allSatisfy((group) -> assertThat(Broker.lag(admin, group)).hasSizeGreaterThanOrEqualTo(PARTITIONS)
+						.allSatisfy((partition, lag) -> assertThat(lag).as("lag of %s", partition).isZero())));
+		}
 	}
 
 	Set<String> topics() {

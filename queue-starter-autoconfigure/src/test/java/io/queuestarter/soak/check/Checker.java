@@ -23,6 +23,12 @@ import io.queuestarter.soak.service.Workload;
  */
 public final class Checker {
 
+	/**
+	 * Twice Kafka's session timeout of 45 seconds, plus the longest fault, because faults
+	 * can follow each other closely.
+	 */
+	private static final long LONGEST_WAIT_MILLIS = 160_000;
+
 	private final History history;
 
 	private final RepeatCauses causes;
@@ -33,8 +39,9 @@ public final class Checker {
 	}
 
 	public List<Check> checkAll() {
-		return List.of(nothingIsLost(), nothingIsEarly(), nothingIsOutOfOrder(), noEffectHappensTwice(),
-				repeatsHaveACause(), onlyPoisonIsDeadLettered(), GrowthRule.check(this.history));
+		return List.of(nothingIsLost(), nothingIsEarly(), nothingIsStuck(), nothingIsOutOfOrder(),
+				noEffectHappensTwice(), repeatsHaveACause(), onlyPoisonIsDeadLettered(),
+				GrowthRule.check(this.history));
 	}
 
 	/** Poison counts, too, because the soak ends with a merge of all dead letters. */
@@ -97,7 +104,7 @@ public final class Checker {
 		Call previous = null;
 		for (Sent sent : sequence) {
 			for (Call call : this.history.callsOf(sent.id())) {
-				if (this.causes.of(sent, call).isEmpty()) {
+				if (this.causes.of(call).isEmpty()) {
 					if (previous != null && call.start() < previous.end()) {
 						violations.add(describe(sent, "started before the end of " + previous));
 					}
@@ -106,6 +113,20 @@ public final class Checker {
 			}
 		}
 		return violations;
+	}
+
+	private Check nothingIsStuck() {
+		List<String> violations = new ArrayList<>();
+		long longest = 0;
+		for (Sent sent : this.history.sent()) {
+			// A record without any call is reported as lost.
+			long wait = (firstStart(sent) != Long.MAX_VALUE) ? firstStart(sent) - sent.ready() : 0;
+			longest = Math.max(longest, wait);
+			if (wait > LONGEST_WAIT_MILLIS) {
+				violations.add(describe(sent, "waited " + wait / 1000 + " s for its first call"));
+			}
+		}
+		return new Check("Nothing is stuck", "the longest wait was " + longest / 1000 + " s", violations);
 	}
 
 	private Check noEffectHappensTwice() {
@@ -129,20 +150,18 @@ public final class Checker {
 			.collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
 		Map<String, Integer> repeatsByCause = new TreeMap<>();
 		List<String> violations = new ArrayList<>();
-		int undisturbed = 0;
+
 		for (Sent sent : this.history.sent()) {
 			List<Call> calls = this.history.callsOf(sent.id());
-			List<String> found = calls.stream().flatMap((call) -> this.causes.of(sent, call).stream()).toList();
+			List<String> found = this.causes.of(sent);
 			long repeats = countRepeats(calls, letters.getOrDefault(sent.id(), 0L));
 			if (repeats > found.size()) {
 				violations.add(describe(sent, "was repeated without a cause"));
 			}
 			found.stream().limit(repeats).forEach((cause) -> repeatsByCause.merge(cause, 1, Integer::sum));
-			undisturbed += found.isEmpty() ? 1 : 0;
+
 		}
-		return new Check("Repeats have a cause",
-				count(undisturbed, "records had no cause to run twice; repeats of the others: ") + repeatsByCause,
-				violations);
+		return new Check("Repeats have a cause", "repeats by cause: " + repeatsByCause, violations);
 	}
 
 	private static long countRepeats(List<Call> calls, long letters) {

@@ -130,6 +130,22 @@ class CheckerTests {
 	}
 
 	@Test
+	void recordThatWaitsForMinutesIsStuck() throws IOException {
+		send("unordered", 2, 0);
+		call("a", "unordered", 2, 0, 160_001, Result.SUCCEEDED);
+
+		assertThat(brokenRules()).containsExactly("Nothing is stuck");
+	}
+
+	@Test
+	void faultOfABrokerExcusesNoRepeatOnTheSameInstance() throws IOException {
+		write("faults.txt", FaultKind.KILL_BROKER, "1", 0, 1000);
+		call("a", "unordered", 0, 0, 500, Result.SUCCEEDED);
+
+		assertThat(brokenRules()).containsExactly(REPEATS);
+	}
+
+	@Test
 	void secondEffectIsFound() throws IOException {
 		write("effects.txt", "inbox", 1);
 
@@ -141,6 +157,7 @@ class CheckerTests {
 			"KILL_INSTANCE, c, 500, unordered, false", "FREEZE_INSTANCE, a, 500, unordered, true",
 			"ISOLATE_INSTANCE, c, 500, unordered, false", "DEPLOY, a, 0, unordered, false",
 			"KILL_BROKER, 1, 0, unordered, true", "KILL_BROKER, 1, 9000, unordered, false",
+			"KILL_BROKER, 1, 60000, unordered, false", "KILL_INSTANCE, b, 60000, unordered, false",
 			"CUT_DATABASE, all, 0, inbox, true", "CUT_DATABASE, all, 0, unordered, false",
 			"KILL_INSTANCE, c, 50, scheduled, true", "DEPLOY, c, 50, scheduled, false" })
 	void repeatNeedsAFaultThatHasHitItsCall(FaultKind kind, String target, int start, String queue, boolean isAllowed)

@@ -10,9 +10,9 @@ import io.queuestarter.soak.check.History.Sample;
 
 /**
  * Looks for leaks in the instance that is never restarted. Each fault raises the
- * resources in use for a while, but only a leak raises their lowest value. So the rule
- * compares the lowest values of the second and the last quarter of the run. The first
- * quarter is the warm-up.
+ * resources in use for a while, but only a leak raises the level to which they return.
+ * That level is the value below which a quarter of the samples lie. The rule compares it
+ * for the second and the last quarter of the run. The first quarter is the warm-up.
  */
 public final class GrowthRule {
 
@@ -35,15 +35,16 @@ public final class GrowthRule {
 
 	static Check check(History history) {
 		long quarter = (history.end() - history.start()) / 4;
-		if (4 * quarter < SHORTEST_RUN.toMillis()) {
-			return new Check(RULE, "NOT CHECKED: that needs a run of over " + SHORTEST_RUN.toMinutes() + " minutes",
+		// The first record is sent some seconds after the start.
+		if (4 * quarter < SHORTEST_RUN.minusMinutes(1).toMillis()) {
+			return new Check(RULE, "NOT CHECKED: that needs a run of at least " + SHORTEST_RUN.toMinutes() + " minutes",
 					List.of());
 		}
 		List<String> changes = new ArrayList<>();
 		List<String> violations = new ArrayList<>();
 		for (Resource resource : Resource.values()) {
-			double early = lowest(history, resource, history.start() + quarter, quarter);
-			double late = lowest(history, resource, history.end() - quarter, quarter);
+			double early = level(history, resource, history.start() + quarter, quarter);
+			double late = level(history, resource, history.end() - quarter, quarter);
 			String change = String.format(Locale.ROOT, "%s from %.0f to %.0f", resource.name().toLowerCase(Locale.ROOT),
 					early, late);
 			changes.add(change);
@@ -55,14 +56,15 @@ public final class GrowthRule {
 		return new Check(RULE, String.join(", ", changes), violations);
 	}
 
-	private static double lowest(History history, Resource resource, long from, long millis) {
-		return history.samples()
+	private static double level(History history, Resource resource, long from, long millis) {
+		double[] values = history.samples()
 			.stream()
 			.filter((sample) -> sample.resource() == resource && sample.instance().equals(LASTING_INSTANCE))
 			.filter((sample) -> sample.time() >= from && sample.time() < from + millis)
 			.mapToDouble(Sample::value)
-			.min()
-			.orElse(Double.NaN);
+			.sorted()
+			.toArray();
+		return (values.length > 0) ? values[values.length / 4] : Double.NaN;
 	}
 
 }

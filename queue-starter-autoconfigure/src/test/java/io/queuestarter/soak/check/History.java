@@ -42,6 +42,12 @@ public record History(List<Sent> sent, Map<Id, List<Call>> calls, List<Id> lette
 
 	// "due" is 0 unless the record is scheduled.
 	public record Sent(Id id, String key, int partition, long offset, long acknowledged, long due) {
+
+		/** From when the record may run. */
+		public long ready() {
+			return Math.max(this.acknowledged, this.due);
+		}
+
 	}
 
 	// A call whose process ended first is UNFINISHED, and ends with the last line of that

@@ -1,8 +1,11 @@
 package io.queuestarter.soak.check;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 import io.queuestarter.soak.check.History.Call;
 import io.queuestarter.soak.check.History.Fault;
@@ -30,50 +33,77 @@ final class RepeatCauses {
 
 	private static final long DRAIN_TIMEOUT_MILLIS = 10_000;
 
-	private final List<Fault> faults;
+	/** An isolated instance must start no call once its session may have ended. */
+	private static final long SESSION_MILLIS = 45_000;
+
+	/**
+	 * A lost instance may have written a scheduled record's next two copies. Each doubles
+	 * the record, so it runs up to four times.
+	 */
+	private static final int REPEATS_BY_COPIES = 3;
+
+	private static final Set<FaultKind> INSTANCE_LOSSES = EnumSet.of(FaultKind.KILL_INSTANCE, FaultKind.FREEZE_INSTANCE,
+			FaultKind.ISOLATE_INSTANCE);
+
+	private final History history;
 
 	RepeatCauses(History history) {
-		this.faults = history.faults();
+		this.history = history;
 	}
 
-	/** Returns why the record may have another call besides this one. */
-	Optional<String> of(Sent sent, Call call) {
-		boolean isCancelled = call.result() == Result.INTERRUPTED || call.result() == Result.UNFINISHED;
-		for (Fault fault : this.faults) {
-			if (disturbs(fault, call)) {
-				return Optional.of(fault.kind().label());
-			}
-			if (sent.due() > 0 && mayDuplicateCopies(fault) && fault.end() >= sent.acknowledged()
-					&& fault.start() <= call.start()) {
-				return Optional.of("uncommitted copy of a scheduled record");
+	/** Returns one cause for each repeat that the record may have. */
+	List<String> of(Sent sent) {
+		List<Call> calls = this.history.callsOf(sent.id());
+		List<String> causes = new ArrayList<>();
+		calls.forEach((call) -> of(call).ifPresent(causes::add));
+		if (sent.due() > 0 && !calls.isEmpty()) {
+			for (Fault fault : this.history.faults()) {
+				if (INSTANCE_LOSSES.contains(fault.kind()) && fault.end() >= sent.acknowledged()
+						&& fault.start() <= calls.get(0).start()) {
+					causes.addAll(Collections.nCopies(REPEATS_BY_COPIES, "copy of a scheduled record"));
+				}
 			}
 		}
-		return (isCancelled && call.end() - call.start() >= DRAIN_TIMEOUT_MILLIS) ? Optional.of("drain timeout")
-				: Optional.empty();
+		return causes;
 	}
 
-	private static boolean disturbs(Fault fault, Call call) {
+	/**
+	 * Returns why the result of this call may not have been committed, so that another
+	 * call has replaced it.
+	 */
+	Optional<String> of(Call call) {
+		boolean isCancelled = call.result() == Result.INTERRUPTED || call.result() == Result.UNFINISHED;
+		return this.history.faults()
+			.stream()
+			.filter((fault) -> disturbs(fault, call))
+			.map((fault) -> fault.kind().label())
+			.findFirst()
+			.or(() -> (isCancelled && call.end() - call.start() >= DRAIN_TIMEOUT_MILLIS) ? Optional.of("drain timeout")
+					: Optional.empty());
+	}
+
+	private boolean disturbs(Fault fault, Call call) {
 		if (call.end() < fault.start() - UNCOMMITTED_MILLIS || call.start() > fault.end() + RECOVERY_MILLIS) {
 			return false;
 		}
 		boolean isOnTarget = fault.target().equals(call.instance());
+		List<Call> later = this.history.callsOf(call.id())
+			.stream()
+			.filter((other) -> other.start() > call.start())
+			.toList();
 		return switch (fault.kind()) {
-			case KILL_INSTANCE -> isOnTarget && call.start() <= fault.start() + UNCOMMITTED_MILLIS;
-			case FREEZE_INSTANCE, ISOLATE_INSTANCE -> isOnTarget;
+			case KILL_INSTANCE -> isOnTarget && call.start() <= fault.start() + UNCOMMITTED_MILLIS && !later.isEmpty();
+			// A thread that is frozen just before its call makes it after the new owner.
+			case FREEZE_INSTANCE -> isOnTarget;
+			case ISOLATE_INSTANCE -> isOnTarget && call.start() < fault.start() + SESSION_MILLIS && !later.isEmpty();
 			// The transaction of the inbox fails after the handler has returned.
-			case CUT_DATABASE -> call.id().queue().equals(Workload.INBOX);
-			// Commits fail, and the partition may move before the next one succeeds.
-			case KILL_BROKER, FREEZE_BROKER, RESET_CONNECTIONS -> true;
+			case CUT_DATABASE -> call.id().queue().equals(Workload.INBOX) && !later.isEmpty();
+			// Commits fail, which matters only if the partition moves before the next
+			// one.
+			case KILL_BROKER, FREEZE_BROKER, RESET_CONNECTIONS ->
+				later.stream().anyMatch((other) -> !other.instance().equals(call.instance()));
 			case DEPLOY, MERGE_LETTERS -> false;
 		};
-	}
-
-	/**
-	 * Whether an instance may lose a partition after it has copied a record, and before
-	 * it has committed that.
-	 */
-	private static boolean mayDuplicateCopies(Fault fault) {
-		return !EnumSet.of(FaultKind.CUT_DATABASE, FaultKind.DEPLOY, FaultKind.MERGE_LETTERS).contains(fault.kind());
 	}
 
 }
