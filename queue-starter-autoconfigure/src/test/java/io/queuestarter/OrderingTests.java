@@ -92,6 +92,22 @@ class OrderingTests {
 	}
 
 	@Test
+	void withoutADeadLetterTopicAFailingRecordHoldsItsKeyBeyondItsAttempts() {
+		String topic = Broker.newTopic("ordered-strict", 1);
+		Broker.send(topic, "a", "bad");
+		Broker.send(topic, "a", "behind");
+		Broker.send(topic, "b", "other");
+
+		try (QueueApp app = app("key", topic).with("kafka-queue.listeners.ordered.dlq.enabled", false).start()) {
+			Handler handler = app.bean(Handler.class);
+			QueueApp.eventually()
+				.until(() -> handler.handled.contains("other") && Collections.frequency(handler.calls, "bad") > 4);
+
+			assertThat(handler.calls).doesNotContain("behind");
+		}
+	}
+
+	@Test
 	void recordsWithoutAKeyDoNotWait() {
 		String topic = Broker.newTopic("ordered-null", 1);
 		for (int number = 0; number < 4; number++) {
