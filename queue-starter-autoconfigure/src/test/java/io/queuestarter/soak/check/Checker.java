@@ -164,7 +164,10 @@ public final class Checker {
 		return new Check("Repeats have a cause", "repeats by cause: " + repeatsByCause, violations);
 	}
 
-	private static long countRepeats(List<Call> calls, long letters) {
+	private static long countRepeats(List<Call> calls, long allLetters) {
+		// A letter that fails in a merge is replaced by a new one, which is no second
+		// letter.
+		long letters = allLetters - calls.stream().mapToInt((call) -> call.merges() - 1).reduce(0, Math::max);
 		List<Call> lastAttempts = calls.stream().filter((call) -> call.result() != Result.FAILED).toList();
 		long merged = lastAttempts.stream().filter((call) -> call.merges() > 0).count();
 		long fromSource = Math.max(lastAttempts.size() - merged, letters);

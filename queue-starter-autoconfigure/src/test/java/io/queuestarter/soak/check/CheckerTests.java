@@ -201,6 +201,17 @@ class CheckerTests {
 	}
 
 	@Test
+	void letterThatFailsInAMergeIsReplacedWithoutARepeat() throws IOException {
+		send("failing", 7, 0);
+		call("a", "failing", 7, 0, 100, Result.REJECTED);
+		write("letters.txt", "failing", 7);
+		write("letters.txt", "failing", 7);
+		call("a", "failing", 7, 2, 300, Result.SUCCEEDED);
+
+		assertThat(brokenRules()).isEmpty();
+	}
+
+	@Test
 	void letterOfAHealthyRecordIsFound() throws IOException {
 		write("letters.txt", "failing", 0);
 

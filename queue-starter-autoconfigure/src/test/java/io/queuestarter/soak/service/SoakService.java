@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryUsage;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -125,7 +126,13 @@ public class SoakService {
 
 	@Scheduled(initialDelay = 20, fixedDelay = 20, timeUnit = TimeUnit.SECONDS)
 	void sampleResources() {
+		// The JVM ignores the request while native code, such as a compressor, holds an
+		// array.
+		WeakReference<Object> garbage = new WeakReference<>(new Object());
 		System.gc();
+		if (!garbage.refersTo(null)) {
+			return;
+		}
 		long heap = ManagementFactory.getMemoryPoolMXBeans()
 			.stream()
 			.map(MemoryPoolMXBean::getCollectionUsage)
