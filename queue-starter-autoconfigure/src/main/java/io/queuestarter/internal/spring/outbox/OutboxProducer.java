@@ -68,10 +68,15 @@ public final class OutboxProducer implements AutoCloseable {
 	private long metadataWaitNanos = FIRST_WAIT_NANOS;
 
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
+		this(time, ProducerCopies.of(application, "-outbox",
+				RecordSerializers.builtIn(new PayloadSerializer(null, false))));
+	}
+
+	/** Takes over a factory: changes its settings, and closes its producers. */
+	OutboxProducer(TimeSource time, DefaultKafkaProducerFactory<Object, Object> factory) {
 		this.time = time;
 		this.clock = new ClockWatch(time);
-		this.factory = ProducerCopies.of(application, "-outbox",
-				RecordSerializers.builtIn(new PayloadSerializer(null, false)));
+		this.factory = factory;
 		Map<String, Object> settings = this.factory.getConfigurationProperties();
 		this.hashesKeys = settings.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) == null
 				&& !Boolean.parseBoolean(String.valueOf(settings.get(ProducerConfig.PARTITIONER_IGNORE_KEYS_CONFIG)));
