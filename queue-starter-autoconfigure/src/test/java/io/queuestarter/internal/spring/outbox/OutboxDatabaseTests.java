@@ -47,6 +47,7 @@ import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.Relay;
 import io.queuestarter.testkit.ServerProcess;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
@@ -362,6 +363,7 @@ class OutboxDatabaseTests {
 	}
 
 	@Test
+	@Variant(of = "RelayConnectionTests#withoutNewRowsItIsKeptForAQuarterOfTheWait")
 	void relayKeepsItsConnectionOnlyWhileConnectionsAreScarceAndRowsKeepComing() {
 		ManualClock clock = new ManualClock();
 		AtomicLong waitMillis = new AtomicLong();

@@ -158,7 +158,7 @@ class OutboxTroubleTests {
 	}
 
 	@Test
-	@Variant(of = "OutboxDatabaseTests#relayKeepsItsConnectionOnlyWhileConnectionsAreScarceAndRowsKeepComing")
+	@Variant(of = "RelayConnectionTests#withoutNewRowsItIsKeptForAQuarterOfTheWait")
 	void relayKeepsUpWhileManyThreadsQueueForThePool() {
 		String topic = Broker.newTopic("orders", 1);
 		ExecutorService threads = Executors.newCachedThreadPool();
