@@ -1,93 +1,148 @@
 package io.queuestarter.internal.engine.deadletter;
 
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
-import org.apache.kafka.clients.producer.Callback;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.deadletter.Destination.Kind;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.setting.TooLarge;
-import io.queuestarter.testkit.QueueApp;
-import io.queuestarter.testkit.Records;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mockito.ArgumentMatchers.any;
-import static org.mockito.BDDMockito.given;
-import static org.mockito.Mockito.mock;
 
 /**
- * A producer that throws although it has taken the record, and calls back as well, as
- * Kafka's does when it is refused its id between the two. The letter must neither be
- * written twice because it failed twice, nor be counted twice.
+ * A record is settled once, and only when the broker has acknowledged its copy. That also
+ * holds for a producer that throws although it has accepted the record, and calls back as
+ * well, as Kafka's does when it is refused its id between the two.
  */
 class KafkaCopyWriterTests {
 
-	private final List<Callback> callbacks = new CopyOnWriteArrayList<>();
+	private final CopyRig rig = new CopyRig();
 
-	private final Delivery delivery = Records.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
-	})).admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
+	@Test
+	void watermarkAndDrainWaitForTheAnswerOfTheBroker() {
+		Delivery delivery = this.rig.deadLetter();
+		assertThat(delivery.releaseIfIdle()).isFalse();
+		assertThat(delivery.waitsFor()).isEqualTo(WaitReason.DEAD_LETTER);
+		assertThat(this.rig.source.ledger().advance()).isZero();
+
+		this.rig.acknowledge(0);
+		this.rig.advanceSeconds(1);
+
+		assertSettledOnce(delivery);
+		assertThat(this.rig.sentOffsets()).containsExactly(0);
+		assertThat(this.rig.hasScheduledTasks()).isFalse();
+	}
+
+	@Test
+	void queueIsToldToReadOnlyItsSideAndScheduleTopics() {
+		for (Destination destination : List.of(CopyRig.DLQ, CopyRig.SIDE, CopyRig.SCHEDULE, CopyRig.LANE)) {
+			this.rig.publish(this.rig.poll(), CopyRig.NACK, destination);
+		}
+
+		IntStream.range(0, 4).forEach(this.rig::acknowledge);
+
+		assertThat(this.rig.announcedTopics).containsExactly(CopyRig.SIDE.topic(), CopyRig.SCHEDULE.topic());
+		assertThat(Kind.values()).filteredOn(Kind::isRead).containsExactly(Kind.SIDE, Kind.SCHEDULED);
+	}
+
+	@Test
+	void answerAfterARevocationSettlesNothingButTheCopyIsRead() {
+		Delivery delivery = this.rig.move(this.rig.poll(), 5);
+		delivery.release();
+
+		this.rig.acknowledge(0);
+
+		assertThat(this.rig.source.ledger().advance()).isZero();
+		assertThat(this.rig.writer().counts().copied(Kind.SIDE)).isZero();
+		assertThat(this.rig.announcedTopics).containsExactly(CopyRig.SIDE.topic());
+	}
 
 	@Test
 	void letterThatFailsTwiceIsSentOnceMore() {
-		try (KafkaCopyWriter copyWriter = copyWriter()) {
-			publish(copyWriter);
-			this.callbacks.get(0).onCompletion(null, new KafkaException("aborted"));
-			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
-			this.callbacks.get(1).onCompletion(null, null);
+		this.rig.throwOnNextSend(new KafkaException("refused"));
+		Delivery delivery = this.rig.deadLetter();
 
-			assertSettledOnce(copyWriter);
-			assertThat(this.callbacks).hasSize(2);
-			assertThat(copyWriter.counts().failures()).isOne();
-		}
+		this.rig.fail(0, new KafkaException("aborted"));
+		this.rig.advanceSeconds(1);
+		this.rig.acknowledge(1);
+		this.rig.advanceSeconds(60);
+
+		assertSettledOnce(delivery);
+		assertThat(this.rig.sentOffsets()).containsExactly(0, 0);
+		assertThat(this.rig.writer().counts().failures()).isOne();
+	}
+
+	@Test
+	void exceptionAfterTheCallbackIsNoSecondFailure() {
+		this.rig.onSend = (write) -> {
+			write.callback().onCompletion(null, new TimeoutException());
+			throw new KafkaException("refused");
+		};
+		this.rig.deadLetter();
+
+		this.rig.advanceSeconds(1);
+
+		assertThat(this.rig.sentOffsets()).containsExactly(0, 0);
+		assertThat(this.rig.writer().counts().failures()).isEqualTo(2);
 	}
 
 	@Test
 	void letterThatIsWrittenAfterAllIsCountedOnce() {
-		try (KafkaCopyWriter copyWriter = copyWriter()) {
-			publish(copyWriter);
-			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
-			this.callbacks.get(0).onCompletion(null, null);
-			this.callbacks.get(1).onCompletion(null, null);
+		this.rig.throwOnNextSend(new KafkaException("refused"));
+		Delivery delivery = this.rig.deadLetter();
+		this.rig.advanceSeconds(1);
 
-			assertSettledOnce(copyWriter);
+		this.rig.acknowledge(0);
+		this.rig.acknowledge(1);
+
+		assertSettledOnce(delivery);
+	}
+
+	@Test
+	void heldLetterIsSettledByALateAnswerAndNotWrittenAgain() {
+		this.rig.throwOnNextSend(new KafkaException("refused"));
+		Delivery delivery = this.rig.deadLetter();
+		assertThat(delivery.state()).isEqualTo(DeliveryState.COPY_FAILED);
+
+		this.rig.acknowledge(0);
+
+		assertSettledOnce(delivery);
+		this.rig.deadLetter();
+		this.rig.advanceSeconds(1);
+		assertThat(this.rig.sentOffsets()).containsExactly(0, 1);
+	}
+
+	@Test
+	void writerHasItsOwnThreadAndReleasesRecordsOnceItIsClosed() throws Exception {
+		CompletableFuture<String> thread = new CompletableFuture<>();
+		this.rig.onSend = (write) -> thread.complete(Thread.currentThread().getName());
+		Delivery sent = this.rig.poll();
+		Delivery late = this.rig.poll();
+		KafkaCopyWriter writer = new KafkaCopyWriter(this.rig.settings(), this.rig, CopyTopics.NONE, this.rig);
+		try (writer) {
+			writer.publish(sent, CopyRig.NACK, CopyRig.DLQ);
+			assertThat(thread.get(30, TimeUnit.SECONDS)).isEqualTo("queue-billing-dead-letters");
 		}
+
+		writer.publish(late, CopyRig.NACK, CopyRig.DLQ);
+		this.rig.acknowledge(0);
+
+		assertThat(sent.state()).isEqualTo(DeliveryState.COPIED);
+		assertThat(late.state()).isEqualTo(DeliveryState.RELEASED);
 	}
 
-	private void publish(KafkaCopyWriter copyWriter) {
-		this.delivery.move(DeliveryState.QUEUED, DeliveryState.COPYING);
-		copyWriter.publish(this.delivery,
-				new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
-				new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
-		QueueApp.eventually().until(() -> copyWriter.counts().failures() > 0);
-	}
-
-	private void assertSettledOnce(KafkaCopyWriter copyWriter) {
-		assertThat(this.delivery.state()).isEqualTo(DeliveryState.COPIED);
-		assertThat(copyWriter.counts().waiting()).isZero();
-		assertThat(copyWriter.counts().published(DeadLetterReason.NACK)).isOne();
-	}
-
-	private KafkaCopyWriter copyWriter() {
-		Producer<byte[], byte[]> producer = mock();
-		given(producer.send(any(), any())).willAnswer((call) -> {
-			this.callbacks.add(call.getArgument(1));
-			if (this.callbacks.size() == 1) {
-				throw new KafkaException("refused");
-			}
-			return null;
-		});
-		CopySettings settings = new CopySettings("orders", "group", (delivery) -> null, (topic) -> {
-		}, TooLarge.HOLD, true, Duration.ofMillis(10), Duration.ofMillis(20));
-		return new KafkaCopyWriter(settings, (name, compression) -> producer, (source, topic, kind) -> {
-		}, TimeSource.SYSTEM);
+	private void assertSettledOnce(Delivery delivery) {
+		assertThat(delivery.state()).isEqualTo(DeliveryState.COPIED);
+		assertThat(this.rig.source.ledger().advance()).isOne();
+		assertThat(this.rig.writer().counts().waiting()).isZero();
+		assertThat(this.rig.writer().counts().published(DeadLetterReason.NACK)).isOne();
 	}
 
 }

@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,29 @@ class StackTraceTextTests {
 			"java.io.IOException: cut by a release\n\tat com.acme.Bil..." })
 	void otherTextsHaveNoRootCause(String text) {
 		assertThat(StackTraceText.rootOf(text)).isNull();
+	}
+
+	@Test
+	void traceThatFitsIsUnchanged() {
+		String trace = "a.Outer" + "\nCaused by: a.Inner".repeat(10);
+
+		assertThat(StackTraceText.shortened(trace, trace.length())).isEqualTo(trace);
+	}
+
+	@Test
+	void longChainKeepsTheOutermostAndTheSevenInnermostExceptions() {
+		String innermost = "\nCaused by: a.Inner".repeat(7);
+
+		assertThat(StackTraceText.shortened("a.Outer" + "\nCaused by: a.Middle".repeat(50) + innermost, 500))
+			.isEqualTo("a.Outer" + innermost);
+	}
+
+	@Test
+	void longMessageLeavesHalfOfTheLengthToWholeFrames() {
+		String frame = "\n\tat a.B.run()";
+
+		assertThat(StackTraceText.shortened("a.B: " + "x".repeat(100) + frame.repeat(10), 100))
+			.isEqualTo("a.B: " + "x".repeat(45) + "..." + frame.repeat(2) + "\n\t... (shortened)");
 	}
 
 	private static Throwable withFrames(Throwable error, int count) {

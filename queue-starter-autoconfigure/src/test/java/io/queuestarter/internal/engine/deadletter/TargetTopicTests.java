@@ -19,6 +19,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.engine.deadletter.Destination.Kind;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -30,6 +31,7 @@ class TargetTopicTests {
 	@CsvSource(delimiter = '|',
 			value = { "DEAD_LETTER | Dead-letter topic | Set another topic with dlq.topic, or set dlq.enabled=false.",
 					"SIDE | Side topic | Set another topic with retry.side-topic." })
+	@Variant(of = "TargetTopicCheckTests#missingTopicIsNamedByWhatItIsFor")
 	void missingTopicIsNamedByWhatItIsFor(Kind kind, String name, String advice) {
 		String source = Broker.newTopic("named", 1);
 
