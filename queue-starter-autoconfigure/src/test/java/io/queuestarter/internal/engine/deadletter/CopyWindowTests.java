@@ -62,6 +62,18 @@ class CopyWindowTests {
 	}
 
 	@Test
+	void copyWaitsUntilTheWriteBeforeItIsOverdue() {
+		this.rig.deadLetter(FULL);
+		this.rig.deadLetter();
+
+		this.rig.advanceSeconds(14);
+		assertThat(this.rig.sentOffsets()).containsExactly(0);
+		this.rig.advanceSeconds(1);
+
+		assertThat(this.rig.sentOffsets()).containsExactly(0, 1);
+	}
+
+	@Test
 	void waitingCopiesFollowTheFailedOneOnce() {
 		this.rig.deadLetter(FULL);
 		this.rig.deadLetter();

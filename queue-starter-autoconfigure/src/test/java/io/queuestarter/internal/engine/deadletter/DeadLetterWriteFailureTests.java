@@ -1,6 +1,8 @@
 package io.queuestarter.internal.engine.deadletter;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.IntStream;
 
 import ch.qos.logback.classic.Level;
@@ -56,6 +58,22 @@ class DeadLetterWriteFailureTests {
 
 		failAndExpectNextWriteAfter(1);
 		assertThat(this.rig.settings().pauseAfter(64)).hasSeconds(30);
+	}
+
+	@Test
+	void onlyOneLetterTriesAMissingTopicAfterEachDelay() {
+		List<Long> seconds = new ArrayList<>();
+		long start = this.rig.now().getEpochSecond();
+		this.rig.topics = (source, topic, kind) -> {
+			seconds.add(this.rig.now().getEpochSecond() - start);
+			throw new QueueException("'orders-dlq' is away", null);
+		};
+		this.rig.deadLetter();
+		this.rig.deadLetter();
+
+		this.rig.advanceSeconds(15);
+
+		assertThat(seconds).containsExactly(0L, 1L, 3L, 7L, 15L);
 	}
 
 	@Test
@@ -189,6 +207,18 @@ class DeadLetterWriteFailureTests {
 		assertThat(this.rig.sentOffsets()).containsExactly(0, 0);
 		assertThat(delivery.state()).isEqualTo(DeliveryState.COPIED);
 		assertThat(this.rig.writer().counts().waiting()).isZero();
+	}
+
+	@Test
+	void recordThatAnotherThreadIsTakingBackIsNotWritten() {
+		Delivery delivery = this.rig.deadLetter();
+		this.rig.failLast(new TimeoutException());
+
+		// The first step of claimWaiting(), which withdraws the copy only afterwards.
+		delivery.move(DeliveryState.COPY_FAILED, DeliveryState.DECIDING);
+		this.rig.advanceSeconds(1);
+
+		assertThat(this.rig.sentOffsets()).containsExactly(0);
 	}
 
 	@Test

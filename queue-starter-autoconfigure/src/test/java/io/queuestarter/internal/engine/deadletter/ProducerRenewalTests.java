@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueException;
 
@@ -54,11 +55,12 @@ class ProducerRenewalTests {
 		assertReplacedAfter(15 + 60);
 	}
 
-	@Test
-	void minuteStartsWhenTheOutageWasLastSeen() {
+	@ParameterizedTest
+	@ValueSource(ints = { 10, 100 })
+	void minuteStartsWhenTheOutageWasLastSeen(int seconds) {
 		this.rig.hasOutage = true;
 		this.rig.deadLetter();
-		this.rig.advanceSeconds(15 + 100 + 5);
+		this.rig.advanceSeconds(15 + seconds + 5);
 
 		this.rig.hasOutage = false;
 

@@ -86,10 +86,10 @@ class RunInsteadOfCopyTests {
 	void whileWritesAreOverdueOnlyRecordsThatWereNotSentRunHere() {
 		Delivery sent = this.rig.move(this.rig.poll(), 0);
 		this.rig.advanceSeconds(15);
-		Delivery soon = this.rig.move(this.rig.poll(), 2);
+		Delivery soon = this.rig.move(this.rig.poll(), 10);
 		this.rig.move(this.rig.poll(), 600);
 
-		this.rig.advanceSeconds(2);
+		this.rig.advanceSeconds(10);
 
 		assertThat(this.rig.ranHere).containsExactly(soon);
 		assertThat(sent.state()).isEqualTo(DeliveryState.COPYING);
