@@ -33,6 +33,7 @@ import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchException;
@@ -99,6 +100,7 @@ class InboxTransactionTests {
 	}
 
 	@Test
+	@Variant(of = "IsolationGuardTests#beansAreGuardedOnceAQueueHasAnInbox")
 	void stricterIsolationOfARepositoryFails() {
 		send("serializable", 1);
 		try (QueueApp app = app(Repositories.class, Payments.class).start()) {
