@@ -33,6 +33,15 @@ class ResolvedTests {
 	}
 
 	@Test
+	void nextUnresolvedLetterComesAfterTheResolvedOnes() {
+		Resolved resolved = new Resolved(10, ranges(12, 13));
+
+		assertThat(resolved.nextUnresolved(0)).isEqualTo(10);
+		assertThat(resolved.nextUnresolved(11)).isEqualTo(11);
+		assertThat(resolved.nextUnresolved(12)).isEqualTo(14);
+	}
+
+	@Test
 	void depthLeavesOutWhatIsResolvedOrGone() {
 		Resolved resolved = Resolved.of(commit(10, ranges(12, 13, 20, 29)), 50);
 

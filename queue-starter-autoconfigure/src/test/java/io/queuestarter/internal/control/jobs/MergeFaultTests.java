@@ -59,6 +59,7 @@ import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -245,6 +246,7 @@ class MergeFaultTests {
 	}
 
 	@Test
+	@Variant(of = "ResolvedLogTests#commitThatFailsForAMomentIsRepeated")
 	void commitsThatFailForAMomentAreRepeated() {
 		TopicPartition partition = new TopicPartition(Broker.newTopic("orders-dlq", 1), 0);
 		FailingCommits consumer = new FailingCommits();
@@ -274,6 +276,7 @@ class MergeFaultTests {
 	}
 
 	@Test
+	@Variant(of = "ResolvedLogTests#commitWaitsUntilTheLockIsConfirmed")
 	void nothingIsCommittedWhileTheBrokerDoesNotSayWhetherItMay() {
 		TopicPartition partition = new TopicPartition(Broker.newTopic("orders-dlq", 1), 0);
 		FailingCommits consumer = new FailingCommits();
