@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.inbox;
 
+import java.util.Set;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +32,15 @@ class InboxTenantTests {
 		this.calls.deliverBatch(this.database::book, "a", "c");
 		assertThat(this.database.booked()).containsExactly("a", "b", "a", "c");
 		assertThat(this.database.ids()).hasSize(2);
+	}
+
+	@Test
+	void tableIsLookedUpOnlyAfterItsPlainNameHasFailed() {
+		JdbcInbox inbox = this.database.preparedInbox();
+		this.database.setSchema("TENANT");
+
+		assertThat(inbox.tryAdd(Set.of("a"), true)).as("needs a new transaction").isEmpty();
+		assertThat(inbox.tryAdd(Set.of("a"), true)).contains(Set.of("a"));
 	}
 
 	@ParameterizedTest

@@ -17,6 +17,7 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -52,6 +53,8 @@ class IsolationGuardTests {
 
 	@Test
 	void templateInAPrivateFieldIsGuarded() {
+		// Cached fields may be accessible already, because PIT repeats tests in one JVM.
+		ReflectionUtils.clearCache();
 		this.guard.enable();
 		Holder holder = bean(new Holder("account", template(Isolation.SERIALIZABLE, Propagation.REQUIRED)));
 
@@ -102,7 +105,7 @@ class IsolationGuardTests {
 		this.guard.enable();
 		Account account = account();
 
-		inInbox(Isolation.DEFAULT, () -> template(Isolation.SERIALIZABLE, Propagation.REQUIRES_NEW)
+		inInbox(Isolation.READ_COMMITTED, () -> template(Isolation.SERIALIZABLE, Propagation.REQUIRES_NEW)
 			.executeWithoutResult((transaction) -> this.database.book("joined: " + account.serializable())));
 
 		assertThat(this.database.booked()).containsExactly("joined: true");
