@@ -64,4 +64,13 @@ class BackoffTests {
 		assertThat(backoff.after(1)).isEqualTo(Duration.ofSeconds(1));
 	}
 
+	@Test
+	void otherDelaysAreExactAndKeepTheSourceOfJitter() {
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 0.25)
+			.with(Duration::ofSeconds);
+
+		assertThat(backoff.after(3)).hasSeconds(3);
+		assertThat(backoff.jitter(1_000)).hasNanos(250);
+	}
+
 }

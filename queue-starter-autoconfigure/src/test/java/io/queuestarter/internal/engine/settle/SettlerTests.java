@@ -459,6 +459,28 @@ class SettlerTests {
 	}
 
 	@Test
+	void timeoutCancelsAnAsynchronousCallSoThatItDoesNotRunBesideItsRetry() {
+		this.handler = Attempt::expectAsyncResult;
+		Delivery delivery = dispatch();
+
+		this.clock.advance(Duration.ofSeconds(30));
+		this.settler.runPeriodicChecks();
+
+		assertThat(this.attempts).singleElement().matches(Attempt::isCancelled);
+		assertThat(delivery.lastError()).as("without the stack of the timer").endsWith("TimeoutException");
+	}
+
+	@Test
+	void slotThatABatchHasNotUsedIsFreed() {
+		this.handler = Attempt::expectAsyncResult;
+		int slot = dispatch().attempt().slot();
+
+		this.settler.slotUnused(slot);
+
+		assertThat(this.dispatcher.inFlight()).isZero();
+	}
+
+	@Test
 	void attemptWithinItsTimeIsNotTimedOut() {
 		this.handler = Attempt::expectAsyncResult;
 		Delivery delivery = dispatch();

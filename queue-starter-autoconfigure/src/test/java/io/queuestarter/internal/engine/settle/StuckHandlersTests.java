@@ -1,0 +1,89 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.settle.ManualLane.Option;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Handlers that ignore their cancellation. One of them may lose its slot, after 5 s.
+ */
+class StuckHandlersTests {
+
+	private final ManualLane lane = new ManualLane(4, Option.STUCK_HANDLERS, Option.ORDERED);
+
+	@ParameterizedTest
+	@ValueSource(strings = { "timed out", "released", "skipped" })
+	void slotAndKeyAreKeptForTheGracePeriod(String cause) {
+		Delivery delivery = this.lane.submit("key", "a");
+		Delivery next = this.lane.submit("key", "a");
+		switch (cause) {
+			case "timed out" -> {
+				this.lane.timeOut();
+				delivery.release();
+			}
+			case "released" -> delivery.release();
+			default -> this.lane.settler.interventions().skip(delivery, "INC-7");
+		}
+
+		this.lane.pass(Duration.ofSeconds(5).minusNanos(1));
+		assertThat(next.isBegun()).isFalse();
+		this.lane.pass(Duration.ofNanos(1));
+
+		assertThat(next.isBegun()).isTrue();
+		assertThat(this.lane.stuckHandlers.leaked()).isOne();
+		assertThat(this.lane.stuckHandlers.blockage()).isNull();
+	}
+
+	@Test
+	void furtherHandlersKeepTheirSlotsAndAreReported() {
+		cancel(3);
+		this.lane.pass(Duration.ofSeconds(5));
+		Instant since = this.lane.clock.now();
+		cancel(1);
+
+		this.lane.pass(Duration.ofSeconds(1));
+
+		assertThat(this.lane.dispatcher.inFlight()).isEqualTo(3);
+		assertThat(this.lane.stuckHandlers.blockage()).isEqualTo(new StuckHandlers.Blockage(2, since));
+	}
+
+	@Test
+	void handlerThatReturnsLetsOneOtherLoseItsSlot() {
+		List<Attempt> attempts = cancel(3);
+		this.lane.pass(Duration.ofSeconds(5));
+
+		attempts.get(0).leaveBatch();
+		this.lane.pass(Duration.ofSeconds(1));
+		this.lane.pass(Duration.ofSeconds(1));
+
+		assertThat(this.lane.dispatcher.inFlight()).isOne();
+		assertThat(this.lane.stuckHandlers.leaked()).isOne();
+	}
+
+	@Test
+	void reportEndsWithoutACheckWhenAllHandlersHaveReturned() {
+		List<Attempt> attempts = cancel(2);
+		this.lane.pass(Duration.ofSeconds(5));
+
+		attempts.forEach(Attempt::leaveBatch);
+
+		assertThat(this.lane.stuckHandlers.blockage()).isNull();
+	}
+
+	private List<Attempt> cancel(int count) {
+		List<Attempt> attempts = this.lane.start(count);
+		attempts.forEach((attempt) -> attempt.delivery().release());
+		return attempts;
+	}
+
+}
