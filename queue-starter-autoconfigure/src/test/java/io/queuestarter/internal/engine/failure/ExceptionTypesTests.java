@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import com.fasterxml.jackson.core.JsonParseException;
+import io.grpc.Status;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +78,24 @@ class ExceptionTypesTests {
 		assertThat(types.reasonOf(new IllegalStateException(""))).isEqualTo(DeadLetterReason.NOT_RETRYABLE);
 		assertThat(types.reasonOf(new ConnectException(""))).isEqualTo(DeadLetterReason.NOT_RETRYABLE);
 		assertThat(types.reasonOf(new IOException(""))).isEqualTo(DeadLetterReason.OUTAGE);
+	}
+
+	@Test
+	void closerCauseWinsAndOfEquallyCloseOnesTheOutermost() {
+		ExceptionTypes types = new ExceptionTypes(List.of(), List.of(IllegalStateException.class.getName()));
+
+		assertThat(types.reasonOf(new Busy().initCause(new IOException()))).isEqualTo(DeadLetterReason.OUTAGE);
+		assertThat(types.reasonOf(new IOException(new IllegalStateException()))).isEqualTo(DeadLetterReason.OUTAGE);
+		assertThat(types.reasonOf(new IllegalStateException(new IOException())))
+			.isEqualTo(DeadLetterReason.NOT_RETRYABLE);
+	}
+
+	@Test
+	void messageDecidesWhereTheTypeDoesNot() {
+		assertThat(KNOWN.reasonOf(Status.UNAVAILABLE.asException())).isEqualTo(DeadLetterReason.OUTAGE);
+		assertThat(KNOWN.reasonOf(Status.NOT_FOUND.asException())).isEqualTo(DeadLetterReason.RETRIES_EXHAUSTED);
+		assertThat(KNOWN.reasonOf(new SQLException("Connection is closed"))).isEqualTo(DeadLetterReason.OUTAGE);
+		assertThat(KNOWN.reasonOf(new SQLException("No such column"))).isEqualTo(DeadLetterReason.RETRIES_EXHAUSTED);
 	}
 
 	@Test
