@@ -5,6 +5,7 @@ import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.internal.engine.ledger.CrashMark.Step;
@@ -51,6 +52,19 @@ class CrashMarkTests {
 		settleSecondRecord();
 
 		assertThat(encode(54, new CrashMark(Step.ALONE, 4, 52))).isEqualTo("qs2BwHdVb4KAgID8____PwQEAQI");
+	}
+
+	@Test
+	void eachCrashMakesTheNextOwnerOneStepMoreCareful() {
+		assertThat(Stream.iterate(CrashMark.NONE, CrashMark::next).limit(4)).containsExactly(CrashMark.NONE,
+				CrashMark.START, new CrashMark(Step.REPEAT, 2), new CrashMark(Step.SINGLE, 3));
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "SINGLE", "ALONE" })
+	void crashInTheLastStepsCountsOnlyIfARecordWasRunning(Step step) {
+		assertThat(new CrashMark(step, 3).next()).isEqualTo(new CrashMark(step, 3));
+		assertThat(new CrashMark(step, 3, 0).next()).isEqualTo(new CrashMark(Step.ALONE, 4, 0));
 	}
 
 	private void settleSecondRecord() {

@@ -439,6 +439,42 @@ class PartitionLedgerTests {
 	}
 
 	@Test
+	void restoredOffsetsNeedNoReading() {
+		PartitionLedger<String> ledger = new PartitionLedger<>(10, 5, ranges(6, 7, 10, 12));
+
+		append(ledger, 5);
+		ledger.appendSettled(6);
+
+		assertThat(ledger.unread(15)).isEqualTo(ranges(8, 9, 13, 14));
+		assertThat(ledger.restoredAhead(0, 15)).isEqualTo(4);
+		assertThat(ledger.restoredAhead(11, 12)).isOne();
+		assertThat(ledger.restoredAhead(0, 7)).isZero();
+	}
+
+	@Test
+	void knownEndIncludesRestoredAndAppendedOffsets() {
+		PartitionLedger<String> ledger = new PartitionLedger<>(10, 5, ranges(10, 12));
+		assertThat(ledger.knownEnd()).isEqualTo(13);
+
+		append(ledger, 20);
+
+		assertThat(ledger.knownEnd()).isEqualTo(21);
+	}
+
+	@Test
+	void endOfFindsTheHighestRecordThatIsSettledOrMatches() {
+		PartitionLedger<String> ledger = ledger(10, 5);
+		long[] sequences = append(ledger, 5, 8, 11);
+		assertThat(ledger.endOf("none"::equals)).isEqualTo(5);
+		assertThat(ledger.endOf("5"::equals)).isEqualTo(6);
+
+		ledger.settle(sequences[1]);
+
+		assertThat(ledger.endOf("5"::equals)).isEqualTo(9);
+		assertThat(ledger.endOf("11"::equals)).isEqualTo(12);
+	}
+
+	@Test
 	void ledgerMustHoldARecord() {
 		assertThatIllegalArgumentException().isThrownBy(() -> ledger(0, 0))
 			.withMessage("'capacity' must be at least 1: 0");

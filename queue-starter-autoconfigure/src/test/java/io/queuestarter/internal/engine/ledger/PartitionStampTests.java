@@ -31,6 +31,23 @@ class PartitionStampTests {
 		assertThat(PartitionStamp.NONE.fits("any", 0)).isTrue();
 	}
 
+	@Test
+	void isCommittedOnlyIfTheTextNamesAnOffset() {
+		assertThat(committedStamp(OffsetRangesTests.ranges(1, 1), CrashMark.NONE)).isEqualTo(STAMP);
+		assertThat(committedStamp(OffsetRanges.EMPTY, new CrashMark(CrashMark.Step.SINGLE, 3, 0))).isEqualTo(STAMP);
+		assertThat(committedStamp(OffsetRanges.EMPTY, CrashMark.START)).isEqualTo(PartitionStamp.NONE);
+	}
+
+	private static PartitionStamp committedStamp(OffsetRanges settled, CrashMark mark) {
+		String text = new AckedSetCodec().encode(0, new AckedSet(settled, 2), STAMP, mark).text();
+		return AckedSetText.read(0, text).orElseThrow().stamp();
+	}
+
+	@Test
+	void survivesIfVersion1LowersTheCountByHalfOfItsRange() {
+		assertThat(PartitionStamp.unpack(STAMP.packWith(0) - (1 << 29))).isEqualTo(STAMP);
+	}
+
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 4711, Integer.MAX_VALUE })
 	void survivesAnyCountAndAWriterOfVersion1(int value) {

@@ -1,0 +1,29 @@
+package io.queuestarter.internal.engine.ledger;
+
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+class HandoverMarkTests {
+
+	@Test
+	void nextOwnerReadsTheMarkFromTheCommit() {
+		HandoverMark mark = new HandoverMark(700, 0);
+
+		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.NONE, mark.toStored()).text();
+
+		assertThat(HandoverMark.fromStored(AckedSetText.read(0, text).orElseThrow().mark())).isEqualTo(mark);
+	}
+
+	@Test
+	void crashMarkIsNoHandover() {
+		assertThat(HandoverMark.fromStored(CrashMark.NONE)).isNull();
+		assertThat(HandoverMark.fromStored(new CrashMark(CrashMark.Step.SINGLE, 3, 52))).isNull();
+	}
+
+	@Test
+	void combinedMarkCoversTheNoticesAndRecordsOfBoth() {
+		assertThat(new HandoverMark(3, 50).and(new HandoverMark(7, 90))).isEqualTo(new HandoverMark(3, 90));
+	}
+
+}
