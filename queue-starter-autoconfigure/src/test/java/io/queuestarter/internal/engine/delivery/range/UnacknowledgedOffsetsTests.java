@@ -6,6 +6,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -17,6 +18,30 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Compares {@link UnacknowledgedOffsets} with a set.
  */
 class UnacknowledgedOffsetsTests {
+
+	@Test
+	void acknowledgementCoversItsOffsetAndAllBelow() {
+		UnacknowledgedOffsets offsets = new UnacknowledgedOffsets();
+		LongStream.of(10, 12, 13, 14).forEach(offsets::add);
+
+		offsets.acknowledge(12);
+		assertThat(offsets.first()).isEqualTo(13);
+		offsets.acknowledge(14);
+		assertThat(offsets.first()).isEqualTo(Long.MAX_VALUE);
+	}
+
+	@Test
+	void settledOffsetsBetweenUpTo500RunsAreCommitted() {
+		UnacknowledgedOffsets offsets = new UnacknowledgedOffsets();
+		Progress progress = new Progress(2_001, AckedSet.EMPTY, 0);
+
+		for (long first = 0; first < 2_000; first += 4) {
+			LongStream.of(first + 1, first, first + 2).forEach(offsets::add);
+		}
+		assertThat(offsets.excludeFrom(progress).above().settled().size()).isEqualTo(500);
+		offsets.add(2_000);
+		assertThat(offsets.excludeFrom(progress).above().settled().size()).isEqualTo(499);
+	}
 
 	@ParameterizedTest
 	@ValueSource(ints = { 10, 200, 5_000 })
