@@ -27,6 +27,7 @@ import io.queuestarter.testkit.ConsumerTap;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Trial;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -41,6 +42,7 @@ class CommitFailureTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
+	@Variant(of = "CommitterTests#failedCommitIsReportedAndRetriedWithoutNewRecords")
 	void aFailedCommitIsRepeatedWithoutNewRecords(boolean thrown) {
 		try (Trial trial = Trial.on("failing", 1)) {
 			Faults faults = new Faults();
@@ -91,6 +93,7 @@ class CommitFailureTests {
 	}
 
 	@Test
+	@Variant(of = "LastCommitTests#commitBeforeRevocationIsRetriedWithoutAPoll")
 	void theLastCommitBeforeAPartitionMovesIsRepeated() {
 		try (Trial trial = Trial.on("moved", 2)) {
 			Faults faults = new Faults();
