@@ -89,7 +89,7 @@ class FailureLogTests {
 
 			assertThat(late.texts(Level.WARN)).singleElement()
 				.asString()
-				.contains("orders-0@2", "the record stays settled");
+				.contains("orders-0@2", "that result still applies");
 		}
 	}
 
