@@ -96,15 +96,21 @@ public final class SessionWatch {
 			this.confirmedNanos = nowNanos;
 			return;
 		}
-		if (total - this.heartbeatCount >= (this.isLapsed ? ANSWERS_TO_RESUME : 1) || total < this.heartbeatCount) {
+		long limit = longestSilence.toNanos();
+		// After a freeze of the process, this call is the first to see the silence.
+		boolean wasSilent = this.isLapsed || isSilentFor(limit, nowNanos);
+		if (total - this.heartbeatCount >= (wasSilent ? ANSWERS_TO_RESUME : 1) || total < this.heartbeatCount) {
 			this.heartbeatCount = total;
 			answered(nowNanos);
 		}
-		long limit = longestSilence.toNanos();
 		if (nowNanos - this.confirmedNanos >= limit / 2) {
 			askCoordinator(limit / 2, nowNanos);
 		}
-		this.isLapsed = nowNanos - this.confirmedNanos >= limit && !waitsInRebalance();
+		this.isLapsed = isSilentFor(limit, nowNanos);
+	}
+
+	private boolean isSilentFor(long nanos, long nowNanos) {
+		return nowNanos - this.confirmedNanos >= nanos && !waitsInRebalance();
 	}
 
 	/** The longest poll after which the coordinator's answer is still read in time. */
