@@ -241,7 +241,9 @@ public final class ResolvedLog implements AutoCloseable {
 	 */
 	public void save() {
 		long deadlineNanos = this.time.nanoTime() + SAVE_TIMEOUT.toNanos();
-		while (!tryCheck() || !saveAll()) {
+		// While Kafka's client looks for the coordinator, it holds an asynchronous commit
+		// back. That commit could then be sent after this one, and overwrite it.
+		while (this.inFlight || !tryCheck() || !saveAll()) {
 			if (this.time.nanoTime() - deadlineNanos > 0) {
 				throw new JobFailedException("Resolved offsets could not be committed within " + SAVE_TIMEOUT, null);
 			}

@@ -38,6 +38,11 @@ final class FakeJobGroup extends MockConsumer<byte[], byte[]> {
 	/** Fails each check of the job's lock, unless it is null. */
 	RuntimeException checkError;
 
+	/**
+	 * Whether asynchronous commits are sent late, as while the coordinator is unknown.
+	 */
+	boolean holdsCommitsBack;
+
 	int maxMetadataLength = 4096;
 
 	int requests;
@@ -85,6 +90,10 @@ final class FakeJobGroup extends MockConsumer<byte[], byte[]> {
 
 	@Override
 	public void commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets, OffsetCommitCallback callback) {
+		if (this.holdsCommitsBack) {
+			this.answers.add(() -> callback.onComplete(offsets, store(offsets)));
+			return;
+		}
 		RuntimeException error = store(offsets);
 		this.answers.add(() -> callback.onComplete(offsets, error));
 	}

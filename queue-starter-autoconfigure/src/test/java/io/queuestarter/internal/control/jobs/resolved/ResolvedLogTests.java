@@ -198,6 +198,18 @@ class ResolvedLogTests {
 	}
 
 	@Test
+	void olderCommitThatIsSentLateDoesNotOverwriteTheLastOne() {
+		this.group.holdsCommitsBack = true;
+		resolve(0);
+		this.log.commit();
+		resolve(1);
+		this.group.schedulePollTask(this.group::answer);
+		this.log.save();
+		this.group.answer();
+		assertThat(stored(PARTITION)).containsExactly(0L, 1L);
+	}
+
+	@Test
 	void saveFailsAfterMoreThanThirtySeconds() {
 		this.group.commitError = new TimeoutException();
 		Instant start = this.group.clock.now();
