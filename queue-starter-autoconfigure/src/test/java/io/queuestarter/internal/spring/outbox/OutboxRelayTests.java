@@ -172,6 +172,19 @@ class OutboxRelayTests {
 		assertThat(this.kafka.sent).containsExactly("a1", "a2");
 	}
 
+	/** The stop waits twice for three seconds, in real time. */
+	@Test
+	void stopThatTimesOutClosesTheProducerAndStillLetsTheRunEnd() {
+		this.rows.add("a1");
+		this.timer.runDue();
+		Future<?> stop = beginStop();
+		Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> this.kafka.closed == 1 || stop.isDone());
+		runUntilDone(stop);
+		assertThat(this.kafka.closed).isOne();
+		assertThat(this.rows.leaseMillis()).isZero();
+		assertThat(this.log.texts(Level.WARN)).isEmpty();
+	}
+
 	@Test
 	void stopThatCannotWaitClosesTheProducerAndWarns() {
 		this.rows.add("a1");
@@ -216,7 +229,14 @@ class OutboxRelayTests {
 	}
 
 	private void stop() {
-		Future<?> stop = CompletableFuture.runAsync(this.relay::stop, (task) -> new Thread(task).start());
+		runUntilDone(beginStop());
+	}
+
+	private Future<?> beginStop() {
+		return CompletableFuture.runAsync(this.relay::stop, (task) -> new Thread(task).start());
+	}
+
+	private void runUntilDone(Future<?> stop) {
 		Awaitility.await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
 			this.timer.runDue();
 			return stop.isDone();
