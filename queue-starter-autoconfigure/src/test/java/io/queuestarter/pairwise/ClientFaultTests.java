@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.common.Uuid;
@@ -68,6 +69,23 @@ class ClientFaultTests {
 		send(10);
 
 		this.world.finish(2_000);
+	}
+
+	/**
+	 * Until the group tells the instance that it was removed, brokers answer its fetches.
+	 */
+	@ParameterizedTest
+	@ValueSource(longs = { 0, 60_000 })
+	void recordThatIsPolledAfterAFreezeIsNeitherRunNorCopied(long dueMillis) {
+		this.instance.member.standsStill = () -> true;
+		this.instance.member.freezeInPoll = Duration.ofMillis(World.SESSION_MILLIS);
+		Trip polled = this.world.send(1, (trip, number) -> trip.due = dueMillis).get(0);
+		this.world.run(World.SESSION_MILLIS + 500);
+		assertThat(polled.starts).isEmpty();
+		assertThat(polled.lastCopy).isNull();
+		this.instance.member.standsStill = () -> false;
+		this.world.finish(60_000);
+		assertThat(polled.starts).hasSize(1);
 	}
 
 	@Test

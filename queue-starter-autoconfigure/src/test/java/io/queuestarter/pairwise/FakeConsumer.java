@@ -68,6 +68,9 @@ final class FakeConsumer implements InvocationHandler {
 	/** Lets time pass while a call waits. */
 	java.util.function.Consumer<Duration> blocks;
 
+	/** For so long, its process is frozen inside the next poll. */
+	Duration freezeInPoll = Duration.ZERO;
+
 	int commitCount;
 
 	/** Runs after it has given up partitions. */
@@ -264,6 +267,10 @@ final class FakeConsumer implements InvocationHandler {
 
 	@SuppressWarnings("deprecation")
 	private ConsumerRecords<byte[], byte[]> poll() {
+		if (!this.freezeInPoll.isZero()) {
+			this.blocks.accept(this.freezeInPoll);
+			this.freezeInPoll = Duration.ZERO;
+		}
 		RuntimeException error = this.fatalError;
 		if (error != null) {
 			this.fatalError = null;

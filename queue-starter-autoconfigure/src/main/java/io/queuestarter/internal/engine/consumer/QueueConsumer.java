@@ -357,9 +357,13 @@ public final class QueueConsumer {
 	 * own by now.
 	 */
 	private void checkOwnership() {
+		checkSession();
+		this.rebalances.updateSidePartitions(this.time.nanoTime());
+	}
+
+	private void checkSession() {
 		this.session.refresh(this.queue.longestSilence(), this.time.nanoTime());
 		this.pauses.cutOff(this.session.isLapsed() ? this.consumer.assignment() : Set.of());
-		this.rebalances.updateSidePartitions(this.time.nanoTime());
 	}
 
 	/**
@@ -425,9 +429,13 @@ public final class QueueConsumer {
 		this.views.takeIfDue();
 	}
 
-	/** Polled records stay pending until the pauses of operators are known. */
+	/**
+	 * Polled records stay pending until the pauses of operators are known. They also do
+	 * so while the session has lapsed, because admission may copy a record to another
+	 * topic, and the partition's new owner would copy it, too.
+	 */
 	private void admit() {
-		boolean isHeld = !this.queue.arePausesKnown() || this.starter.awaitsFirstCommit();
+		boolean isHeld = !this.queue.arePausesKnown() || this.starter.awaitsFirstCommit() || this.session.isLapsed();
 		// Higher priorities may wait for a suspect, so it must not wait for them.
 		boolean isRanked = this.queue.appliesPriorities() && !this.crashSearch.hasSuspectToRunAlone();
 		int minRank = isRanked ? this.priorityTracker.highestRankWithBacklog(this.pauses.byContainer())
@@ -505,6 +513,8 @@ public final class QueueConsumer {
 	/** Adds records that the container passed to the listener. */
 	void accept(ConsumerRecords<byte[], byte[]> polled) {
 		this.results.accept(polled);
+		// The process may have been frozen during the poll.
+		checkSession();
 		admit();
 	}
 

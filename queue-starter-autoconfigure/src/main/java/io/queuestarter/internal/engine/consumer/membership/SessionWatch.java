@@ -88,7 +88,8 @@ public final class SessionWatch {
 
 	/**
 	 * Reads the latest answers to heartbeats and from the coordinator, and decides
-	 * whether the session has lapsed. Call it before each poll.
+	 * whether the session has lapsed. Call it before each poll, and before polled records
+	 * start.
 	 */
 	public void refresh(Duration longestSilence, long nowNanos) {
 		if (this.heartbeats == null || !(this.heartbeats.metricValue() instanceof Double total)) {
@@ -106,7 +107,12 @@ public final class SessionWatch {
 		if (nowNanos - this.confirmedNanos >= limit / 2) {
 			askCoordinator(limit / 2, nowNanos);
 		}
-		this.isLapsed = isSilentFor(limit, nowNanos);
+		boolean isSilent = isSilentFor(limit, nowNanos);
+		if (isSilent && !this.isLapsed) {
+			// An answer from before the silence must not help to resume.
+			this.heartbeatCount = total;
+		}
+		this.isLapsed = isSilent;
 	}
 
 	private boolean isSilentFor(long nanos, long nowNanos) {
