@@ -201,6 +201,10 @@ public final class Database {
 			try {
 				DB server = DB.newEmbeddedDB(DBConfigurationBuilder.newBuilder()
 					.setPort(0)
+					// All JVMs would otherwise unpack the programs into one folder, while
+					// others run
+					// them, and the first JVM to end would delete it.
+					.setBaseDir(Files.createTempDirectory("mariadb").toFile())
 					.setSecurityDisabled(false)
 					.addArg("--init-file=" + Files.writeString(Files.createTempFile("mariadb", ".sql"),
 							"ALTER USER root@localhost IDENTIFIED BY '';"))
