@@ -52,7 +52,7 @@ public final class Soak {
 			FileSystemUtils.deleteRecursively(folder);
 			logToFile(Files.createDirectories(folder).resolve("controller.log"));
 			System.out.printf(
-					"Soak of %d minutes with seed %d, the %s group protocol, and %d records a second for each of %d queues%nLogs and history: %s%nStarting three brokers, PostgreSQL and three instances%n",
+					"Soak of %d min with seed %d, the %s group protocol, and %d records a second for each of %d queues%nLogs and history: %s%nStarting three brokers, PostgreSQL and three instances%n",
 					options.minutes(), options.seed(), options.groupProtocol(), options.rate(), Workload.QUEUES.size(),
 					folder);
 			try (SoakSystem system = new SoakSystem(folder)) {

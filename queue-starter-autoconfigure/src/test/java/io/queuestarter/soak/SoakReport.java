@@ -31,18 +31,18 @@ public final class SoakReport {
 		History history = HistoryReader.read(folder);
 		List<Check> checks = new Checker(history).checkAll();
 		boolean hasPassed = checks.stream().allMatch(Check::holds);
-		String verdict = String.format(Locale.ROOT, "%s: %,d records through %d faults",
-				hasPassed ? "PASSED" : "FAILED", history.sent().size(), history.faults().size());
+		String verdict = String.format(Locale.ROOT, "%s: %,d records through %d %s", hasPassed ? "PASSED" : "FAILED",
+				history.sent().size(), history.faults().size(), (history.faults().size() == 1) ? "fault" : "faults");
+		Path plot = Files.writeString(folder.resolve("soak.svg"), new SoakPlot(history).draw(verdict));
 		List<String> missing = Stream.of(FaultKind.values())
 			.filter((kind) -> history.faults().stream().noneMatch((fault) -> fault.kind() == kind))
 			.map(FaultKind::label)
 			.toList();
 		if (!missing.isEmpty()) {
-			verdict += "; too short for " + String.join(", ", missing);
+			verdict += "\nThe run was too short for these faults: " + String.join(", ", missing);
 		}
 		Path all = Files.writeString(folder.resolve("verdict.txt"),
 				describe(checks, Integer.MAX_VALUE) + verdict + "\n");
-		Path plot = Files.writeString(folder.resolve("soak.svg"), new SoakPlot(history).draw(verdict));
 		System.out.printf("%n%s%n%s%nVerdict: %s%nPlot: %s%n", describe(checks, SHOWN_VIOLATIONS), verdict, all, plot);
 		return hasPassed;
 	}

@@ -1,6 +1,8 @@
 package io.queuestarter.testkit;
 
+import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,17 +30,19 @@ public final class BrokerMain {
 	}
 
 	static void format(String properties, String clusterId) throws Exception {
-		if (runStorageTool("format", "-t", clusterId, "-c", properties) != 0) {
-			throw new IllegalStateException("Could not format the data folder of " + properties);
+		ByteArrayOutputStream output = new ByteArrayOutputStream();
+		if (runStorageTool(new PrintStream(output, true, StandardCharsets.UTF_8), "format", "-t", clusterId, "-c",
+				properties) != 0) {
+			throw new IllegalStateException("Could not format the data folder of " + properties + ": "
+					+ output.toString(StandardCharsets.UTF_8));
 		}
 	}
 
 	/** Returns the exit code. */
-	private static int runStorageTool(String... arguments) throws Exception {
+	private static int runStorageTool(PrintStream output, String... arguments) throws Exception {
 		Class<?> tool = Class.forName("kafka.tools.StorageTool");
 		try {
-			return (int) tool.getMethod("execute", String[].class, PrintStream.class)
-				.invoke(null, arguments, System.out);
+			return (int) tool.getMethod("execute", String[].class, PrintStream.class).invoke(null, arguments, output);
 		}
 		catch (NoSuchMethodException ex) {
 			// The tool of an older Kafka ends its JVM, so it needs one of its own.
