@@ -21,6 +21,7 @@ import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
 import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
+import io.queuestarter.internal.engine.consumer.commit.LastCommit;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
 import io.queuestarter.internal.engine.consumer.freshfirst.GapReader;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
@@ -177,7 +178,8 @@ public final class QueueConsumer {
 		this.crashSearch = new CrashSearch(queue.crashHost());
 		this.starter = new PartitionStarter(queue, consumer, time, intake, this.recreatedTopics, this.crashSearch,
 				reset);
-		this.revoker = new PartitionRevoker(queue, consumer, time, signal, this.recreatedTopics, this.crashSearch);
+		LastCommit lastCommit = new LastCommit(queue.id(), consumer, time, this.committer.schedule()::isInFlight);
+		this.revoker = new PartitionRevoker(queue, lastCommit, time, signal, this.recreatedTopics, this.crashSearch);
 		this.pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, this.starter,
 				this.sidePartitions);
 		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.recreatedTopics);
@@ -435,6 +437,8 @@ public final class QueueConsumer {
 	 * topic, and the partition's new owner would copy it, too.
 	 */
 	private void admit() {
+		// The process may have been frozen during a poll or another wait.
+		checkSession();
 		boolean isHeld = !this.queue.arePausesKnown() || this.starter.awaitsFirstCommit() || this.session.isLapsed();
 		// Higher priorities may wait for a suspect, so it must not wait for them.
 		boolean isRanked = this.queue.appliesPriorities() && !this.crashSearch.hasSuspectToRunAlone();
@@ -513,8 +517,6 @@ public final class QueueConsumer {
 	/** Adds records that the container passed to the listener. */
 	void accept(ConsumerRecords<byte[], byte[]> polled) {
 		this.results.accept(polled);
-		// The process may have been frozen during the poll.
-		checkSession();
 		admit();
 	}
 

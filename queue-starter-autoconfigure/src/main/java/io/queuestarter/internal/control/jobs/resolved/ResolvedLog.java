@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -147,7 +148,7 @@ public final class ResolvedLog implements AutoCloseable {
 		int lettersInCommit = this.unsaved;
 		int triedLength = this.maxMetadataLength;
 		this.inFlight = true;
-		this.consumer.commitAsync(changes, (offsets, error) -> {
+		OffsetCommitCallback onAnswer = (offsets, error) -> {
 			this.inFlight = false;
 			if (error == null) {
 				this.unsaved -= lettersInCommit;
@@ -159,7 +160,14 @@ public final class ResolvedLog implements AutoCloseable {
 					this.fatal = new JobFailedException("Resolved offsets could not be committed: " + error, error);
 				}
 			}
-		});
+		};
+		try {
+			this.consumer.commitAsync(changes, onAnswer);
+		}
+		catch (RuntimeException ex) {
+			onAnswer.onComplete(changes, ex);
+			throw ex;
+		}
 	}
 
 	/** Notes a failure, and returns whether the failures have lasted too long. */

@@ -79,7 +79,7 @@ public final class CommitSchedule {
 	 * while a commit is in flight.
 	 */
 	public long nanosUntilDue(long nowNanos) {
-		if (!this.inFlight.isEmpty()) {
+		if (isInFlight()) {
 			return Long.MAX_VALUE;
 		}
 		long pause = Math.min(this.intervalNanos, this.isRetry ? RETRY_NANOS : this.intervalCapNanos);
@@ -92,6 +92,10 @@ public final class CommitSchedule {
 	 */
 	public void capInterval(long nanos) {
 		this.intervalCapNanos = nanos;
+	}
+
+	public boolean isInFlight() {
+		return !this.inFlight.isEmpty();
 	}
 
 	/** A commit starts. Without changes, nothing is sent. */

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -45,15 +46,19 @@ public final class LastCommit {
 
 	private final TimeSource time;
 
+	/** Whether a regular, asynchronous commit has no answer yet. */
+	private final BooleanSupplier isCommitInFlight;
+
 	/** The offsets that a leaving consumer has yet to commit. */
 	private final Map<TopicPartition, OffsetAndMetadata> pendingOffsets = new HashMap<>();
 
 	private int failures;
 
-	public LastCommit(String queue, Consumer<?, ?> consumer, TimeSource time) {
+	public LastCommit(String queue, Consumer<?, ?> consumer, TimeSource time, BooleanSupplier isCommitInFlight) {
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
+		this.isCommitInFlight = isCommitInFlight;
 	}
 
 	/** Commits outside of a poll, before the consumer leaves its group. */
@@ -97,6 +102,7 @@ public final class LastCommit {
 		while (!offsets.isEmpty()) {
 			try {
 				this.consumer.commitSync(offsets, TIMEOUT);
+				repeatWhileOlderCommitIsOpen(offsets, start);
 				return woken;
 			}
 			catch (WakeupException ex) {
@@ -104,8 +110,7 @@ public final class LastCommit {
 			}
 			catch (RetriableException | RebalanceInProgressException ex) {
 				attempts++;
-				if (this.time.nanoTime() - start > TIMEOUT.toNanos()
-						|| (!leaving && attempts == ATTEMPTS_WITHIN_POLL)) {
+				if (hasTimedOut(start) || (!leaving && attempts == ATTEMPTS_WITHIN_POLL)) {
 					failed(offsets, ex);
 					return woken;
 				}
@@ -119,6 +124,25 @@ public final class LastCommit {
 			}
 		}
 		return woken;
+	}
+
+	/**
+	 * A synchronous commit normally brings the answers to all earlier ones. If one is
+	 * still open, Kafka's classic client has held it back while it looked for the
+	 * coordinator, and will send it late. The last commit is therefore repeated until it
+	 * has been sent after that answer.
+	 */
+	private void repeatWhileOlderCommitIsOpen(Map<TopicPartition, OffsetAndMetadata> offsets, long startNanos) {
+		boolean isOpen = this.isCommitInFlight.getAsBoolean();
+		while (isOpen && !hasTimedOut(startNanos)) {
+			this.time.sleep(POLL_TIMEOUT);
+			isOpen = this.isCommitInFlight.getAsBoolean();
+			this.consumer.commitSync(offsets, TIMEOUT);
+		}
+	}
+
+	private boolean hasTimedOut(long startNanos) {
+		return this.time.nanoTime() - startNanos > TIMEOUT.toNanos();
 	}
 
 	/** Number of commits that have failed so far. */

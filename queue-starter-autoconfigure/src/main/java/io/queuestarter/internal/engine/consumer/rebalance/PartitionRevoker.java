@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -78,14 +77,14 @@ public final class PartitionRevoker {
 	/** The drain with which the consumer has begun to leave its group, or null. */
 	private @Nullable Drain leaving;
 
-	public PartitionRevoker(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, ConsumerSignal signal,
+	public PartitionRevoker(ConsumerHost queue, LastCommit lastCommit, TimeSource time, ConsumerSignal signal,
 			RecreatedTopicDetector recreatedTopics, CrashSearch crashSearch) {
 		this.queue = queue;
 		this.time = time;
 		this.signal = signal;
 		this.recreatedTopics = recreatedTopics;
 		this.crashSearch = crashSearch;
-		this.lastCommit = new LastCommit(queue.id(), consumer, time);
+		this.lastCommit = lastCommit;
 	}
 
 	void assigned(Collection<TopicPartition> partitions) {

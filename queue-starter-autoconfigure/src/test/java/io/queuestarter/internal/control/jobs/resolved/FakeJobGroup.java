@@ -15,6 +15,7 @@ import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.apache.kafka.common.errors.WakeupException;
 
 import io.queuestarter.internal.control.browse.FakeLetterTopic;
 import io.queuestarter.test.ManualClock;
@@ -56,7 +57,7 @@ final class FakeJobGroup extends MockConsumer<byte[], byte[]> {
 		super(OffsetResetStrategy.EARLIEST);
 		assign(List.of(FakeLetterTopic.FIRST, FakeLetterTopic.SECOND));
 		assignment().forEach((partition) -> seek(partition, 0));
-		// At zero, a point in time could pass for a duration.
+		// At zero, a sum of two times would equal their difference.
 		this.clock.advance(Duration.ofDays(1));
 	}
 
@@ -90,6 +91,9 @@ final class FakeJobGroup extends MockConsumer<byte[], byte[]> {
 
 	@Override
 	public void commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets, OffsetCommitCallback callback) {
+		if (this.commitError instanceof WakeupException) {
+			throw this.commitError;
+		}
 		if (this.holdsCommitsBack) {
 			this.answers.add(() -> callback.onComplete(offsets, store(offsets)));
 			return;

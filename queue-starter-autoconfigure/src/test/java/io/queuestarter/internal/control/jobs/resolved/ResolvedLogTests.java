@@ -12,6 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.WakeupException;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueException;
@@ -207,6 +208,16 @@ class ResolvedLogTests {
 		this.log.save();
 		this.group.answer();
 		assertThat(stored(PARTITION)).containsExactly(0L, 1L);
+	}
+
+	@Test
+	void saveDoesNotWaitForACommitThatCouldNotBeStarted() {
+		resolve(0);
+		this.group.commitError = new WakeupException();
+		assertThatExceptionOfType(WakeupException.class).isThrownBy(this.log::commit);
+		this.group.commitError = null;
+		this.log.save();
+		assertThat(stored(PARTITION)).containsExactly(0L);
 	}
 
 	@Test

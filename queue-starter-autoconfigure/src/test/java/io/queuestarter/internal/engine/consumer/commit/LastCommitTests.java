@@ -22,6 +22,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.test.ManualClock;
@@ -43,7 +44,22 @@ class LastCommitTests {
 
 	private final ScriptedConsumer consumer = new ScriptedConsumer();
 
-	private final LastCommit lastCommit = new LastCommit("orders", this.consumer, this.clock);
+	/** The answer to the last regular commit arrives during this synchronous one. */
+	private int commitWithOlderAnswer;
+
+	private final LastCommit lastCommit = new LastCommit("orders", this.consumer, this.clock,
+			() -> this.consumer.accepted.size() < this.commitWithOlderAnswer);
+
+	/** Each commit takes a second, so the time limit ends the last case. */
+	@ParameterizedTest
+	@CsvSource({ "1, 1", "2, 3", "4, 5", "1000, 6" })
+	void commitThatHasOvertakenAnOlderOneIsSentAgainAfterIt(int answeredDuring, int commits) {
+		this.commitWithOlderAnswer = answeredDuring;
+
+		this.lastCommit.beforeLeaving(BOTH);
+
+		assertThat(this.consumer.accepted).hasSize(commits).containsOnly(BOTH);
+	}
 
 	@Test
 	void nothingIsSentWithoutOffsets() {
