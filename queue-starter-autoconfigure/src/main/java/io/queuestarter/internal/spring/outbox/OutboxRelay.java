@@ -47,7 +47,7 @@ public final class OutboxRelay implements SmartLifecycle {
 	private static final Duration SHORTEST_ROUND = Duration.ofMillis(5);
 
 	/** Longest wait for each of the three steps of {@link #stop()}. */
-	private static final long STOP_SECONDS = 3;
+	private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
 	private final RelayConnection connection;
 
@@ -209,25 +209,29 @@ public final class OutboxRelay implements SmartLifecycle {
 	 */
 	@Override
 	public void stop() {
-		if (!awaitRun()) {
+		stopWithStepTimeout(STOP_TIMEOUT);
+	}
+
+	void stopWithStepTimeout(Duration timeout) {
+		if (!awaitRun(timeout)) {
 			LOGGER.info("The outbox stops while rows are due; another instance or the next start sends them");
 		}
 		this.isRunning = false;
-		if (!awaitRun()) {
+		if (!awaitRun(timeout)) {
 			// The open sends then fail, which ends the run.
 			this.producer.close();
-			if (!awaitRun()) {
+			if (!awaitRun(timeout)) {
 				LOGGER.warn("The outbox stops while it is sending; those rows are sent again after {} s",
 						OutboxLease.DURATION.toSeconds());
 			}
 		}
 	}
 
-	private boolean awaitRun() {
+	private boolean awaitRun(Duration timeout) {
 		this.nextRun = new CountDownLatch(1);
 		this.task.wake();
 		try {
-			return this.nextRun.await(STOP_SECONDS, TimeUnit.SECONDS);
+			return this.nextRun.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();

@@ -172,17 +172,13 @@ class OutboxRelayTests {
 		assertThat(this.kafka.sent).containsExactly("a1", "a2");
 	}
 
-	/** The stop waits twice for three seconds, in real time. */
 	@Test
-	void stopThatTimesOutClosesTheProducerAndStillLetsTheRunEnd() {
+	void stopThatTimesOutClosesTheProducerAndWarns() {
 		this.rows.add("a1");
 		this.timer.runDue();
-		Future<?> stop = beginStop();
-		Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> this.kafka.closed == 1 || stop.isDone());
-		runUntilDone(stop);
+		this.relay.stopWithStepTimeout(Duration.ZERO);
 		assertThat(this.kafka.closed).isOne();
-		assertThat(this.rows.leaseMillis()).isZero();
-		assertThat(this.log.texts(Level.WARN)).isEmpty();
+		assertThat(this.log.texts(Level.WARN)).singleElement().asString().contains("sent again after 10 s");
 	}
 
 	@Test
@@ -229,14 +225,8 @@ class OutboxRelayTests {
 	}
 
 	private void stop() {
-		runUntilDone(beginStop());
-	}
-
-	private Future<?> beginStop() {
-		return CompletableFuture.runAsync(this.relay::stop, (task) -> new Thread(task).start());
-	}
-
-	private void runUntilDone(Future<?> stop) {
+		Future<?> stop = CompletableFuture.runAsync(() -> this.relay.stopWithStepTimeout(Duration.ofSeconds(30)),
+				(task) -> new Thread(task).start());
 		Awaitility.await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
 			this.timer.runDue();
 			return stop.isDone();
