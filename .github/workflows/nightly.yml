@@ -74,5 +74,6 @@ jobs:
             **/target/mutations/
             **/target/soak/*/*.txt
             **/target/soak/*/*.log
+            **/target/soak/*/*/broker.log
             **/target/soak/*/*.svg
           retention-days: 7

@@ -199,14 +199,14 @@ public final class Database {
 
 		private static DB start() {
 			try {
+				// By default, all JVMs unpack the programs into one folder. One would
+				// then overwrite or delete what another is running.
+				Path folder = Files.createTempDirectory("mariadb");
 				DB server = DB.newEmbeddedDB(DBConfigurationBuilder.newBuilder()
 					.setPort(0)
-					// All JVMs would otherwise unpack the programs into one folder, while
-					// others run
-					// them, and the first JVM to end would delete it.
-					.setBaseDir(Files.createTempDirectory("mariadb").toFile())
+					.setBaseDir(folder.toFile())
 					.setSecurityDisabled(false)
-					.addArg("--init-file=" + Files.writeString(Files.createTempFile("mariadb", ".sql"),
+					.addArg("--init-file=" + Files.writeString(folder.resolve("init.sql"),
 							"ALTER USER root@localhost IDENTIFIED BY '';"))
 					.addArg("--user=" + System.getProperty("user.name"))
 					// Otherwise it creates a certificate first, which takes up to a

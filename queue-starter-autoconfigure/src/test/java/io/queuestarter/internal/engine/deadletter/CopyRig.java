@@ -324,7 +324,7 @@ final class CopyRig implements CopyProducers, TimeSource {
 	}
 
 	static LogLines log() {
-		return LogLines.of(KafkaCopyWriter.class.getName(), Level.WARN);
+		return LogLines.of(KafkaCopyWriter.class.getName(), Level.WARN).withoutEarlierThreads();
 	}
 
 	static byte[] bytes(Object text) {

@@ -64,7 +64,7 @@ class ProducerRenewalTests {
 
 		this.rig.hasOutage = false;
 
-		// The cluster is asked every ten seconds, so that was five seconds ago.
+		// The cluster is asked every ten seconds, and last failed five seconds ago.
 		assertReplacedAfter(55);
 	}
 

@@ -99,7 +99,7 @@ final class ManualLane implements CopyWriter {
 	private final StartCheck startCheck;
 
 	ManualLane(int slots, Option... options) {
-		// With a clock at zero, a time could pass for a duration.
+		// At zero, a sum of two times would equal their difference.
 		this.clock.advance(Duration.ofDays(1));
 		this.options = Set.of(options);
 		DeliveryOrder order = DeliveryOrder.of(has(Option.ORDERED) ? Ordering.KEY : Ordering.UNORDERED);

@@ -69,7 +69,7 @@ class InboxDeliveryTests {
 
 	@Test
 	void recordsWithoutTheirKeyAllRunAndCauseAWarning() {
-		try (LogLines log = LogLines.of(Inbox.class.getName(), Level.WARN)) {
+		try (LogLines log = LogLines.of(Inbox.class.getName(), Level.WARN).withoutEarlierThreads()) {
 			book("a");
 			assertThat(log.texts(Level.WARN)).isEmpty();
 			this.calls.deliverBatch(this.database::book, "", "");

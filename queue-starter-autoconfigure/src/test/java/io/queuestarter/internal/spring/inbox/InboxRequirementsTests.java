@@ -57,7 +57,7 @@ class InboxRequirementsTests {
 	void tableWhoseIndexCannotBeAddedIsUsedWithAWarning() {
 		this.database.run("io/queuestarter/inbox/schema.sql");
 
-		try (LogLines log = LogLines.of(InboxTable.class.getName(), Level.WARN)) {
+		try (LogLines log = LogLines.of(InboxTable.class.getName(), Level.WARN).withoutEarlierThreads()) {
 			prepare((script) -> this.database.run("missing.sql"));
 
 			assertThat(log.texts(Level.WARN)).singleElement()

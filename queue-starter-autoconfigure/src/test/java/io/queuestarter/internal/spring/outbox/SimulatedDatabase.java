@@ -75,7 +75,7 @@ final class SimulatedDatabase extends AbstractDataSource implements AutoCloseabl
 		this.metadata.putAll(Map.of("getDatabaseProductName", product, "getDatabaseMajorVersion", 8));
 		this.jdbc = new JdbcTemplate(new SingleConnectionDataSource(this.url, true));
 		this.jdbc.execute("SELECT 1");
-		// With an origin of zero, a time could be mistaken for a duration.
+		// At zero, a sum of two times would equal their difference.
 		this.clock.advance(Duration.ofDays(1));
 	}
 

@@ -180,7 +180,7 @@ class PartitionRangesTests {
 		PartitionRange gap = open(0, 1_000_000);
 		PartitionRange last = open(1_000_000, NO_END);
 
-		// They need 0.1 and 0.6 of the metadata.
+		// The gap needs 10 % of the metadata, and the last range 60 %.
 		admitScattered(gap, 74);
 		admitScattered(last, 454);
 
