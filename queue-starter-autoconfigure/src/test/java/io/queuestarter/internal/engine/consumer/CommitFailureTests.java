@@ -211,12 +211,11 @@ class CommitFailureTests {
 			Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
 			return (call) -> switch (call.name()) {
 				case "commitAsync" -> commitAsync(call, callbacks);
-				case "commitSync" -> orThrow(this.sync.poll(), call::proceed);
-				case "poll" -> {
+				case "poll", "commitSync" -> {
 					for (Runnable callback = callbacks.poll(); callback != null; callback = callbacks.poll()) {
 						callback.run();
 					}
-					yield call.proceed();
+					yield call.name().equals("poll") ? call.proceed() : orThrow(this.sync.poll(), call::proceed);
 				}
 				default -> call.proceed();
 			};
