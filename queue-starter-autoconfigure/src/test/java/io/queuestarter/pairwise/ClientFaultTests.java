@@ -1,8 +1,10 @@
 package io.queuestarter.pairwise;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -105,7 +107,9 @@ class ClientFaultTests {
 	void progressBeforeTheFirstCommitSurvivesAnOutageOnlyInTheSameTopic(String cluster, boolean hasOtherId, int calls) {
 		this.world.send(10, (trip, number) -> trip.millis = 300);
 		this.world.runUntil(1_000, () -> !this.world.started.isEmpty());
-		assertThat(this.world.kafka.commits).isEmpty();
+		// With clients before Kafka 4.0, the start of the empty partition is committed.
+		assertThat(this.world.kafka.commits.values())
+			.containsExactlyElementsOf(FakeConsumer.RETURNS_POSITIONS ? List.of() : List.of(new OffsetAndMetadata(0)));
 
 		this.world.cutOff(this.instance, 10_000);
 		this.world.run(10_000);
@@ -114,6 +118,32 @@ class ClientFaultTests {
 			this.world.kafka.clusterId = cluster;
 			this.world.kafka.ids.compute(World.TOPIC, (name, id) -> hasOtherId ? new Uuid(2, 1) : id);
 		};
+
+		this.world.finish(10_000);
+		assertThat(this.world.started).hasSize(calls);
+	}
+
+	/**
+	 * A commit without metadata does not name its topic, so a mirror may hold the same.
+	 */
+	@ParameterizedTest
+	@CsvSource({ "false, 10", "true, 20" })
+	void progressBeyondTheLastCommitDoesNotSkipTheRecordsOfAMirror(boolean failsOver, int calls) {
+		send(5);
+		this.world.finish(10_000);
+		this.world.run(60_000);
+		this.world.started.clear();
+		send(10);
+		this.world.runUntil(1_000, () -> !this.world.started.isEmpty());
+		assertThat(this.world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata).containsExactly("");
+
+		this.world.cutOff(this.instance, 10_000);
+		this.world.run(10_000);
+		this.world.reconnect(this.instance);
+		if (failsOver) {
+			this.world.kafka.clusterId = "mirror";
+			this.world.kafka.ids.put(World.TOPIC, new Uuid(2, 1));
+		}
 
 		this.world.finish(10_000);
 		assertThat(this.world.started).hasSize(calls);

@@ -47,7 +47,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 final class FakeConsumer implements InvocationHandler {
 
 	/** Kafka clients do so from 4.0 on. */
-	private static final boolean RETURNS_POSITIONS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
+	static final boolean RETURNS_POSITIONS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
 	private static final int MOST_POLLED = 500;
 

@@ -30,19 +30,15 @@ public final class PartitionMemory {
 	public void remember(OwnedPartition partition, boolean isLost) {
 		this.uncommitted.remove(partition.id());
 		this.memories.put(partition.id(), new Memory(partition.commitFingerprints(), partition.ranges().progress(),
-				partition.incarnation(), isLost));
+				partition.ranges().topicId(), partition.incarnation(), isLost));
 	}
 
-	/**
-	 * Saves the progress of a lost partition.
-	 * @param topicId id of its topic; if the partition has no commit yet, this id later
-	 * shows whether the progress still applies
-	 */
-	public void rememberLost(OwnedPartition partition, String topicId) {
+	/** Saves the progress of a lost partition, also if it has no commit yet. */
+	public void rememberLost(OwnedPartition partition) {
 		remember(partition, true);
 		if (partition.committedOffset() < 0 && partition.ranges().watermark() >= 0) {
-			this.uncommitted.put(partition.id(),
-					new Uncommitted(partition.ranges().progress(), topicId, partition.incarnation()));
+			this.uncommitted.put(partition.id(), new Uncommitted(partition.ranges().progress(),
+					partition.ranges().topicId(), partition.incarnation()));
 		}
 	}
 
@@ -77,6 +73,13 @@ public final class PartitionMemory {
 	}
 
 	/**
+	 * Forgets a partition's progress unless it was made in the topic with this short id.
+	 */
+	public void forgetUnlessFrom(TopicPartition partition, String topicId) {
+		this.memories.computeIfPresent(partition, (key, memory) -> memory.topicId.equals(topicId) ? memory : null);
+	}
+
+	/**
 	 * A partition that was lost before its first commit.
 	 *
 	 * @param progress its progress at that time
@@ -90,10 +93,11 @@ public final class PartitionMemory {
 	 *
 	 * @param commits fingerprints of the commits that the broker may hold
 	 * @param progress progress when the partition was revoked or lost
+	 * @param topicId short id of the topic from which the records were polled
 	 * @param incarnation how often the topic had been recreated
 	 * @param isLost whether no last commit was possible
 	 */
-	private record Memory(Set<Long> commits, Progress progress, int incarnation, boolean isLost) {
+	private record Memory(Set<Long> commits, Progress progress, String topicId, int incarnation, boolean isLost) {
 
 	}
 

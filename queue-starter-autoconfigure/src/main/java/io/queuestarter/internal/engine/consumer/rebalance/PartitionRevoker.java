@@ -136,8 +136,8 @@ public final class PartitionRevoker {
 		awaitCopies(partitions);
 		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::release));
 		partitions.forEach((partition) -> partition.ranges().advance());
-		partitions.forEach((partition) -> this.queue.memory()
-			.rememberLost(partition, this.recreatedTopics.identityOf(partition.id())));
+		this.recreatedTopics.stamp(partitions);
+		partitions.forEach(this.queue.memory()::rememberLost);
 		this.lastCommit.lost(all);
 		this.noLongerOwned.addAll(all);
 		if (!partitions.isEmpty()) {

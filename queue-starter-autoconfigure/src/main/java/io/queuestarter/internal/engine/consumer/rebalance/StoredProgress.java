@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +46,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 */
 	Map<TopicPartition, Progress> read(Map<TopicPartition, OffsetAndMetadata> committed, Duration leaderTimeout) {
 		Set<TopicPartition> copied = this.recreatedTopics.findCopiedCommits(committed);
+		forgetProgressOfOtherTopics(committed);
 		Map<TopicPartition, Progress> progress = new HashMap<>();
 		Set<TopicPartition> needingLogEnd = new HashSet<>();
 		Set<TopicPartition> mayStartAtEnd = new HashSet<>();
@@ -79,6 +81,28 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	}
 
 	/**
+	 * After a failover, a mirror may hold the last commit of this instance, but other
+	 * records above it. So before the memory lets any record be skipped, the broker must
+	 * confirm the topic.
+	 */
+	private void forgetProgressOfOtherTopics(Map<TopicPartition, OffsetAndMetadata> committed) {
+		Set<TopicPartition> skipping = new HashSet<>();
+		committed.forEach((partition, offset) -> {
+			Progress known = (offset != null) ? recall(partition, offset) : null;
+			if (known != null && !known.above().settled().isEmpty()) {
+				skipping.add(partition);
+			}
+		});
+		this.recreatedTopics.identify(skipping);
+		skipping.forEach((partition) -> this.queue.memory()
+			.forgetUnlessFrom(partition, this.recreatedTopics.shortIdOf(partition)));
+	}
+
+	private @Nullable Progress recall(TopicPartition partition, OffsetAndMetadata committed) {
+		return this.queue.memory().recall(partition, committed, this.recreatedTopics.incarnationOf(partition));
+	}
+
+	/**
 	 * Whether the partition continues at the end of its log if the commit lies beyond
 	 * that end. That needs {@code auto.offset.reset=latest}, and never applies to a
 	 * recreated, side or schedule topic, whose records must all run. A commit with a
@@ -97,8 +121,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 					+ "all records from offset {} on are processed", partition, committed.offset());
 			return new Progress(committed.offset(), AckedSet.EMPTY, -1);
 		}
-		Progress known = this.queue.memory()
-			.recall(partition, committed, this.queue.topicIds().incarnation(partition.topic()));
+		Progress known = recall(partition, committed);
 		if (known != null) {
 			return known;
 		}

@@ -17,6 +17,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
@@ -95,14 +96,27 @@ public final class RecreatedTopicDetector {
 		return this.topicIds.identity(partition.topic());
 	}
 
+	/** The last known id of a partition's topic, in the form that its ranges keep. */
+	public String shortIdOf(TopicPartition partition) {
+		return Origin.shortId(identityOf(partition));
+	}
+
+	/**
+	 * Waits for the current ids of the partitions' topics.
+	 * @throws KafkaException if they cannot be read
+	 */
+	public void identify(Collection<TopicPartition> partitions) {
+		this.topicIds.identify(partitions.stream().map(TopicPartition::topic).collect(Collectors.toSet()), TIMEOUT);
+	}
+
 	/**
 	 * Whether the broker confirms that a topic is neither recreated nor that of another
 	 * cluster. Waits for its answer.
 	 */
-	public boolean isSameTopic(TopicPartition partition, String identity, int incarnation) {
+	public boolean isSameTopic(TopicPartition partition, String shortId, int incarnation) {
 		int sightings = this.topicIds.sightings(partition.topic());
 		this.topicIds.await(Set.of(partition.topic()), TIMEOUT);
-		return identityOf(partition).equals(identity) && this.topicIds.sightings(partition.topic()) > sightings
+		return shortIdOf(partition).equals(shortId) && this.topicIds.sightings(partition.topic()) > sightings
 				&& incarnationOf(partition) == incarnation;
 	}
 
@@ -125,8 +139,7 @@ public final class RecreatedTopicDetector {
 			.flatMap((present) -> AckedSetText.read(present.offset(), present.metadata()))
 			.filter((text) -> !text.stamp().equals(PartitionStamp.NONE))
 			.ifPresent((text) -> stamps.put(partition, text.stamp())));
-		this.topicIds.identify(stamps.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet()),
-				TIMEOUT);
+		identify(stamps.keySet());
 		stamps.entrySet()
 			.removeIf((stamp) -> stamp.getValue()
 				.fits(this.topicIds.identity(stamp.getKey().topic()), stamp.getKey().partition()));
