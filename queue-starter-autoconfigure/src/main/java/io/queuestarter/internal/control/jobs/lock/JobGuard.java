@@ -118,9 +118,13 @@ public final class JobGuard {
 	}
 
 	private static JobFailedException lost(JobLock.@Nullable Owner owner) {
-		return new JobFailedException("The dead-letter topics are assigned to another job"
-				+ ((owner != null) ? ": " + owner.job() + " on " + owner.instance() + ", host " + owner.host() : ""),
-				null);
+		if (owner == null) {
+			return new JobFailedException(
+					"The dead-letter topics are not assigned to this job. Another job has had them, or this instance has lost contact with Kafka. Start the job again.",
+					null);
+		}
+		return new JobFailedException("The dead-letter topics are assigned to another job: " + owner.job() + " on "
+				+ owner.instance() + ", host " + owner.host(), null);
 	}
 
 }
