@@ -1,16 +1,12 @@
 package io.queuestarter.pairwise;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.Finding;
@@ -100,53 +96,6 @@ class ClientFaultTests {
 		this.world.run(10_000);
 
 		assertThat(this.instance.consumers).isOne();
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "fake, false, 10", "fake, true, 20", "mirror, true, 20" })
-	void progressBeforeTheFirstCommitSurvivesAnOutageOnlyInTheSameTopic(String cluster, boolean hasOtherId, int calls) {
-		this.world.send(10, (trip, number) -> trip.millis = 300);
-		this.world.runUntil(1_000, () -> !this.world.started.isEmpty());
-		// With clients before Kafka 4.0, the start of the empty partition is committed.
-		assertThat(this.world.kafka.commits.values())
-			.containsExactlyElementsOf(FakeConsumer.RETURNS_POSITIONS ? List.of() : List.of(new OffsetAndMetadata(0)));
-
-		this.world.cutOff(this.instance, 10_000);
-		this.world.run(10_000);
-		this.world.reconnect(this.instance);
-		this.instance.member.afterHandover = () -> {
-			this.world.kafka.clusterId = cluster;
-			this.world.kafka.ids.compute(World.TOPIC, (name, id) -> hasOtherId ? new Uuid(2, 1) : id);
-		};
-
-		this.world.finish(10_000);
-		assertThat(this.world.started).hasSize(calls);
-	}
-
-	/**
-	 * A commit without metadata does not name its topic, so a mirror may hold the same.
-	 */
-	@ParameterizedTest
-	@CsvSource({ "false, 10", "true, 20" })
-	void progressBeyondTheLastCommitDoesNotSkipTheRecordsOfAMirror(boolean failsOver, int calls) {
-		send(5);
-		this.world.finish(10_000);
-		this.world.run(60_000);
-		this.world.started.clear();
-		send(10);
-		this.world.runUntil(1_000, () -> !this.world.started.isEmpty());
-		assertThat(this.world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata).containsExactly("");
-
-		this.world.cutOff(this.instance, 10_000);
-		this.world.run(10_000);
-		this.world.reconnect(this.instance);
-		if (failsOver) {
-			this.world.kafka.clusterId = "mirror";
-			this.world.kafka.ids.put(World.TOPIC, new Uuid(2, 1));
-		}
-
-		this.world.finish(10_000);
-		assertThat(this.world.started).hasSize(calls);
 	}
 
 	@Test

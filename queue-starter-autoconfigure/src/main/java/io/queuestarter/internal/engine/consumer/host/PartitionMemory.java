@@ -72,6 +72,12 @@ public final class PartitionMemory {
 							.orElse(CrashMark.NONE));
 	}
 
+	/** Whether this instance lost the partition when it last owned it. */
+	public boolean wasLost(TopicPartition partition) {
+		Memory memory = this.memories.get(partition);
+		return memory != null && memory.isLost;
+	}
+
 	/**
 	 * Forgets a partition's progress unless it was made in the topic with this short id.
 	 */

@@ -152,7 +152,8 @@ public final class PartitionStarter {
 		}
 		forget(partitions);
 		this.queue.startsFrom(partitions, committed);
-		Set<TopicPartition> fromBeginning = this.recreatedTopics.assigned(partitions, committed);
+		Set<TopicPartition> fromBeginning = this.recreatedTopics.assigned(partitions, committed,
+				this.queue.memory()::wasLost);
 		long restored = 0;
 		for (TopicPartition partition : partitions) {
 			OffsetAndMetadata commit = committed.get(partition);

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -64,18 +65,21 @@ public final class RecreatedTopicDetector {
 	/**
 	 * Waits up to three seconds for the ids of assigned topics that may be new. These are
 	 * topics that were missing, topics without a known id, and known topics with a
-	 * partition that has no commit, since deleting a topic also deletes its commits.
+	 * partition that has no commit, since deleting a topic also deletes its commits. They
+	 * also include the topics of partitions that this instance has lost, because it may
+	 * have failed over to a mirror.
 	 * @param committed the commits, with the value null for a partition that has none
 	 * @return partitions to read from the beginning, regardless of {@code
 	 * auto.offset.reset}
 	 */
 	public Set<TopicPartition> assigned(Collection<TopicPartition> partitions,
-			Map<TopicPartition, OffsetAndMetadata> committed) {
+			Map<TopicPartition, OffsetAndMetadata> committed, Predicate<TopicPartition> wasLost) {
 		List<TopicPartition> uncommitted = partitions.stream()
 			.filter((partition) -> committed.containsKey(partition) && committed.get(partition) == null)
 			.toList();
 		Set<String> unsure = partitions.stream()
 			.filter((partition) -> this.topicIds.isMissing(partition.topic()) || identityOf(partition).isEmpty()
+					|| wasLost.test(partition)
 					|| (uncommitted.contains(partition) && this.topicIds.isKnown(partition.topic())))
 			.map(TopicPartition::topic)
 			.collect(Collectors.toSet());

@@ -194,15 +194,15 @@ class TopicIdTrackerTests {
 	void aPartitionWithAnOffsetOrWhoseOffsetIsNotKnownIsNotReadFromItsBeginning() {
 		answerWith(FIRST, 6);
 
-		assertThat(this.watch.assigned(List.of(P3), Map.of(P3, new OffsetAndMetadata(7)))).isEmpty();
-		assertThat(this.watch.assigned(List.of(P3), Map.of())).isEmpty();
+		assertThat(this.watch.assigned(List.of(P3), Map.of(P3, new OffsetAndMetadata(7)), (id) -> false)).isEmpty();
+		assertThat(this.watch.assigned(List.of(P3), Map.of(), (id) -> false)).isEmpty();
 	}
 
 	private Set<TopicPartition> begin(int partition) {
 		TopicPartition begun = new TopicPartition("orders", partition);
 		Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
 		committed.put(begun, null);
-		Set<TopicPartition> fromBeginning = this.watch.assigned(List.of(begun), committed);
+		Set<TopicPartition> fromBeginning = this.watch.assigned(List.of(begun), committed, (id) -> false);
 		own(begun);
 		return fromBeginning;
 	}
