@@ -168,6 +168,19 @@ class CheckerTests {
 		assertThat(brokenRules()).isEqualTo(isAllowed ? List.of() : List.of(REPEATS));
 	}
 
+	/** The first call of record 0 runs on instance a, from 100 to 110. */
+	@ParameterizedTest
+	@CsvSource({ "c, 105, 108, true", "b, 105, 108, false", "c, 50, 108, false", "c, 120, 200, false",
+			"c, 105, 2111, false" })
+	void killOfAnotherInstanceExcusesOnlyACallThatWasHandedOverToIt(String owner, int ownersCall, int kill,
+			boolean isAllowed) throws IOException {
+		send("unordered", 2, 0);
+		call(owner, "unordered", 2, 0, ownersCall, Result.SUCCEEDED);
+		write("faults.txt", FaultKind.KILL_INSTANCE, "c", kill, kill + 1000);
+		call("b", "unordered", 0, 0, 60_000, Result.SUCCEEDED);
+		assertThat(brokenRules()).isEqualTo(isAllowed ? List.of() : List.of(REPEATS));
+	}
+
 	@Test
 	void oneCrashExcusesOnlyOneRepeat() throws IOException {
 		write("faults.txt", FaultKind.KILL_INSTANCE, "a", 200, 300);

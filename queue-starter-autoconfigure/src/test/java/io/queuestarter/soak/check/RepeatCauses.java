@@ -6,6 +6,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import io.queuestarter.soak.check.History.Call;
 import io.queuestarter.soak.check.History.Fault;
@@ -55,7 +56,13 @@ final class RepeatCauses {
 	List<String> of(Sent sent) {
 		List<Call> calls = this.history.callsOf(sent.id());
 		List<String> causes = new ArrayList<>();
-		calls.forEach((call) -> of(call).ifPresent(causes::add));
+		for (Call call : calls) {
+			Optional<String> cause = of(call);
+			cause.ifPresent(causes::add);
+			if (cause.isEmpty() && !call.equals(calls.get(calls.size() - 1)) && hasLostItsNewOwner(sent, call)) {
+				causes.add("failed handover");
+			}
+		}
 		if (sent.due() > 0 && !calls.isEmpty()) {
 			for (Fault fault : this.history.faults()) {
 				if (INSTANCE_LOSSES.contains(fault.kind()) && fault.end() >= sent.acknowledged()
@@ -80,6 +87,27 @@ final class RepeatCauses {
 			.findFirst()
 			.or(() -> (isCancelled && call.end() - call.start() >= DRAIN_TIMEOUT_MILLIS) ? Optional.of("drain timeout")
 					: Optional.empty());
+	}
+
+	/**
+	 * Whether the partition moved during this call, and its new owner was killed before
+	 * it could commit the result. A call of the same partition on that instance shows the
+	 * move.
+	 */
+	private boolean hasLostItsNewOwner(Sent sent, Call call) {
+		return sent.id().queue().equals(Workload.UNORDERED) && this.history.faults()
+			.stream()
+			.filter((fault) -> fault.kind() == FaultKind.KILL_INSTANCE)
+			.filter((kill) -> call.start() < kill.start() && call.end() >= kill.start() - UNCOMMITTED_MILLIS)
+			.anyMatch((kill) -> callsInPartitionOf(sent).anyMatch((other) -> other.instance().equals(kill.target())
+					&& other.start() > call.start() && other.start() < Math.min(call.end(), kill.start())));
+	}
+
+	private Stream<Call> callsInPartitionOf(Sent sent) {
+		return this.history.sent()
+			.stream()
+			.filter((other) -> other.id().queue().equals(sent.id().queue()) && other.partition() == sent.partition())
+			.flatMap((other) -> this.history.callsOf(other.id()).stream());
 	}
 
 	private boolean disturbs(Fault fault, Call call) {
