@@ -225,8 +225,7 @@ class OutboxRelayTests {
 	}
 
 	private void stop() {
-		Future<?> stop = CompletableFuture.runAsync(() -> this.relay.stopWithStepTimeout(Duration.ofSeconds(30)),
-				(task) -> new Thread(task).start());
+		Future<?> stop = CompletableFuture.runAsync(this.relay::stop, (task) -> new Thread(task).start());
 		Awaitility.await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
 			this.timer.runDue();
 			return stop.isDone();
