@@ -139,6 +139,11 @@ public final class LastCommit {
 			isOpen = this.isCommitInFlight.getAsBoolean();
 			this.consumer.commitSync(offsets, TIMEOUT);
 		}
+		if (isOpen) {
+			LOGGER.warn(
+					"An older commit of queue '{}' may overwrite its final one; records settled in between would then run again: {}",
+					this.queue, offsets.keySet());
+		}
 	}
 
 	private boolean hasTimedOut(long startNanos) {

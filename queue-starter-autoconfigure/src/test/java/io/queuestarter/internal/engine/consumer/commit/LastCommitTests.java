@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
+import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.MockConsumer;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.test.ManualClock;
+import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,11 +54,14 @@ class LastCommitTests {
 
 	/** Each commit takes a second, so the time limit ends the last case. */
 	@ParameterizedTest
-	@CsvSource({ "1, 1", "2, 3", "4, 5", "1000, 6" })
-	void commitThatHasOvertakenAnOlderOneIsSentAgainAfterIt(int answeredDuring, int commits) {
+	@CsvSource({ "1, 1, 0", "2, 3, 0", "4, 5, 0", "1000, 6, 1" })
+	void commitThatHasOvertakenAnOlderOneIsSentAgainAfterIt(int answeredDuring, int commits, int warnings) {
 		this.commitWithOlderAnswer = answeredDuring;
 
-		this.lastCommit.beforeLeaving(BOTH);
+		try (LogLines log = LogLines.of(LastCommit.class.getName(), Level.WARN).withoutEarlierThreads()) {
+			this.lastCommit.beforeLeaving(BOTH);
+			assertThat(log.texts(Level.WARN)).hasSize(warnings);
+		}
 
 		assertThat(this.consumer.accepted).hasSize(commits).containsOnly(BOTH);
 	}
