@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
+import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
@@ -36,11 +37,7 @@ final class FairSlots {
 					Collections.max(slots.values()) <= Objects
 						.requireNonNullElse(settings.dispatch().tenantMaxInFlight(), Integer.MAX_VALUE),
 					"Fair slots: %s exceed the limit", slots);
-		// While a rate binds, tenants take turns by starts: sharing.md, "With other
-		// features". A batch takes slots for records that its handler may not get.
-		String exemption = (settings.batch() != null) ? "batch"
-				: (settings.dispatch().rate().records() != null) ? "rate" : !isNew(first.trip()) ? "retry" : null;
-		if (!rules.coverage.applies(Coverage.Rule.FAIR_SLOTS, exemption)) {
+		if (!rules.coverage.applies(Coverage.Rule.FAIR_SLOTS, exemption(first, settings, world))) {
 			return;
 		}
 		long before = slots.get(first.trip().tenant) - 1;
@@ -49,7 +46,7 @@ final class FairSlots {
 				Trip other = (open.waitsFor() == WaitReason.SLOT && open.record().value() != null)
 						? world.tripOf(open.record().value()) : null;
 				rules.require(
-						other == null || !areEqual(first.trip(), other, world)
+						other == null || !areEqual(first.trip(), other)
 								|| slots.getOrDefault(other.tenant, 0L) >= before,
 						"Fair slots: %s passes %s with %s", first.trip(), other, slots);
 			}
@@ -75,11 +72,33 @@ final class FairSlots {
 		return trip.lastCopy != null && trip.due == 0 && trip.retryAfter == 0;
 	}
 
-	/** Priority, zone, fresh-first and the share of retries decide first. */
-	private static boolean areEqual(Trip one, Trip other, World world) {
+	/**
+	 * Why the call may pass a tenant with fewer slots, or null: sharing.md, "With other
+	 * features". A batch takes slots for records that its handler may not get.
+	 */
+	private static String exemption(Handler.Run run, QueueProperties settings, World world) {
+		if (settings.batch() != null) {
+			return "batch";
+		}
+		if (settings.dispatch().rate().records() != null) {
+			return "rate";
+		}
+		if (!isNew(run.trip())) {
+			return "retry";
+		}
+		return mayPreferFreshRecords(run.instance(), world) ? "fresh-first" : null;
+	}
+
+	private static boolean mayPreferFreshRecords(Instance instance, World world) {
+		String live = world.operator.liveValue(LiveSetting.FRESH_FIRST);
+		return (live != null) ? !live.equals("off") || world.millis() <= instance.learnsUntil
+				: world.settings.properties().freshFirst().applies();
+	}
+
+	/** Priority, zone and the share of retries decide first. */
+	private static boolean areEqual(Trip one, Trip other) {
 		return isNew(other) && one.lane.equals(other.lane) && one.topic.equals(other.topic)
-				&& Objects.equals(one.zone, other.zone) && world.instances.stream()
-					.allMatch((instance) -> instance.queue.engines().get(0).limits().freshFirst() == null);
+				&& Objects.equals(one.zone, other.zone);
 	}
 
 	private static boolean isNew(Trip trip) {

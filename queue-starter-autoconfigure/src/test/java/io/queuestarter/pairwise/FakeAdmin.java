@@ -52,6 +52,8 @@ import org.apache.kafka.common.internals.KafkaFutureImpl;
 import org.apache.kafka.common.protocol.Errors;
 import org.springframework.beans.BeanUtils;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * Answers administrative requests to a {@link FakeKafka} at once. It allows everything,
  * and deletes no record.
@@ -179,7 +181,7 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 
 	private Map<TopicPartition, OffsetAndMetadata> commits(CoordinatorKey group) {
 		require(!group.idValue.equals(this.kafka.silentGroup), Errors.REQUEST_TIMED_OUT);
-		return Map.copyOf(this.kafka.groups.getOrDefault(group.idValue, Map.of()));
+		return OrderedCopy.of(this.kafka.groups.getOrDefault(group.idValue, Map.of()));
 	}
 
 	private Map<TopicPartition, Errors> commit(String group, Map<TopicPartition, OffsetAndMetadata> commits) {

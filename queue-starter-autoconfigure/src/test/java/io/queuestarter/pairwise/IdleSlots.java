@@ -115,7 +115,10 @@ final class IdleSlots {
 		this.lanes.values().forEach((use) -> use.starts.removeIf((start) -> start <= now - IDLE_MILLIS));
 		Set<LaneUse> judged = new HashSet<>();
 		Set<String> slowLanes = FairSlots.lanesThatHoldOthers(this.world);
-		List<Trip> runnable = runnable(running);
+		Map<List<Object>, Long> slots = running.stream()
+			.collect(Collectors.groupingBy((run) -> List.of(run.instance().member, run.trip().lane, run.trip().tenant),
+					Collectors.counting()));
+		List<Trip> runnable = runnable(slots);
 		String noProgress = runnable.isEmpty() ? null : "fault";
 		String noFullUse = noProgress;
 		Set<List<Object>> seen = new HashSet<>();
@@ -126,7 +129,7 @@ final class IdleSlots {
 			if (seen.contains(place)) {
 				continue;
 			}
-			String excuse = exemptionOfRecord(trip, searched);
+			String excuse = wasRefused(trip, slots) ? "refused tenant" : exemptionOfRecord(trip, searched);
 			if (excuse != null) {
 				noProgress = (noProgress != null) ? excuse : null;
 				noFullUse = (noFullUse != null) ? excuse : null;
@@ -186,11 +189,8 @@ final class IdleSlots {
 	}
 
 	/** Records that have never started, and that no setting or command holds back. */
-	private List<Trip> runnable(List<Handler.Run> running) {
+	private List<Trip> runnable(Map<List<Object>, Long> slots) {
 		List<Trip> open = this.world.trips.stream().filter((trip) -> !trip.isFinished()).toList();
-		Map<List<Object>, Long> slots = running.stream()
-			.collect(Collectors.groupingBy((run) -> List.of(run.instance().member, run.trip().lane, run.trip().tenant),
-					Collectors.counting()));
 		Set<List<Object>> blocked = new HashSet<>();
 		open.stream()
 			.filter((trip) -> !trip.starts.isEmpty() || this.world.down.contains(trip.tenant))
@@ -237,10 +237,16 @@ final class IdleSlots {
 
 	private boolean isTenantAtItsLimit(Trip trip, Map<List<Object>, Long> slots) {
 		Integer limit = this.rules.lane(trip).properties().dispatch().tenantMaxInFlight();
-		List<Object> tenant = Arrays.asList(this.world.kafka.owners.get(trip.source()), trip.lane, trip.tenant);
-		long used = slots.getOrDefault(tenant, 0L);
-		boolean hasOwnLimit = this.world.wasBusy(trip.tenant, (used > 0) ? REFUSAL_MILLIS : 2 * ARRIVAL_MILLIS);
-		return hasOwnLimit || (limit != null && used > Math.max(0, limit - batchSize(trip)));
+		return limit != null && slotsOfTenant(trip, slots) > Math.max(0, limit - batchSize(trip));
+	}
+
+	private boolean wasRefused(Trip trip, Map<List<Object>, Long> slots) {
+		return this.world.wasBusy(trip.tenant, (slotsOfTenant(trip, slots) > 0) ? REFUSAL_MILLIS : 2 * ARRIVAL_MILLIS);
+	}
+
+	private long slotsOfTenant(Trip trip, Map<List<Object>, Long> slots) {
+		return slots.getOrDefault(Arrays.asList(this.world.kafka.owners.get(trip.source()), trip.lane, trip.tenant),
+				0L);
 	}
 
 	/** Why its lane may start nothing although this record could run, or null. */

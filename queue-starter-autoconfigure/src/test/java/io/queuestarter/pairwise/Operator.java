@@ -123,8 +123,14 @@ final class Operator {
 
 	/** The value of a live limit of the whole queue, or null. */
 	Integer limit(LiveSetting setting) {
+		String value = liveValue(setting);
+		return (value != null) ? Integer.valueOf(value) : null;
+	}
+
+	/** The value that the operator has set for the whole queue, or null. */
+	String liveValue(LiveSetting setting) {
 		Command command = this.inForce.get(setting.target(""));
-		return (command != null && !command.isOver(this.world.clock.now())) ? Integer.valueOf(command.value()) : null;
+		return (command != null && !command.isOver(this.world.clock.now())) ? command.value() : null;
 	}
 
 }
