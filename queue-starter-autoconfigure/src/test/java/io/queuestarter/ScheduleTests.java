@@ -164,7 +164,7 @@ class ScheduleTests {
 	 */
 	@Test
 	@Tag("slow")
-	@Variant(of = "RollingUpgradeTests#nothingIsLostOrEarly")
+	@Variant(of = "PairwiseSimulationTests#rulesHoldInEveryLifeAndNoneIsBlind")
 	void noneOfManyIsLostOrEarlyWhenAProcessIsKilled(@TempDir Path folder) {
 		String topic = Broker.newTopic("scheduled", 4);
 		int count = Effort.of(5_000, 100_000);

@@ -88,7 +88,6 @@ class EndpointSecurityTests {
 	}
 
 	@Test
-	@Variant(of = "defaultLoginOfSpringBootStaysAndItsSessionCanAct")
 	void managementPortIsSecured() {
 		try (QueueApp app = withRoles(List.of()).with("management.server.port", 0).start()) {
 			requireRoles(Http.actuator(app.context().getEnvironment().getProperty("local.management.port")), Http::as);

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
@@ -64,6 +65,10 @@ class StaticMembershipTests {
 					.ignoreExceptions()
 					.untilAsserted(() -> assertThat(members(group))
 						.isEqualTo(Map.of("pod-1-first-0", 2, "pod-1-first-1", 2, "own-a_2fb-0", 2)));
+				String value = "after start " + start;
+				Broker.send(group, "same partition", value);
+				QueueApp.eventually().until(() -> app.bean(Members.class).handled.contains(value));
+				assertThat(app.bean(Members.class).handled).as("a restart repeats nothing").containsExactly(value);
 			}
 		}
 	}
@@ -174,8 +179,11 @@ class StaticMembershipTests {
 
 	static class Members {
 
+		private final List<String> handled = new CopyOnWriteArrayList<>();
+
 		@QueueListener(id = "first", topics = "${first}", groupId = "${first}", concurrency = "2")
 		void first(String value) {
+			this.handled.add(value);
 		}
 
 		@QueueListener(id = "a/b", topics = "${second}", groupId = "${first}", properties = "group.instance.id=own")

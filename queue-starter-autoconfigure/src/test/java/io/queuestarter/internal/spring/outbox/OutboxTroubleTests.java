@@ -133,7 +133,6 @@ class OutboxTroubleTests {
 	}
 
 	@Test
-	@Variant(of = "OutboxDatabaseTests#instanceThatLosesTheNetworkWithinAClaimHoldsNobody")
 	void rowsAreSentAfterAllConnectionsOfThePoolHaveGoneSilent() {
 		String topic = Broker.newTopic("orders", 1);
 		try (Relay network = new Relay(); OutboxApp writer = start(Broker.bootstrap())) {
