@@ -35,6 +35,8 @@ class FalseOutcomeTests {
 			Broker.send(note(this.notes, "old-good", "fine"));
 			Broker.send(note(this.notes, "same", "typo"));
 			AvroShop.finish(note(this.notes, "old-last", "fine"));
+			// The topic of the journal is only created while its source exists.
+			QueueApp.eventually().until(() -> Broker.partitionsOf("queue-reports-" + this.notes) > 0);
 			Broker.deleteTopic(this.notes);
 			Broker.createTopic(this.notes, 1, Map.of());
 			try (KafkaProducer<byte[], byte[]> producer = producer(Map.of())) {
