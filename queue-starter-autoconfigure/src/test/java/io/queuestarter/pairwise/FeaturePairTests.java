@@ -625,7 +625,7 @@ class FeaturePairTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
+	@Cases(value = "true", variants = "false")
 	void largeTenantThatComesLaterGetsItsTurns(boolean hasBatches) {
 		World world = (hasBatches ? tenants().withBatches(10) : tenants()).start();
 		world.step = 20;
