@@ -192,6 +192,21 @@ class RefusalTests {
 		requireRecovery(world, quota);
 	}
 
+	@Test
+	void tenantGetsItsSlotsBackAMinuteAfterItsLastRefusal() {
+		World world = start(new Setup().with("dispatch.tenant-header", "tenant"));
+		Quota quota = new Quota(2);
+		world.send(100, Shop.taking(1_000).andThen((trip, number) -> trip.quota = quota));
+		world.finish(10 * MINUTE);
+		assertThat(world.trips).as("some were refused").anyMatch((trip) -> trip.starts.size() > 1);
+		world.run(MINUTE);
+
+		List<Trip> later = world.send(200, Shop.taking(1_000));
+		world.run(6_000);
+
+		assertThat(later).allMatch(Trip::isFinished);
+	}
+
 	/** After ten minutes, the refusals count as an outage. */
 	@Test
 	@Tag("slow")

@@ -50,6 +50,18 @@ class ScanStartTests {
 	}
 
 	@Test
+	void earlyRowIsFoundWhileAnotherLongTransactionGoesOn() {
+		this.database.snapshot = "7:10:7,8";
+		sendOneRowEachSecond(6);
+
+		addEarlyRow("a1");
+		this.database.snapshot = "7:10:7";
+		this.rows.add("a2");
+
+		assertThat(search()).containsExactly("a1", "a2");
+	}
+
+	@Test
 	void transactionThatBeganAfterTheStartWasReachedCausesNoCompleteSearch() {
 		sendOneRowEachSecond(4);
 		this.database.snapshot = "10:12:10";

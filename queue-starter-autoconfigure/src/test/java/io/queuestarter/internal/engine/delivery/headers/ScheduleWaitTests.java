@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.delivery.headers;
 
 import java.time.Duration;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +39,12 @@ class ScheduleWaitTests {
 		assertThat(Schedule.waitTimeOf(1)).isEqualTo(Duration.ofSeconds(10));
 		assertThat(Schedule.waitTimeOf(Schedule.PARTITIONS - 1)).isBetween(Duration.ofHours(11), Duration.ofHours(12));
 		assertThat(Schedule.waitTimeOf(Schedule.PARTITIONS + 1)).isEqualTo(Schedule.waitTimeOf(1));
+	}
+
+	@Test
+	void widerTopicSpreadsRecordsAndKeepsTheirWait() {
+		assertThat(IntStream.range(0, 4).map((source) -> Schedule.spread(2, source, 24))).containsExactly(2, 10, 18, 2);
+		assertThat(IntStream.range(0, 4).map((source) -> Schedule.spread(7, source, 20))).containsExactly(7, 15, 7, 15);
 	}
 
 }
