@@ -625,7 +625,7 @@ class FeaturePairTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = "true", variants = "false")
+	@ValueSource(booleans = { false, true })
 	void largeTenantThatComesLaterGetsItsTurns(boolean hasBatches) {
 		World world = (hasBatches ? tenants().withBatches(10) : tenants()).start();
 		world.step = 20;

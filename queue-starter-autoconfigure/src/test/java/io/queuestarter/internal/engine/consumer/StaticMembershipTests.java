@@ -54,6 +54,8 @@ class StaticMembershipTests {
 		String group = Broker.newTopic("members", 4);
 		String second = Broker.newTopic("members", 2);
 		for (int start = 0; start < 2; start++) {
+			String value = "after start " + start;
+			List<String> handled;
 			try (QueueApp app = QueueApp.of(Members.class)
 				.with("first", group)
 				.with("second", second)
@@ -65,11 +67,11 @@ class StaticMembershipTests {
 					.ignoreExceptions()
 					.untilAsserted(() -> assertThat(members(group))
 						.isEqualTo(Map.of("pod-1-first-0", 2, "pod-1-first-1", 2, "own-a_2fb-0", 2)));
-				String value = "after start " + start;
+				handled = app.bean(Members.class).handled;
 				Broker.send(group, "same partition", value);
-				QueueApp.eventually().until(() -> app.bean(Members.class).handled.contains(value));
-				assertThat(app.bean(Members.class).handled).as("a restart repeats nothing").containsExactly(value);
+				QueueApp.eventually().until(() -> handled.contains(value));
 			}
+			assertThat(handled).as("a restart repeats nothing").containsExactly(value);
 		}
 	}
 
