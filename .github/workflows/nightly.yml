@@ -23,7 +23,7 @@ jobs:
       matrix:
         run:
           - .ci/run
-          - JAVA_HOME=$NEWEST_JDK .ci/run verify browser slow
+          - JAVA_HOME=$NEWEST_JDK .ci/run verify browser slow simulation
           - .ci/full checks
           - .ci/full variants
           - .ci/full seeds

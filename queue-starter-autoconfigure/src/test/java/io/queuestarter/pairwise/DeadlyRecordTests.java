@@ -32,6 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * A record that kills the process is dead-lettered after a few crashes, and no other
  * record is.
  */
+@Tag("simulation")
 class DeadlyRecordTests {
 
 	private static final long MINUTE = 60_000;
@@ -63,7 +64,7 @@ class DeadlyRecordTests {
 	@ParameterizedTest
 	@MethodSource("features")
 	void itIsFoundWithEachFeature(Feature feature) {
-		for (int seed = 1; seed <= Effort.of(2, 100); seed++) {
+		for (int seed = 1; seed <= Effort.of(1, 2, 100); seed++) {
 			SplittableRandom random = new SplittableRandom(seed);
 			World world = start(feature.configure(new Setup().on(2, 2), random));
 			int place = random.nextInt(400);

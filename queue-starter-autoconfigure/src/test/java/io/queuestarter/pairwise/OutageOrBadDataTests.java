@@ -19,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @Tag("slow")
 @ExtendWith(Quiet.class)
+@Tag("simulation")
 class OutageOrBadDataTests {
 
 	private static final long MINUTE = 60_000;

@@ -21,6 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * lowers the limit for long.
  */
 @ExtendWith(Quiet.class)
+@Tag("simulation")
 class OverloadTests {
 
 	private static final long MINUTE = 60_000;

@@ -23,6 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @Tag("slow")
 @ExtendWith(Quiet.class)
+@Tag("simulation")
 class PartialOutageTests {
 
 	private static final long MINUTE = 60_000;

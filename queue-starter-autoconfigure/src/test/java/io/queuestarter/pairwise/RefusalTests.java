@@ -18,6 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Refusals slow only the tenant or circuit key that gets them, and cost no record.
  */
 @ExtendWith(Quiet.class)
+@Tag("simulation")
 class RefusalTests {
 
 	private static final long MINUTE = 60_000;

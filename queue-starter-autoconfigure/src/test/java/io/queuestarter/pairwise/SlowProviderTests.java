@@ -22,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@code -Dtest.effort=long} runs the steady loads for two minutes.
  */
 @ExtendWith(Quiet.class)
+@Tag("simulation")
 class SlowProviderTests {
 
 	private static final int SECONDS = Effort.of(20, 120);

@@ -26,6 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@code serviceThatAllTenantsShareIsKeptBusy} for a bounded executor</li>
  * </ul>
  */
+@Tag("simulation")
 class FailureMatrixTests {
 
 	private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -24,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
  * repeats one life.
  */
 @Tag("slow")
+@Tag("simulation")
 class PartitionLifeSimulationTests {
 
 	private static final int STEPS = 2_000;
