@@ -19,6 +19,7 @@ import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -369,7 +370,7 @@ class FreshFirstTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "true, 5", "false, 5", "true, 100", "false, 100" })
+	@Cases(value = { "true, 100", "false, 5" }, variants = { "true, 5", "false, 100" })
 	void deadlyRecordIsFoundInBothPlaces(boolean isOld, int perSecond) {
 		Shop shop = new Shop(Shop.setup(1, 1, 20).with("fresh-first.after", "110s"), 30_000, Shop.taking(100));
 		shop.sell(perSecond, 10);

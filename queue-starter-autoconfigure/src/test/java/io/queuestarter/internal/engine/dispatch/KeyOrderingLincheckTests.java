@@ -39,12 +39,13 @@ class KeyOrderingLincheckTests {
 	}
 
 	@Test
+	@Variant(of = "noScheduleBreaksTheOrderOfAKey")
 	void noScheduleBreaksTheOrderOfAKeyWithinBatches() {
 		Interleavings.exploreFew(Together.class);
 	}
 
 	@Test
-	@Variant(of = "noScheduleBreaksTheOrderOfAKeyWithinBatches")
+	@Variant(of = "noScheduleBreaksTheOrderOfAKey")
 	void orderOfAKeyWithinBatchesStandsStress() {
 		Interleavings.stress(Together.class);
 	}

@@ -138,7 +138,9 @@ class OrderStoryTests {
 		}
 		else {
 			this.workers.remove(0).kill();
-			startWorker(broker, url);
+			if (Effort.HAS_VARIANTS) {
+				startWorker(broker, url);
+			}
 		}
 	}
 

@@ -13,11 +13,11 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
@@ -75,7 +75,7 @@ class ReceiverTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "UNAVAILABLE", "RESOURCE_EXHAUSTED", "UNIMPLEMENTED", "UNAUTHENTICATED" })
+	@Cases(value = { "UNIMPLEMENTED", "UNAUTHENTICATED" }, variants = { "UNAVAILABLE", "RESOURCE_EXHAUSTED" })
 	void otherGrpcStatusLooksLikeAnOutage(String status) {
 		String topic = Broker.newTopic("push", 1);
 		for (int number = 0; number < 60; number++) {
