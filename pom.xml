@@ -126,7 +126,8 @@
 		<test.jvms>2</test.jvms>
 		<surefire.includes>**/*Tests.java,**/*Test.java</surefire.includes>
 		<!-- Most code runs a few times only, so it gets the quick compiler alone. That compiler's default code cache of 48 MB is too small.
-			Most objects that survive one collection belong to an application, so they are not copied again. Huge pages save page faults, which are slow in virtual machines -->
+			Objects move to the old generation after one collection, which saves copying them.
+			Huge pages save page faults, which are slow in virtual machines -->
 		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms1g -Xmn512m -XX:MaxTenuringThreshold=1 -XX:+UseTransparentHugePages</test.jvm-options>
 	</properties>
 
