@@ -32,6 +32,8 @@ record Release(String name) {
 
 	static final Release FOURTH = new Release("a2dba991");
 
+	static final Release FIFTH = new Release("19f5915b");
+
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
 
@@ -41,7 +43,7 @@ record Release(String name) {
 			.sorted()
 			.map(Release::new)
 			.toList();
-		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH);
+		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH, FIFTH);
 		return all;
 	}
 
@@ -53,6 +55,11 @@ record Release(String name) {
 	/** Those with a journal, an outbox and dead-letter listeners. */
 	static List<Release> fromFourth() {
 		return fromThird().stream().filter((release) -> !release.equals(THIRD)).toList();
+	}
+
+	/** Those with handovers and MySQL. */
+	static List<Release> fromFifth() {
+		return fromFourth().stream().filter((release) -> !release.equals(FOURTH)).toList();
 	}
 
 	Path file(String file) {

@@ -60,6 +60,7 @@ class ReleaseRecorder {
 				ReleasedFormatsTests.COMMITS.stream()
 					.map((text) -> new AckedSetCodec().encode(10, text.set(), text.stamp(), text.mark()).text())
 					.toList());
+		Files.write(this.release.file("handover.txt"), ReleasedFormatsTests.handover());
 		Files.write(this.release.file("unfinished.txt"), finish());
 		Files.writeString(this.release.file("inbox.sql"),
 				new ClassPathResource("io/queuestarter/inbox/schema-h2.sql").getContentAsString(StandardCharsets.UTF_8)

@@ -44,10 +44,10 @@ class ReleasedDataTests {
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#all")
 	void sameRecordsRunWithTheSameIds(Release release) {
-		StoredData.of(release, release.topic()).restore();
+		StoredData.of(release, release.topic()).restoreFor(release.topic());
 		boolean hasJournal = Release.fromFourth().contains(release);
 		if (hasJournal) {
-			StoredData.journal(release).restore();
+			StoredData.journal(release).restoreFor(release.topic());
 		}
 		List<String> unfinished = release.lines("unfinished.txt");
 		boolean isFirst = release.equals(Release.FIRST);
@@ -134,6 +134,9 @@ class ReleasedDataTests {
 		requireSameRecords(release, "postgresql", Database.postgres());
 		if (Effort.IS_LONG) {
 			requireSameRecords(release, "mariadb", Database.mariadb());
+			if (Release.fromFifth().contains(release)) {
+				requireSameRecords(release, "mysql", Database.mysql());
+			}
 		}
 	}
 

@@ -4,12 +4,15 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Properties;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
@@ -72,6 +75,25 @@ class ReleasedFormatsTests {
 		assertThat(read.mark().next()).isEqualTo(CrashMark.NONE.next());
 		assertThat(HandoverMark.fromStored(read.mark())).isEqualTo(mark);
 		assertThat(COMMITS).allMatch((released) -> HandoverMark.fromStored(released.mark()) == null);
+	}
+
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromFifth")
+	void handoverIsWrittenAsTheReleaseWroteIt(Release release) {
+		assertThat(handover()).isEqualTo(release.lines("handover.txt"));
+	}
+
+	/** The commit of a handover, followed by its notice. */
+	static List<String> handover() {
+		String commit = new AckedSetCodec()
+			.encode(10, withGap(), PartitionStamp.NONE, new HandoverMark(4711, 15).toStored())
+			.text();
+		LongFunction<List<String>> name = (offset) -> List
+			.of(HandoverNotice.nameOf("topic-id", new ConsumerRecord<>("trips", 3, offset, "", "")));
+		return Stream
+			.concat(Stream.of(commit),
+					ReportSamples.linesOf(new HandoverNotice("id", name.apply(10), name.apply(11))).stream())
+			.toList();
 	}
 
 	private static Properties properties(byte[] report) throws IOException {

@@ -22,9 +22,11 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
@@ -118,8 +120,25 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 
 	/** Creates the topics and commits on the shared broker. */
 	void restore() {
+		restore(UnaryOperator.identity());
+	}
+
+	/**
+	 * Restores the data, and gives its copies and journal pages the id of the restored
+	 * source topic. With the recorded id, they would describe a deleted topic.
+	 */
+	void restoreFor(String source) {
+		SingletonSupplier<String> id = SingletonSupplier.of(() -> Origin.shortId(idOf(Broker.admin(), source)));
+		restore((record) -> record.withTopicId(id.obtain()));
+	}
+
+	private static String idOf(Admin admin, String topic) {
+		return TopicState.identity(Broker.await(admin.describeTopics(List.of(topic)).allTopicNames()).get(topic));
+	}
+
+	private void restore(UnaryOperator<StoredRecord> change) {
 		topics().forEach((topic, partitions) -> Broker.createTopic(topic, partitions, Map.of("retention.ms", "-1")));
-		Broker.sendAll(this.records.stream().map(StoredRecord::toSend));
+		Broker.sendAll(this.records.stream().map(change).map(StoredRecord::toSend));
 		this.commits.forEach((commit) -> Broker.await(commit.restore(Broker.admin())));
 	}
 
@@ -148,6 +167,14 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 					text(record.value()),
 					Stream.of(record.headers().toArray())
 						.map((header) -> List.of(header.key(), text(header.value())))
+						.toList());
+		}
+
+		StoredRecord withTopicId(String id) {
+			return new StoredRecord(this.topic, this.partition, this.timestamp, this.key,
+					this.value.replaceAll("\\.topicId=\\w+", ".topicId=" + id),
+					this.headers.stream()
+						.map((header) -> header.get(0).equals(Origin.TOPIC_ID) ? List.of(Origin.TOPIC_ID, id) : header)
 						.toList());
 		}
 
@@ -186,8 +213,7 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 			return AckedSetText.read(this.offset, this.metadata)
 				.filter((text) -> !text.stamp().equals(PartitionStamp.NONE))
 				.map((text) -> {
-					String id = TopicState.identity(
-							Broker.await(admin.describeTopics(List.of(this.topic)).allTopicNames()).get(this.topic));
+					String id = idOf(admin, this.topic);
 					return new AckedSetCodec().encode(this.offset, text.set(), PartitionStamp.of(id, this.partition))
 						.text();
 				})

@@ -2,10 +2,12 @@ package io.queuestarter.internal.view.report;
 
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 
 import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 
 /**
  * What the guards of releases need to know about reports.
@@ -44,6 +46,14 @@ public final class ReportSamples {
 	/** Whether a record of the report topic is a page of the journal. */
 	public static boolean isPage(byte[] key) {
 		return ReportKey.of(key).isOfPage();
+	}
+
+	/** The lines of a stored notice, without the comment that has the date. */
+	public static List<String> linesOf(HandoverNotice notice) {
+		return new String(ReportText.write(notice), StandardCharsets.UTF_8).lines()
+			.filter((line) -> !line.startsWith("#"))
+			.sorted()
+			.toList();
 	}
 
 	/** Reads a stored report, and writes it again. */

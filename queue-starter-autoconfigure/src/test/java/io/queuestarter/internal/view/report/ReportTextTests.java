@@ -140,7 +140,7 @@ class ReportTextTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "3520198", "a2dba991" })
+	@ValueSource(strings = { "3520198", "a2dba991", "19f5915b" })
 	void everyConstantIsWrittenUnderANameThatEachReleaseKnows(String release) throws IOException {
 		List<String> released = Files
 			.readAllLines(Path.of("../queue-starter-autoconfigure/src/test/releases", release, "report-constants.txt"));
