@@ -3,7 +3,6 @@ package io.queuestarter.actuate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
@@ -131,12 +130,17 @@ public class QueueSearchEndpoint {
 
 	private WebEndpointResponse<Found> step(Queue queue, Query query, @Nullable String cursor, ContentView contents,
 			ContentSearch search) {
+		LastPage last = LastPage.in(cursor);
+		if (last != null) {
+			return new WebEndpointResponse<>(
+					new Found(List.of(), 0, last.scanned(), last.scanned(), true, null, last.gaps()));
+		}
 		RecordSearch.Step step = RecordSearch.step(queue, query, SearchProgress.withoutMark(cursor), this.reports,
 				this.browser, contents.reader(), (found) -> {
 					ShownRecord shown = ShownRecord.of(found, contents);
 					return new Hit.Excerpts(shown.key().text(), shown.payload().text(), shown.decoded());
 				});
-		SearchProgress progress = SearchProgress.of(cursor, step.cursor(), search);
+		SearchProgress progress = SearchProgress.of(cursor, step, search);
 		Map<Origin, RecordOutcome> outcomes = new RecordOutcomes(this.reports, this.browser).of(queue, step.hits());
 		return new WebEndpointResponse<>(new Found(
 				step.hits()
@@ -145,7 +149,7 @@ public class QueueSearchEndpoint {
 							outcomes.getOrDefault(hit.origin(), RecordOutcome.UNFINISHED), progress))
 					.toList(),
 				step.matched(), step.scanned(), step.toScan(), progress.isComplete(), progress.nextCursor(),
-				Stream.concat(step.gaps().stream(), progress.gaps().stream()).toList()));
+				progress.gaps()));
 	}
 
 	/**
@@ -156,8 +160,8 @@ public class QueueSearchEndpoint {
 	 * @param matched number of all records that this step has found
 	 * @param scanned offsets searched since the start
 	 * @param toScan offsets to search in total
-	 * @param complete whether the search is over, and could compare all records that it
-	 * has read
+	 * @param complete whether the search is over; if it could not compare some records,
+	 * only an empty last step says so
 	 * @param nextCursor continues it, or {@code null}
 	 * @param gaps what cannot be searched, and why
 	 */

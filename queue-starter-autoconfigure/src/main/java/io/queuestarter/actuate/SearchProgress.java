@@ -6,12 +6,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.browse.ContentSearch;
+import io.queuestarter.internal.control.browse.LetterSearch;
+import io.queuestarter.internal.view.search.RecordSearch;
 
 /**
  * The state of a search after one step, which is one request. If a step could not decode
  * some records, and so could not compare them with the filter, a {@code *} is put before
- * its cursor. Later steps keep this mark, so that the last step does not call the search
- * complete.
+ * its cursor. Later steps keep this mark, so that none of them calls the search complete.
+ * Because scripts wait for that, an empty {@link LastPage} follows.
  *
  * @param nextCursor continues the search, or {@code null} at its end
  * @param gaps why records were not compared
@@ -22,22 +24,41 @@ record SearchProgress(@Nullable String nextCursor, List<String> gaps, boolean ha
 	private static final String MARK = "*";
 
 	/**
-	 * Sums up a step.
+	 * Sums up a step of a search for dead letters.
 	 * @param given the cursor of the request
 	 * @param next the cursor at which the step has ended
 	 */
 	static SearchProgress of(@Nullable String given, @Nullable String next, ContentSearch content) {
+		LastPage last = LastPage.in(given);
+		return (last != null) ? new SearchProgress(null, last.gaps(), true)
+				: of(given, next, List.of(), content).withLastPage(LetterSearch.FINISHED, 0);
+	}
+
+	/** Sums up a step of a search for records. */
+	static SearchProgress of(@Nullable String given, RecordSearch.Step step, ContentSearch content) {
+		return of(given, step.cursor(), step.gaps(), content).withLastPage(step.position(), step.scanned());
+	}
+
+	private static SearchProgress of(@Nullable String given, @Nullable String next, List<String> unsearched,
+			ContentSearch content) {
 		boolean wasMarked = given != null && given.startsWith(MARK);
 		boolean isMarked = wasMarked || content.hasUnreadable();
-		List<String> gaps = new ArrayList<>(content.gaps());
+		List<String> gaps = new ArrayList<>(unsearched);
+		gaps.addAll(content.gaps());
 		if (wasMarked && !content.hasUnreadable()) {
 			gaps.add("An earlier step of this search could not compare some records.");
 		}
 		return new SearchProgress((next != null && isMarked) ? MARK + next : next, gaps, isMarked);
 	}
 
+	private SearchProgress withLastPage(String finishedCursor, long scanned) {
+		return (this.nextCursor == null && this.hasUnreadable)
+				? new SearchProgress(MARK + new LastPage(scanned, this.gaps).appendTo(finishedCursor), this.gaps, true)
+				: this;
+	}
+
 	boolean isComplete() {
-		return this.nextCursor == null && !this.hasUnreadable;
+		return this.nextCursor == null;
 	}
 
 	static @Nullable String withoutMark(@Nullable String cursor) {

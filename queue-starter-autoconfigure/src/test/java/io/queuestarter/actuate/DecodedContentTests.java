@@ -1,6 +1,7 @@
 package io.queuestarter.actuate;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -70,8 +71,8 @@ class DecodedContentTests {
 			AvroShop.finish(AvroShop.order(this.topic + ".notes", 4711, "Ada", 5));
 			AvroShop.DECODED.remove(this.topic + " Deadly");
 
-			assertThat(ops.get("queuesearch/billing?contains=77").body()).contains("\"complete\":false",
-					"\"nextCursor\":null", "could crash", "has failed");
+			assertThat(ops.get("queuesearch/billing?contains=77").body()).contains("\"complete\":false", "could crash",
+					"has failed");
 			assertThat(ops.get("queuesearch/billing?key=1").at("/records/0/decoded/problem")).contains("could crash");
 			assertThat(ops.get("queuesearch/notes?key=4711").body()).contains("\"complete\":false",
 					"Some keys are not compared, because they are binary");
@@ -80,6 +81,9 @@ class DecodedContentTests {
 					"\"complete\":false", "An earlier step");
 			assertThat(ops.post("queuedlq/billing", Map.of("action", "merge", "contains", "Bob"))
 				.at("/plan/skipped/not_compared")).isEqualTo("2");
+			requireEnd(ops, "queuesearch/billing?contains=Bob", "");
+			requireEnd(ops, "queuedlq/billing?contains=Bob&limit=1", "");
+			requireEnd(ops, "queuedlq/billing?contains=Bob&limit=1", "&cursor=newest");
 			assertThat(AvroShop.DECODED).doesNotContain(this.topic + " Deadly");
 		}
 	}
@@ -124,6 +128,25 @@ class DecodedContentTests {
 				.isOne();
 			assertThat(ops.get("queuedlq/billing").at("/records/0/decoded/key")).isEqualTo("1");
 		}
+	}
+
+	/** Pages until {@code complete}, as a script does. */
+	private static void requireEnd(Http ops, String search, String start) {
+		List<Answer> pages = new ArrayList<>(List.of(ops.get(search + start)));
+		String cursor = "";
+		while (!pages.get(0).at("/complete").equals("true")) {
+			assertThat(pages).hasSizeLessThan(10);
+			assertThat(pages.get(0).body()).contains("\"nextCursor\":\"");
+			cursor = pages.get(0).at("/nextCursor");
+			pages.add(0, ops.get(search + "&cursor=" + cursor));
+		}
+		assertThat(pages.stream().mapToInt((page) -> Integer.parseInt(page.at("/matched"))).sum()).isEqualTo(2);
+		assertThat(pages.get(0).body()).contains("\"records\":[]", "\"nextCursor\":null",
+				pages.get(1).body().replaceFirst(".*(\"gaps\":\\[\".*?]).*", "$1"));
+		assertThat(ops.get(search + "&cursor=" + cursor.substring(0, cursor.length() - 8)).status()).isEqualTo(400);
+		// An earlier release does not know the separator.
+		assertThat(ops.get(search + "&cursor=" + cursor.replace("--last--", "--none--")).body())
+			.contains("\"records\":[]");
 	}
 
 	private ProducerRecord<byte[], byte[]> crashLetterOfTheFirstRecord() throws IOException {

@@ -58,6 +58,17 @@ class DecodedPageTests extends BrowserVisits {
 	}
 
 	@Test
+	void searchThatCannotDecodeAKeyEndsWithoutClaimingThatNothingMatches() {
+		AvroShop.finish(new ProducerRecord<>(this.topic, new byte[] { 0, 7 }, new byte[] { 0, 7 }));
+		as("ops", (page) -> {
+			page.getByLabel("Key of a record").fill("9999");
+			button(page, "Find").click();
+
+			sees(page, "No match among the records that could be compared.");
+		});
+	}
+
+	@Test
 	void readerSeesTheLetterWithoutItsContent() {
 		as("dev", (page) -> {
 			goTo(page, "letter/billing/" + this.topic + "-dlq-0@0");

@@ -104,17 +104,17 @@ export function letters(id, exception) {
     }
     show(summary, 'Filters', Object.keys(typed).length > 0 && ` (${Object.keys(typed).length} set)`);
     const { deadLetterReason, ...rest } = filter(typed);
-    /** @type {{ records: Letter[], complete: boolean, nextCursor: Maybe<string>, gaps?: string[] }} */
-    const { records, complete, nextCursor, gaps } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })
+    /** @type {{ records: Letter[], complete: boolean, nextCursor: Maybe<string>, stoppedBy: string, gaps?: string[] }} */
+    const { records, complete, nextCursor, stoppedBy, gaps } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })
       .finally(() => own === searches && show(results));
     if (own !== searches) {
       return '';
     }
     show(results, gaps?.map((gap) => h('p', { className: 'bad' }, gap)), letterList(id, records, complete ? 'No dead letters match.'
-      : nextCursor ? 'No match so far. Older ones are not searched yet.' : 'No match among the letters that could be compared.',
+      : stoppedBy !== 'end' ? 'No match so far. Older ones are not searched yet.' : 'No match among the letters that could be compared.',
       (action, offsets) => preview({ id, request: { action, offsets }, chosen: 'your selection', isPicked: true, atEnd: action === 'merge' && outcomeLinks(id, offsets) }, plan, load)),
     h('p', { className: 'buttons' }, cursors.length > 1 && h('button', { onclick: () => search(cursors.slice(0, -1), typed) }, 'Newer'),
-      nextCursor && h('button', { onclick: () => search([...cursors, nextCursor], typed) }, 'Older')));
+      stoppedBy !== 'end' && nextCursor && h('button', { onclick: () => search([...cursors, nextCursor], typed) }, 'Older')));
     return '';
   });
 

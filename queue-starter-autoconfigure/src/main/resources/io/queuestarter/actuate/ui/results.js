@@ -77,6 +77,8 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
       step.records.filter((record) => !found.has(nameOf(record)) || !['RESOLVED', 'SETTLED'].includes(record.state)).forEach((record) => found.set(nameOf(record), record));
       step.gaps.forEach((gap) => gaps.add(gap));
       unlisted += step.matched - step.records.length;
+      // Once everything is read, a cursor leads only to an empty page.
+      step.nextCursor = step.scanned < step.toScan ? step.nextCursor : null;
       const goesOn = Boolean(step.nextCursor) && step.scanned < bound && !isStopped && results.isConnected;
       isStopped = false;
       display(step, goesOn);

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.control.browse;
 
+import java.util.Map;
+
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,5 +15,8 @@ import org.jspecify.annotations.Nullable;
  * first
  */
 public record LetterSearch(LetterFilter filter, boolean resolvedToo, int limit, @Nullable String cursor) {
+
+	/** A cursor after which no letter follows. */
+	public static final String FINISHED = BackwardCursor.write(Map.of());
 
 }

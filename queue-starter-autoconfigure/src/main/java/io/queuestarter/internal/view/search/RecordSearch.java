@@ -166,7 +166,7 @@ public final class RecordSearch {
 			this.gaps.add("Records behind an open transaction are not searched. The queue has not read them either.");
 		}
 		return new Step(this.hits.values().stream().sorted(this.order).toList(), this.matched, this.cursor.scanned,
-				this.cursor.scanned + left, (left > 0) ? this.cursor.text() : null, this.gaps);
+				this.cursor.scanned + left, this.cursor.text(), this.gaps);
 	}
 
 	private List<TopicPartition> partitions() {
@@ -385,11 +385,16 @@ public final class RecordSearch {
 	 * @param matched number of all records that this step has found
 	 * @param scanned offsets searched since the start
 	 * @param toScan offsets to search in total
-	 * @param cursor continues the search, or {@code null} if it is complete
+	 * @param position the cursor at which this step has ended
 	 * @param gaps what cannot be searched, and why
 	 */
-	public record Step(List<Hit> hits, long matched, long scanned, long toScan, @Nullable String cursor,
-			List<String> gaps) {
+	public record Step(List<Hit> hits, long matched, long scanned, long toScan, String position, List<String> gaps) {
+
+		/** Continues the search; {@code null} if nothing is left. */
+		public @Nullable String cursor() {
+			return (this.scanned < this.toScan) ? this.position : null;
+		}
+
 	}
 
 }
