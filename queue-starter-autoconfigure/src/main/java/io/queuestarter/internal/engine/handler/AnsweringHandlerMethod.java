@@ -1,14 +1,20 @@
 package io.queuestarter.internal.engine.handler;
 
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.support.MethodArgumentNotValidException;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.base.thread.QueueThreads;
@@ -25,6 +31,10 @@ import io.queuestarter.internal.engine.handler.decode.TypedRecords;
  * The invocation always returns {@code null}, so that Spring Kafka sends no reply.
  */
 final class AnsweringHandlerMethod extends InvocableHandlerMethod {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(AnsweringHandlerMethod.class);
+
+	private final AtomicBoolean hasWarned = new AtomicBoolean();
 
 	private final InvocableHandlerMethod delegate;
 
@@ -46,7 +56,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		this.records = records;
 		this.transactions = transactions;
 		this.takesAcknowledgment = ResultKind.takesAcknowledgment(delegate.getMethod());
-		this.mayReturnFutures = kind == ResultKind.RETURN && ResultKind.mayReturnAnyCollection(delegate.getMethod());
+		this.mayReturnFutures = kind == ResultKind.RETURN && ResultKind.mayContainWork(delegate.getMethod());
 	}
 
 	@Override
@@ -62,6 +72,11 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		// although its work is lost. That is a failure, unless the call already has one.
 		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.hasEndedWithoutSuccess();
 		ResultKind actualKind = this.mayReturnFutures ? ResultKind.ofValue(result) : this.kind.refinedBy(result);
+		if (actualKind != ResultKind.RETURN && TransactionSynchronizationManager.isActualTransactionActive()
+				&& AnsweringHandlerMethodFactory.isDoneOnReturn(getMethod())) {
+			awaitOnWorker(result);
+			actualKind = ResultKind.RETURN;
+		}
 		switch (actualKind) {
 			case RETURN -> {
 				// Without a rollback, the caller settles the record when this method
@@ -74,13 +89,14 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				call.expectAsyncResult();
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
 			}
-			case STAGE, MONO, PLAIN_FUTURE, JOB, ALL -> {
+			case STAGE, MONO, PLAIN_FUTURE, JOB, DETACHED, ALL -> {
 				if (result == null) {
 					throw new NullPointerException(
 							getMethod() + " returned null instead of a CompletionStage, Mono or Job");
 				}
 				call.expectAsyncResult();
-				await(call, actualKind.toStage(result), isRolledBack, QueueThreads.likeCurrent());
+				await(call, actualKind.toStage(result, this::warnOfDetachedWork), isRolledBack,
+						QueueThreads.likeCurrent());
 			}
 		}
 		return null;
@@ -165,11 +181,40 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				call.handled();
 			}
 			else {
-				await(call, inner.toStage(value), false, threads);
+				await(call, inner.toStage(value, this::warnOfDetachedWork), false, threads);
 			}
 		}
 		catch (RuntimeException ex) {
 			call.failed(ex);
+		}
+	}
+
+	/**
+	 * Blocks until undeclared work has ended, or the timeout interrupts the worker. The
+	 * transaction of an inbox commits when this call returns, so after a later failure,
+	 * the retry would be skipped as a duplicate.
+	 */
+	private void awaitOnWorker(@Nullable Object result) throws Exception {
+		Object value = result;
+		while (value != null && ResultKind.ofValue(value) != ResultKind.RETURN) {
+			Future<?> work = ResultKind.ofValue(value).toStage(value, this::warnOfDetachedWork).toCompletableFuture();
+			try {
+				value = work.get();
+			}
+			catch (ExecutionException ex) {
+				throw new CompletionException(ex.getCause());
+			}
+			finally {
+				work.cancel(true);
+			}
+		}
+	}
+
+	private void warnOfDetachedWork() {
+		if (!this.hasWarned.getAndSet(true)) {
+			LOGGER.warn(
+					"{}.{} has returned a Thread or Disposable. The queue awaits its end, but cannot see every failure of it, and then commits the record. Do the work in the method, or return a CompletionStage or Mono",
+					getBeanType().getSimpleName(), getMethod().getName());
 		}
 	}
 

@@ -1,12 +1,14 @@
 package io.queuestarter.internal.engine.handler;
 
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 import io.queuestarter.internal.base.thread.QueueThreads;
 
@@ -23,22 +25,28 @@ final class PlainFutures {
 
 	/** Cancelling the stage cancels the future, and ends the polling. */
 	static CompletionStage<?> toStage(Future<?> future) {
+		return poll(future::isDone, future::get, () -> future.cancel(true));
+	}
+
+	/** Awaits other work that has no callback. */
+	static CompletionStage<?> poll(BooleanSupplier isDone, Callable<?> value, Runnable cancel) {
 		CompletableFuture<Object> result = new CompletableFuture<>();
-		poll(future, result, CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS,
+		poll(isDone, value, cancel, result, CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS,
 				QueueThreads.likeCurrent()::runInCommonPool));
 		return result;
 	}
 
-	private static void poll(Future<?> future, CompletableFuture<Object> result, Executor later) {
+	private static void poll(BooleanSupplier isDone, Callable<?> value, Runnable cancel,
+			CompletableFuture<Object> result, Executor later) {
 		try {
 			if (result.isCancelled()) {
-				future.cancel(true);
+				cancel.run();
 			}
-			else if (future.isDone()) {
-				result.complete(future.get());
+			else if (isDone.getAsBoolean()) {
+				result.complete(value.call());
 			}
 			else {
-				later.execute(() -> poll(future, result, later));
+				later.execute(() -> poll(isDone, value, cancel, result, later));
 			}
 		}
 		catch (ExecutionException ex) {
@@ -48,7 +56,7 @@ final class PlainFutures {
 			Thread.currentThread().interrupt();
 			result.completeExceptionally(ex);
 		}
-		catch (RuntimeException ex) {
+		catch (Exception ex) {
 			result.completeExceptionally(ex);
 		}
 	}

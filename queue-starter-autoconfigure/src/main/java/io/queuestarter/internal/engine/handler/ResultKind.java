@@ -7,7 +7,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -49,12 +48,11 @@ enum ResultKind {
 	/** Completion of the Kotlin {@code Job} returned. */
 	JOB,
 
-	/** Completion of all futures, monos and jobs in the collection returned. */
-	ALL;
+	/** The end of a thread or subscription that the signature does not declare. */
+	DETACHED,
 
-	/** Types that stand for running work, but cannot report its failure. */
-	private static final Pattern DETACHED = Pattern
-		.compile("java\\.lang\\.Thread|(reactor\\.core|io\\.reactivex\\..*)\\.Disposable");
+	/** Completion of all the work in the collection or other container returned. */
+	ALL;
 
 	private static final boolean REACTOR = ClassUtils.isPresent("reactor.core.publisher.Mono",
 			ResultKind.class.getClassLoader());
@@ -104,7 +102,7 @@ enum ResultKind {
 		if (isMono(type) || CompletionStage.class.isAssignableFrom(type) || Coroutines.canAwait(type)) {
 			return;
 		}
-		boolean isDetached = DETACHED.matcher(type.getName()).matches() || Coroutines.isJob(type);
+		boolean isDetached = DetachedWork.isBaseType(type) || Coroutines.isJob(type);
 		if (Future.class.isAssignableFrom(type) || isStream(type) || (isDetached && !takesAcknowledgment(method))) {
 			throw new IllegalArgumentException("returns " + type.getName()
 					+ ", which a queue cannot await; return void, a CompletionStage or a Mono");
@@ -121,13 +119,14 @@ enum ResultKind {
 	}
 
 	/**
-	 * Whether a method may return a collection of futures, although its signature does
-	 * not say so.
+	 * Whether a method may return a container of unfinished work, although its signature
+	 * does not say so.
 	 */
-	static boolean mayReturnAnyCollection(Method method) {
-		ResolvableType declared = ResolvableType.forMethodReturnType(method);
-		return declared.toClass() == Object.class || (Iterable.class.isAssignableFrom(declared.toClass())
-				&& declared.as(Iterable.class).getGeneric(0).toClass() == Object.class);
+	static boolean mayContainWork(Method method) {
+		Class<?> type = ResultContainers.elementType(ResolvableType.forMethodReturnType(method));
+		return type.isAssignableFrom(Thread.class) || DetachedWork.isImplementedBy(type)
+				|| Future.class.isAssignableFrom(type) || CompletionStage.class.isAssignableFrom(type) || isStream(type)
+				|| Coroutines.canAwait(type);
 	}
 
 	static boolean takesAcknowledgment(Method method) {
@@ -155,7 +154,11 @@ enum ResultKind {
 		if (result instanceof CompletionStage) {
 			return STAGE;
 		}
-		return (result instanceof Future) ? PLAIN_FUTURE : RETURN;
+		if (result instanceof Future) {
+			return PLAIN_FUTURE;
+		}
+		return (DetachedWork.isImplementedBy(result.getClass()) && !Thread.currentThread().equals(result)) ? DETACHED
+				: RETURN;
 	}
 
 	/**
@@ -163,33 +166,44 @@ enum ResultKind {
 	 * future has completed.
 	 */
 	static ResultKind ofValue(@Nullable Object value) {
-		// Only the JDK's own collections are searched, because reading a lazy JPA
-		// collection may fail.
-		boolean hasWork = value instanceof Collection<?> results && results.getClass().getName().startsWith("java.")
-				&& results.stream().anyMatch((each) -> RETURN.refinedBy(each) != RETURN);
-		return hasWork ? ALL : RETURN.refinedBy(value);
+		ResultKind kind = RETURN.refinedBy(value);
+		return (kind == RETURN && value != null && workIn(value).findAny().isPresent()) ? ALL : kind;
 	}
 
-	CompletionStage<?> toStage(Object result) {
+	private static Stream<Object> workIn(Object container) {
+		return ResultContainers.contentsOf(container).stream().filter((each) -> RETURN.refinedBy(each) != RETURN);
+	}
+
+	/**
+	 * Starts to await a result of this kind.
+	 * @param onDetached runs for each thread or subscription in it
+	 */
+	CompletionStage<?> toStage(Object result, Runnable onDetached) {
 		return switch (this) {
 			case MONO -> Reactor.toFuture(result);
 			case PLAIN_FUTURE -> PlainFutures.toStage((Future<?>) result);
 			case JOB -> Coroutines.toStage(result);
-			case ALL -> allOf((Collection<?>) result);
+			case DETACHED -> {
+				CompletionStage<?> end = DetachedWork.toStage(result);
+				onDetached.run();
+				yield end;
+			}
+			// A collection that is declared to hold work is read whatever its class is.
+			case ALL -> allOf((result instanceof Collection<?> results) ? results.toArray() : result, onDetached);
 			default -> (CompletionStage<?>) result;
 		};
 	}
 
 	/**
-	 * Combines the asynchronous results in a collection. Cancelling the combined future
-	 * cancels each of them.
+	 * Combines the asynchronous results in a container into a list of their values, which
+	 * may be work again. Cancelling the combined future cancels each of them.
 	 */
-	private static CompletionStage<?> allOf(Collection<?> results) {
-		CompletableFuture<?>[] parts = results.stream()
-			.filter((each) -> RETURN.refinedBy(each) != RETURN)
-			.map((each) -> RETURN.refinedBy(each).toStage(each).toCompletableFuture())
+	private static CompletionStage<?> allOf(Object container, Runnable onDetached) {
+		CompletableFuture<?>[] parts = workIn(container)
+			.map((each) -> RETURN.refinedBy(each).toStage(each, onDetached).toCompletableFuture())
 			.toArray(CompletableFuture[]::new);
-		CompletionStage<?> whole = CompletableFuture.allOf(parts);
+		CompletionStage<?> whole = CompletableFuture.allOf(parts)
+			.thenApply((none) -> Stream.of(parts).map(CompletableFuture::join).toList());
 		whole.whenComplete((value,
 				error) -> Stream.of(parts).filter((part) -> !part.isDone()).forEach((part) -> part.cancel(true)));
 		return whole;
