@@ -2,11 +2,11 @@ package io.queuestarter.autoconfigure;
 
 import java.net.URL;
 import java.util.EnumSet;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-import io.queuestarter.QueueConfigurationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks at startup that the libraries which the starter calls are new enough. Each
@@ -48,6 +48,8 @@ enum LibraryVersion {
 	OAUTH2("spring-security-oauth2-client", 6, 4,
 			"org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager");
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(LibraryVersion.class);
+
 	/** Confluent's build 7.8 of the client is Kafka 3.8. */
 	private static final int CONFLUENT_MAJOR_OFFSET = 4;
 
@@ -83,9 +85,10 @@ enum LibraryVersion {
 	}
 
 	/**
-	 * Fails if the library is too old. The version is read from the jar's name, because
-	 * some manifests have no version, and the manifest of a merged jar has the
-	 * application's. Without such a name, the check passes.
+	 * Warns if the library is too old. Startup continues, because the application may
+	 * never need what is missing. The version is read from the jar's name, because some
+	 * manifests have no version, and the manifest of a merged jar has the application's.
+	 * Without such a name, the check passes.
 	 */
 	void check(ClassLoader loader) {
 		URL classUrl = loader.getResource(this.className.replace('.', '/') + ".class");
@@ -97,10 +100,10 @@ enum LibraryVersion {
 		int foundMajor = Integer.parseInt(jar.group(2))
 				- (jar.group(1).matches(".*-(ccs|ce)") ? CONFLUENT_MAJOR_OFFSET : 0);
 		if (foundMajor < this.major || (foundMajor == this.major && Integer.parseInt(jar.group(3)) < this.minor)) {
-			throw new QueueConfigurationException(
-					String.format(Locale.ROOT, "This application has %s %s, but Queue Starter needs %s or later.",
-							this.artifact, jar.group(1), oldestLine()),
-					"Raise or remove that version in your build. It may come from an imported BOM; 'mvn help:effective-pom -Dverbose' shows which.");
+			LOGGER
+				.warn("This application has {} {}, but Queue Starter needs {} or later. A queue may fail with a missing class or method. "
+						+ "Raise or remove that version in your build. It may come from an imported BOM; 'mvn help:effective-pom -Dverbose' shows which.",
+						this.artifact, jar.group(1), oldestLine());
 		}
 	}
 

@@ -8,8 +8,8 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * Fails startup if the starter is for another version of Spring Boot, or if a library is
- * too old. Otherwise, Spring would fail with a missing class.
+ * Fails startup if the starter is for another version of Spring Boot, and warns if a
+ * library is too old. Otherwise, Spring would fail with a missing class, and no reason.
  */
 final class StarterCheck implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 

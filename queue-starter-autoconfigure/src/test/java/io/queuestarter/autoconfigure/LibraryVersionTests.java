@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
+import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,8 +24,9 @@ import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
+import io.queuestarter.testkit.LogLines;
+
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 /**
  * The oldest versions of libraries. The stages for Spring Boot 3.4 and 4.0 have them on
@@ -45,20 +47,19 @@ class LibraryVersionTests {
 	@ParameterizedTest
 	@CsvSource({ "3.7.2, true", "2.10.0, true", "7.7.1-ccs, true", "3.8.0, false", "3.10.0, false",
 			"4.0.0-SNAPSHOT, false", "7.8.0-ce, false", "renamed, false" })
-	void olderLibraryIsRefusedWithItsNameAndTheVersionNeeded(String version, boolean isRefused) throws IOException {
+	void olderLibraryIsReportedWithItsNameAndTheVersionNeeded(String version, boolean isOld) throws IOException {
 		Path jar = this.folder.resolve("kafka-clients-" + version + ".jar");
 		try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(jar))) {
 			zip.putNextEntry(new ZipEntry("org/apache/kafka/clients/consumer/Consumer.class"));
 		}
 
-		try (URLClassLoader loader = new URLClassLoader(new URL[] { jar.toUri().toURL() }, null)) {
-			var check = assertThatCode(() -> LibraryVersion.checkCommon(loader, true));
-			if (isRefused) {
-				check.hasMessageContaining("has kafka-clients " + version + ", but Queue Starter needs 3.8 or later");
-			}
-			else {
-				check.doesNotThrowAnyException();
-			}
+		try (URLClassLoader loader = new URLClassLoader(new URL[] { jar.toUri().toURL() }, null);
+				LogLines log = LogLines.of(LibraryVersion.class.getName(), Level.WARN)) {
+			LibraryVersion.checkCommon(loader, true);
+
+			assertThat(log.texts(Level.WARN)).hasSize(isOld ? 1 : 0)
+				.allMatch((line) -> line
+					.contains("has kafka-clients " + version + ", but Queue Starter needs 3.8 or later"));
 		}
 	}
 

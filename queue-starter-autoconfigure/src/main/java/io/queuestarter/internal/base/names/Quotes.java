@@ -1,5 +1,8 @@
 package io.queuestarter.internal.base.names;
 
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -37,8 +40,28 @@ public final class Quotes {
 		return unpadded(quoted.matches() ? quoted.group(1) : value);
 	}
 
+	/**
+	 * Strips the elements of a list. A list in quotes is split with them, so its first
+	 * and last element have one each. An element of nothing but quotes is kept.
+	 */
+	public static List<String> stripEach(Collection<String> elements) {
+		List<String> stripped = new ArrayList<>(elements);
+		stripped.replaceAll((element) -> strip(element).isEmpty() ? element : strip(element));
+		int last = stripped.size() - 1;
+		if (last > 0 && AROUND.matcher(stripped.get(0) + "," + stripped.get(last)).matches()) {
+			stripped.set(0, unpadded(stripped.get(0).replaceFirst("^" + QUOTE, "")));
+			stripped.set(last, unpadded(stripped.get(last).replaceFirst(QUOTE + "$", "")));
+		}
+		return stripped;
+	}
+
 	private static String unpadded(String value) {
 		return PADDING.matcher(value.strip()).replaceAll("");
+	}
+
+	/** Removes a quote at either end, even if the other end has none. */
+	public static String stripEnds(String value) {
+		return AT_AN_END.matcher(strip(value)).replaceAll("");
 	}
 
 	public static boolean areAtAnEndOf(String value) {

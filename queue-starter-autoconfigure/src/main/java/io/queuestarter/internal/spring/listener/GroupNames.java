@@ -55,8 +55,9 @@ final class GroupNames {
 	}
 
 	/**
-	 * Refuses a name in quotes, unless the queue may have run with it. To find that out,
-	 * it asks the broker for the group's commits, and blocks. The consumer's {@code
+	 * Warns of a name in quotes. Refuses it if the quotes would take the queue away from
+	 * its offsets. To find that out, it asks the broker for commits, and blocks. The
+	 * consumer's {@code
 	 * group.id} causes only a warning, because plain listeners share it.
 	 * @param name the configured name, without the suffix of lanes
 	 * @param source where it is set, or {@code null} for the consumer's {@code group.id}
@@ -68,16 +69,24 @@ final class GroupNames {
 		String problem = "The group of queue '" + queue.id() + "' is " + Text.printable(name) + ", set by "
 				+ Objects.toString(source, "the consumer's group.id") + ". The quotes are part of its name.";
 		try {
-			if (source != null && queue.cluster().groups().commits(queue.group()).isEmpty()) {
+			String unquoted = queue.group().replace(name, Quotes.stripEnds(name));
+			if (source != null && !unquoted.isEmpty() && !hasCommits(queue.group(), queue)
+					&& hasCommits(unquoted, queue)) {
 				throw new QueueConfigurationException(
-						problem + " That group has no commits, so the queue would start anew.", "Remove the quotes.");
+						problem + " Only the group without them has commits, so the queue would start anew.",
+						"Remove the quotes.");
 			}
-			LOGGER.warn("{} They are kept, because {}; without them, it would be another group.", problem,
-					(source != null) ? "that group has commits" : "the application's other consumers use that name");
+			LOGGER.warn(
+					"{} They are kept. If that group has commits, do not remove them, because it would be another group.",
+					problem);
 		}
 		catch (ClusterException ex) {
 			LOGGER.warn("{} They are kept, because that group may have commits. {}", problem, ex.getMessage());
 		}
+	}
+
+	private static boolean hasCommits(String group, Queue queue) {
+		return !queue.cluster().groups().commits(group).isEmpty();
 	}
 
 }

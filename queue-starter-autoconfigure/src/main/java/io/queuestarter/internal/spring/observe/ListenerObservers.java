@@ -8,6 +8,9 @@ import io.micrometer.observation.ObservationPredicate;
 import io.micrometer.observation.ObservationRegistry;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.Environment;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.util.ClassUtils;
@@ -18,8 +21,8 @@ import io.queuestarter.observe.QueueObserver;
 
 /**
  * Chooses the Micrometer observer for an adopted listener, a plain {@code @KafkaListener}
- * that runs as a queue. As before its adoption, the listener has spans only if its
- * container has {@code observationEnabled}, and otherwise just a timer.
+ * that runs as a queue. The listener has spans like any queue, unless the application has
+ * switched them off. It then has just a timer.
  *
  * @param beans the beans of the application
  */
@@ -43,10 +46,19 @@ public record ListenerObservers(BeanFactory beans) {
 			return observerOf(properties.getObservationRegistry());
 		}
 		AttemptObserver common = this.beans.getBeanProvider(AttemptObserver.class).getIfUnique();
-		if (properties.isObservationEnabled() || common == null) {
+		if (properties.isObservationEnabled() || common == null || !isSwitchedOff()) {
 			return common;
 		}
 		return KafkaUtils.MICROMETER_PRESENT ? observerOf(Timers.registry(this.beans)) : null;
+	}
+
+	/** Only the property can tell, because a container's flag is off by default. */
+	private boolean isSwitchedOff() {
+		Environment environment = this.beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME,
+				Environment.class);
+		return !Binder.get(environment)
+			.bind("spring.kafka.listener.observation-enabled", Boolean.class)
+			.orElseGet(() -> true);
 	}
 
 	private AttemptObserver observerOf(ObservationRegistry registry) {

@@ -49,7 +49,20 @@ class GroupChangeTests {
 	}
 
 	@Test
-	void nameInQuotesIsRefusedUnlessItsGroupHasCommits() {
+	void newGroupMayHaveQuotes() {
+		String group = "\"" + this.topic + "\"";
+		try (QueueApp app = app(group).logging("io.queuestarter.internal.spring.listener.GroupNames", Level.WARN)
+			.start()) {
+			assertThat(app.queue(Charges.ID).group()).isEqualTo(group);
+			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("quotes are part of its name");
+		}
+	}
+
+	@Test
+	void nameInQuotesIsRefusedIfOnlyTheGroupWithoutThemHasCommits() {
+		Broker.cluster(Map.of())
+			.groups()
+			.commit(this.topic, Map.of(new TopicPartition(this.topic, 0), new OffsetAndMetadata(0)));
 		String group = "\u201C" + this.topic + "\u201D";
 		assertThatThrownBy(() -> app(group).start()).hasStackTraceContaining("The quotes are part of its name")
 			.hasStackTraceContaining("kafka-queue.listeners.charges.group");

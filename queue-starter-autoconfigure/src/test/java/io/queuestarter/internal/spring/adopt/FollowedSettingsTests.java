@@ -279,8 +279,12 @@ class FollowedSettingsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "true, true", "false, false" })
-	void callIsTimedButOnlyTracedIfTheContainerIsObserved(boolean isBatch, boolean isObserved) {
+	@CsvSource({ "true, true, false, true", "false, false, false, false", "false, false, , true" })
+	void callIsTimedAndTracedUnlessObservationIsSwitchedOff(boolean isBatch, boolean isObserved, String property,
+			boolean hasSpan) {
+		if (property != null) {
+			this.builder.with("spring.kafka.listener.observationEnabled", property);
+		}
 		MeterRegistry meters = new SimpleMeterRegistry();
 		ObservationRegistry observations = ObservationRegistry.create();
 		observations.observationConfig().observationHandler((context) -> {
@@ -303,7 +307,7 @@ class FollowedSettingsTests {
 
 		QueueApp.eventually()
 			.until(() -> meters.find("kafka.queue.process").timers().stream().mapToLong(Timer::count).sum() == 1);
-		assertThat(this.sides.get(1).seen).containsExactly("span " + isObserved);
+		assertThat(this.sides.get(1).seen).containsExactly("span " + hasSpan);
 	}
 
 	@Test
