@@ -1,9 +1,9 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.OperationType;
@@ -15,7 +15,6 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 import org.springframework.http.HttpStatus;
-import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.names.Quotes;
@@ -34,20 +33,18 @@ record EndpointRoles(Set<String> readers, Set<String> writers) implements Operat
 	static final List<String> ENDPOINTS = List.of("queueui", "queues", "queuesearch", "queuedlq", "queuejobs");
 
 	static EndpointRoles of(KafkaQueueProperties.Security settings) {
-		Set<String> readers = names(Stream.concat(settings.readRoles().stream(), settings.writeRoles().stream()));
+		Set<String> writers = names(settings.writeRoles());
+		Set<String> readers = new HashSet<>(names(settings.readRoles()));
+		readers.addAll(writers);
 		if (readers.isEmpty()) {
 			throw new QueueConfigurationException("kafka-queue.security is set, but names no role.",
 					"Set write-roles or read-roles to a role such as OPS, or remove these keys.");
 		}
-		return new EndpointRoles(readers, names(settings.writeRoles().stream()));
+		return new EndpointRoles(readers, writers);
 	}
 
-	/**
-	 * Cleans the names of roles, because properties files keep trailing spaces and
-	 * quotes.
-	 */
-	private static Set<String> names(Stream<String> roles) {
-		return roles.map(Quotes::strip).filter(StringUtils::hasText).collect(Collectors.toSet());
+	private static Set<String> names(Set<String> roles) {
+		return RoleNames.of(roles).stream().filter((role) -> !Quotes.strip(role).isEmpty()).collect(Collectors.toSet());
 	}
 
 	/**

@@ -7,6 +7,7 @@ import org.springframework.boot.actuate.autoconfigure.endpoint.EndpointAutoConfi
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -88,8 +89,9 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	PayloadAccess queueStarterPayloadAccess(KafkaQueueProperties properties, ObjectProvider<QueuePayloadMask> masks) {
 		KafkaQueueProperties.Dlq settings = properties.dlq();
-		return new PayloadAccess(Show.valueOf(settings.showPayloads().name()), settings.roles(),
-				masks.orderedStream().toList(), Show.valueOf(settings.keyLookup().name()), settings.keyLookupRoles());
+		return new PayloadAccess(Show.valueOf(settings.showPayloads().name()), RoleNames.of(settings.roles()),
+				masks.orderedStream().toList(), Show.valueOf(settings.keyLookup().name()),
+				RoleNames.of(settings.keyLookupRoles()));
 	}
 
 	@Bean
@@ -128,6 +130,14 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	HealthDetails queueStarterHealthDetails(ObjectProvider<QueuesHealth> health) {
 		return new HealthDetails(() -> health.getObject().components());
+	}
+
+	// The last advisor, so that it sees a request first.
+	@Bean
+	@ConditionalOnWebApplication
+	UnsecuredEndpoints queueStarterUnsecuredEndpoints(KafkaQueueProperties properties,
+			ObjectProvider<EndpointRoles> roles, ObjectProvider<WebEndpointsSupplier> endpoints) {
+		return new UnsecuredEndpoints(properties.security(), roles, endpoints);
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -30,6 +30,7 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.ThrowingSupplier;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.control.Queues;
 
 /**
@@ -125,7 +126,7 @@ public final class QueueSecurityAutoConfiguration {
 
 		@Override
 		public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-			Binder binder = Binder.get(context.getEnvironment());
+			Binder binder = EnvironmentVariables.earlyBinder(context.getEnvironment());
 			return Stream.of("read-roles", "write-roles")
 				.anyMatch((key) -> binder.bind("kafka-queue.security." + key, String[].class).isBound());
 		}

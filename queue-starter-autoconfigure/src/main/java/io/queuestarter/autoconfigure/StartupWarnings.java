@@ -2,13 +2,14 @@ package io.queuestarter.autoconfigure;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -16,6 +17,7 @@ import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 
 import io.queuestarter.autoconfigure.settings.InvisibleCharacters;
 import io.queuestarter.autoconfigure.settings.KeyOrigins;
+import io.queuestarter.autoconfigure.settings.MisplacedKeys;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.internal.spring.push.PushHandler;
@@ -38,12 +40,8 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		Stream.of("kafka.queue.adopt", "spring.kafka-queue.adopt", "spring.kafka.queue.adopt")
-			.filter((key) -> this.environment.containsProperty(key)
-					&& !this.environment.containsProperty("kafka-queue.adopt"))
-			.findFirst()
-			.ifPresent((key) -> LOGGER.warn("{} has no effect; the key is kafka-queue.adopt",
-					KeyOrigins.of(key, this.environment)));
+		MisplacedKeys.in(this.environment).forEach(LOGGER::warn);
+		Optional.ofNullable(ConditionEvaluationReport.find(this.beans)).ifPresent(this::warnOfLateSwitches);
 		if (this.definitions.ids().isEmpty()) {
 			return;
 		}
@@ -61,6 +59,14 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 		}
 		InvisibleCharacters.inKeys(this.environment)
 			.ifPresent((problem) -> LOGGER.warn("{} {}", problem, InvisibleCharacters.FIX));
+	}
+
+	private void warnOfLateSwitches(ConditionEvaluationReport report) {
+		for (String key : SwitchCondition.changedSince(report, this.environment)) {
+			LOGGER.warn(
+					"{} is set too late, because Spring has already chosen its beans. Set it in a configuration file or an environment variable",
+					KeyOrigins.of(key, this.environment));
+		}
 	}
 
 	private void logPlainListenerSettings() {

@@ -1,14 +1,19 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.StreamSupport;
 
+import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
+
+import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
 
 /**
  * Evaluates {@link ConditionalOnSwitch}: it matches if a property has any value that
@@ -24,7 +29,7 @@ final class SwitchCondition extends SpringBootCondition {
 		MergedAnnotation<ConditionalOnSwitch> annotation = metadata.getAnnotations().get(ConditionalOnSwitch.class);
 		String name = annotation.getString("name");
 		boolean isOn = isOn(context.getEnvironment(), name, annotation.getBoolean("matchIfMissing"));
-		return new ConditionOutcome(isOn, name + " is " + isOn);
+		return new Outcome(name, isOn);
 	}
 
 	/**
@@ -32,8 +37,37 @@ final class SwitchCondition extends SpringBootCondition {
 	 * existing applications may rely on that.
 	 */
 	static boolean isOn(Environment environment, String name, boolean ifMissing) {
-		String value = environment.getProperty(name);
-		return (value != null) ? TRUE.contains(value.trim().toLowerCase(Locale.ROOT)) : ifMissing;
+		return EnvironmentVariables.earlyBinder(environment)
+			.bind(name, String.class)
+			.map(environment::resolveRequiredPlaceholders)
+			.map((value) -> TRUE.contains(value.trim().toLowerCase(Locale.ROOT)))
+			.orElseGet(() -> ifMissing);
+	}
+
+	/** The switches that got another value after their conditions had been evaluated. */
+	static List<String> changedSince(ConditionEvaluationReport report, Environment environment) {
+		return report.getConditionAndOutcomesBySource()
+			.values()
+			.stream()
+			.flatMap((outcomes) -> StreamSupport.stream(outcomes.spliterator(), false))
+			.map(ConditionEvaluationReport.ConditionAndOutcome::getOutcome)
+			.filter(Outcome.class::isInstance)
+			.map(Outcome.class::cast)
+			.distinct()
+			.filter((outcome) -> isOn(environment, outcome.name, outcome.isMatch()) != outcome.isMatch())
+			.map((outcome) -> outcome.name)
+			.toList();
+	}
+
+	private static final class Outcome extends ConditionOutcome {
+
+		private final String name;
+
+		Outcome(String name, boolean isOn) {
+			super(isOn, name + " is " + isOn);
+			this.name = name;
+		}
+
 	}
 
 }

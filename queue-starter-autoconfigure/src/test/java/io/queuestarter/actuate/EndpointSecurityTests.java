@@ -5,16 +5,23 @@ import java.net.http.HttpClient;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
+import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.http.MediaType;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.security.config.Customizer;
@@ -35,6 +42,8 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
+import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
+import io.queuestarter.autoconfigure.QueueSecurityAutoConfiguration;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Http;
@@ -124,6 +133,64 @@ class EndpointSecurityTests {
 			.withStackTraceContaining("names no role");
 	}
 
+	@Test
+	void rolesOfVariablesApplyDespiteTheirQuotes() {
+		Map<String, Object> variables = Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "['ADMIN', 'OPS']",
+				"KAFKAQUEUE_SECURITY_READ_ROLES", "\"DEV,SUPPORT\"", "KAFKA_QUEUE_DLQ_SHOWPAYLOADS", "when-authorized",
+				"KAFKA_QUEUE_DLQ_ROLES", "\"\"", "KAFKA_QUEUE_DLQ_KEYLOOKUP", "when-authorized",
+				"KAFKA_QUEUE_DLQ_KEYLOOKUPROLES", "'SUPPORT, OPS'");
+		try (QueueApp app = withVariables(variables).logging("io.queuestarter.autoconfigure", Level.WARN).start()) {
+			Http http = Http.actuator(app);
+			requireRoles(http, Http::as);
+			assertThat(http.as("support").get("queuedlq/charges?key=1").status()).isEqualTo(200);
+			assertThat(http.as("dev").get("queuedlq/charges?key=1").status()).isEqualTo(403);
+			assertThat(http.as("ops").get("queuedlq/charges?contains=1").status()).isEqualTo(403);
+			assertThat(app.log().texts(Level.WARN)).isEmpty();
+		}
+	}
+
+	@Test
+	@Variant(of = "startFailsWithoutSpringSecurityOrWithAnEmptyRole")
+	void variableFailsTheStartIfItIsEmptyOrWithWebFlux() {
+		assertThatException().isThrownBy(withVariables(Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "\"\""))::start)
+			.withStackTraceContaining("names no role");
+		new ReactiveWebApplicationContextRunner()
+			.withConfiguration(
+					AutoConfigurations.of(KafkaQueueAutoConfiguration.class, QueueSecurityAutoConfiguration.class))
+			.withInitializer((context) -> addVariables(context, Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "OPS")))
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("With WebFlux"));
+	}
+
+	/** Only the binder sees the properties of a placeholder configurer. */
+	@Test
+	void rolesThatNoConditionCanSeeStillKeepOthersOut() {
+		Properties roles = new Properties();
+		roles.setProperty("kafka-queue.security.write-roles", "OPS");
+		PropertySourcesPlaceholderConfigurer late = new PropertySourcesPlaceholderConfigurer();
+		late.setProperties(roles);
+		try (QueueApp app = service(List.of(Passwords.class)).logging("io.queuestarter.autoconfigure", Level.WARN)
+			.prepare((context) -> context.registerBean(PropertySourcesPlaceholderConfigurer.class, () -> late))
+			.start()) {
+			assertThat(statuses(Http.actuator(app), Http::as, (caller) -> caller.post("queues/charges", RESUME)))
+				.containsExactly(403, 403, 403, 200);
+			assertThat(statuses(Http.actuator(app), Http::as, (caller) -> caller.get("queuedlq"))).containsExactly(403,
+					403, 403, 200);
+			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("too late");
+		}
+	}
+
+	@Test
+	void writableEndpointsWithoutOurRolesAreNamed() {
+		try (QueueApp app = service(List.of()).logging("io.queuestarter.autoconfigure", Level.WARN)
+			.with("spring.kafka-queue.security.write-roles", "OPS")
+			.with("spring.main.lazy-initialization", true)
+			.start()) {
+			assertThat(app.log().texts(Level.WARN)).hasSize(2)
+				.anyMatch((line) -> line.startsWith("spring.kafka-queue.security.write-roles"))
+				.anyMatch((line) -> line.contains("[queues] accept changes"));
+		}
+	}
+
 	private static void compare(List<Class<?>> security, BiFunction<Http, String, Http> login,
 			Consumer<QueueApp> more) {
 		Map<String, List<Integer>> before;
@@ -205,6 +272,16 @@ class EndpointSecurityTests {
 			.toList();
 	}
 
+	private static QueueApp.Builder withVariables(Map<String, Object> variables) {
+		return service(List.of()).prepare((context) -> addVariables(context, variables));
+	}
+
+	private static void addVariables(ConfigurableApplicationContext context, Map<String, Object> variables) {
+		context.getEnvironment()
+			.getPropertySources()
+			.addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables));
+	}
+
 	private static QueueApp.Builder withRoles(List<Class<?>> security) {
 		return service(security).with("kafka-queue.security.read-roles", "DEV")
 			.with("kafka-queue.security.write-roles", "OPS");
@@ -227,6 +304,15 @@ class EndpointSecurityTests {
 		@Order(Integer.MIN_VALUE)
 		SecurityFilterChain chain(HttpSecurity http) throws Exception {
 			return http.csrf((csrf) -> csrf.disable()).build();
+		}
+
+	}
+
+	static class Passwords {
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http.csrf((csrf) -> csrf.disable()).httpBasic(Customizer.withDefaults()).build();
 		}
 
 	}

@@ -121,6 +121,70 @@ class TypedSettingsTests {
 			.contains(variable, "no effect");
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "spring.kafka-queue.security.write-roles", "spring.kafka.queue.adopt",
+			"kafka.queue.listeners.billing.timeout", "management.kafkaQueue.security.readRoles[0]",
+			"spring.kafka.kafka-queue.outbox.enabled", "KAFKA_QUEUE_SECURITY_WRITEROLES",
+			"SPRING_KAFKA_QUEUE_ENABLED" })
+	void prefixInAWrongPlaceIsReported(String key) {
+		Map<String, Object> set = Map.of(key, "secret");
+
+		assertThat(
+				warnings(key.startsWith("SPRING") ? with(this.runner, set, Map.of()) : with(this.runner, Map.of(), set),
+						Queue::id))
+			.singleElement()
+			.asString()
+			.contains(key, "no effect", "the key is kafka-queue.")
+			.doesNotContain("secret");
+	}
+
+	@Test
+	void keysOfTheApplicationAreNotTakenForOurs() {
+		assertThat(warnings(with(this.runner, Map.of(),
+				Map.of("app.kafka.queue.name", "a", "management.health.kafka-queue.enabled", "false",
+						"management.metrics.enable.kafka.queue.outbox", "false", "app.kafka-queue.defaults.timeout",
+						"5s", "kafka-queue.defaults.timeout", "${app.kafka-queue.defaults.timeout}")),
+				Queue::id))
+			.isEmpty();
+	}
+
+	@Test
+	void misspeltRoleInASystemPropertyIsReported() {
+		assertThat(warnings(this.runner.withInitializer((context) -> context.getEnvironment()
+			.getPropertySources()
+			.addFirst(new MapPropertySource("systemProperties", Map.of("kafka-queue.security.write-role", "OPS")))),
+				Queue::id))
+			.singleElement()
+			.asString()
+			.contains("write-role ", "no effect");
+	}
+
+	@Test
+	void switchThatIsSetAfterItsConditionIsReported() {
+		assertThat(warnings(
+				this.runner.withInitializer(
+						(context) -> context.addBeanFactoryPostProcessor((beans) -> context.getEnvironment()
+							.getPropertySources()
+							.addFirst(new MapPropertySource("late", Map.of("kafka-queue.enabled", "false"))))),
+				Queue::id))
+			.singleElement()
+			.asString()
+			.contains("kafka-queue.enabled", "too late");
+	}
+
+	@Test
+	void quotesAroundAListAreRemoved() {
+		run(this.runner.withPropertyValues(OWN + "retry.dlq-for=\"java.io.IOException,java.lang.Error\"",
+				OWN + "lanes.header=lane", OWN + "lanes.named.test.values='load, soak'", OWN + "lanes.serve=\"test\""),
+				(queue) -> {
+					assertThat(queue.settings().properties().retry().dlqFor()).containsExactly("java.io.IOException",
+							"java.lang.Error");
+					assertThat(queue.settings().properties().lanes().named().get("test").values())
+						.containsExactly("load", "soak");
+					assertThat(queue.settings().lanes().served()).containsOnlyKeys("test");
+				});
+	}
+
 	@Test
 	void wovenAsyncMethodFailsStartup() {
 		this.runner.withBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME, Object.class)

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -18,13 +19,18 @@ import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.boot.origin.OriginTrackedValue;
 import org.springframework.boot.origin.PropertySourceOrigin;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
@@ -53,28 +59,50 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 	/** The key of each variable, by the variable's name. */
 	private final Map<String, Match> matches = new TreeMap<>();
 
+	/** The variables that have our prefix, but match no setting. */
+	private final Set<String> unknown = new TreeSet<>();
+
 	public EnvironmentVariables(ConfigurableEnvironment environment) {
-		VariableNames names = new VariableNames(keysOfOtherSources(environment), new HashMap<>());
-		for (PropertySource<?> source : environment.getPropertySources()) {
+		this(environment.getPropertySources());
+		this.unknown.forEach((variable) -> LOGGER
+			.warn("Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it. "
+					+ "A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT", variable));
+	}
+
+	private EnvironmentVariables(MutablePropertySources sources) {
+		VariableNames names = new VariableNames(keysOfOtherSources(sources), new HashMap<>());
+		for (PropertySource<?> source : sources) {
 			if (source instanceof SystemEnvironmentPropertySource variables) {
 				Map<String, Object> keys = translate(variables, names);
 				if (!keys.isEmpty()) {
-					environment.getPropertySources()
-						.addBefore(source.getName(),
-								new OriginTrackedMapPropertySource(SOURCE + source.getName(), keys));
+					sources.addBefore(source.getName(),
+							new OriginTrackedMapPropertySource(SOURCE + source.getName(), keys));
 				}
 			}
 		}
 	}
 
 	/**
+	 * Reads settings before this bean exists, as conditions must. The environment stays
+	 * as it is, because later files can still change how a queue's id is spelled.
+	 * @param environment the configuration
+	 * @return a binder that sees the translated variables
+	 */
+	public static Binder earlyBinder(Environment environment) {
+		MutablePropertySources sources = new MutablePropertySources(
+				((ConfigurableEnvironment) environment).getPropertySources());
+		new EnvironmentVariables(sources);
+		return new Binder(ConfigurationPropertySources.from(sources), new PropertySourcesPlaceholdersResolver(sources));
+	}
+
+	/**
 	 * Returns the {@code kafka-queue} keys of all sources other than environment
 	 * variables.
 	 */
-	private static List<ConfigurationPropertyName> keysOfOtherSources(ConfigurableEnvironment environment) {
+	private static List<ConfigurationPropertyName> keysOfOtherSources(MutablePropertySources sources) {
 		ConfigurationPropertyName prefix = ConfigurationPropertyName.of(VariableNames.PREFIX);
 		List<ConfigurationPropertyName> otherKeys = new ArrayList<>();
-		for (PropertySource<?> source : environment.getPropertySources()) {
+		for (PropertySource<?> source : sources) {
 			if (!(source instanceof SystemEnvironmentPropertySource) && !source.getName().startsWith(SOURCE)
 					&& ConfigurationPropertySource.from(source) instanceof IterableConfigurationPropertySource names) {
 				names.stream().filter(prefix::isAncestorOf).forEach(otherKeys::add);
@@ -100,10 +128,7 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 					.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(variables, variable))));
 			}
 			else {
-				LOGGER.warn(
-						"Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it. "
-								+ "A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT",
-						variable);
+				this.unknown.add(variable);
 			}
 		}
 		return keys;

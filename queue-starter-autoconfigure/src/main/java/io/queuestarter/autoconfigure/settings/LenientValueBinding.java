@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure.settings;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.util.unit.DataSize;
 
+import io.queuestarter.internal.base.names.Quotes;
 import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.setting.QueueProperties;
 
@@ -28,6 +30,7 @@ import io.queuestarter.setting.QueueProperties;
  * milliseconds and bytes, which is rarely what was meant.</li>
  * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
  * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
+ * <li>It removes quotes around a list and its elements.</li>
  * <li>It takes an empty value, such as that of <code>${TIMEOUT:}</code>, for an unset
  * one.</li>
  * </ul>
@@ -76,6 +79,11 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 				if (PREFIX.isAncestorOf(name) && property != null
 						&& (result instanceof Duration || result instanceof DataSize)) {
 					warnIfUnitIsMissing(name + " (" + property.getOrigin() + ")", text(name, context), result);
+				}
+				if (PREFIX.isAncestorOf(name) && result instanceof List<?> list
+						&& list.stream().allMatch(String.class::isInstance)) {
+					return super.onSuccess(name, target, context,
+							Quotes.stripEach(list.stream().map(String.class::cast).toList()));
 				}
 				return super.onSuccess(name, target, context, result);
 			}
