@@ -188,7 +188,11 @@ public final class Relay implements AutoCloseable {
 			catch (IOException ex) {
 				// One side has gone: so does the other.
 			}
-			reset();
+			// A forgotten connection does not even tell its client that the server has
+			// closed it.
+			if (!this.forgotten || from == this.client) {
+				reset();
+			}
 		}
 
 		/** Closes both sides with a reset, which is what a broken network looks like. */
