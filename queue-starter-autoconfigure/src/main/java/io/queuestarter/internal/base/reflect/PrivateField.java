@@ -85,6 +85,15 @@ public enum PrivateField {
 	/** The adapter that passes a batch to a method record by record. */
 	BATCH_TO_RECORD("kafka.listener.adapter.BatchMessagingMessageListenerAdapter", "batchToRecordAdapter"),
 
+	/** Sends the replies of a listener. */
+	REPLY_TEMPLATE("kafka.listener.adapter.MessagingMessageListenerAdapter", "replyTemplate"),
+
+	/** The {@code @Transactional} method that has called the running one. */
+	OUTER_TRANSACTION("transaction.interceptor.TransactionAspectSupport$TransactionInfo", "oldTransactionInfo"),
+
+	/** The connection that a JDBC transaction commits. */
+	HELD_CONNECTION("jdbc.datasource.ConnectionHolder", "currentConnection"),
+
 	/** The error handler that the annotation of a listener names. */
 	LISTENER_ERROR_HANDLER("kafka.config.MethodKafkaListenerEndpoint", "errorHandler"),
 
@@ -187,6 +196,12 @@ public enum PrivateField {
 	/** Reads this field from an object, or from its target if the object is a proxy. */
 	public @Nullable Object of(Object object) {
 		return read(find().orElseThrow(this::missing), targetOf(object));
+	}
+
+	public void set(Object object, @Nullable Object value) {
+		Field found = find().orElseThrow(this::missing);
+		ReflectionUtils.makeAccessible(found);
+		ReflectionUtils.setField(found, object, value);
 	}
 
 	/**

@@ -23,6 +23,8 @@ import io.queuestarter.delivery.RolledBackException;
  */
 final class JoinableConnectionHolder extends ConnectionHolder implements TransactionSynchronization {
 
+	private boolean isWatching;
+
 	private boolean hasEnded;
 
 	private JoinableConnectionHolder(ConnectionHolder original) {
@@ -41,17 +43,34 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 		if (TransactionSynchronizationManager.getResource(key) instanceof ConnectionHolder original
 				&& !(original instanceof JoinableConnectionHolder) && !original.isSynchronizedWithTransaction()
 				&& TransactionSynchronizationManager.isSynchronizationActive()) {
-			JoinableConnectionHolder joinable = new JoinableConnectionHolder(original);
-			TransactionSynchronizationManager.unbindResource(key);
-			TransactionSynchronizationManager.bindResource(key, joinable);
-			TransactionSynchronizationManager.registerSynchronization(joinable);
-			TransactionSynchronizationManager.registerSynchronization(joinable.new EndMarker());
+			bindWhileSuspended(key, original).watchTransaction();
 		}
+	}
+
+	/**
+	 * Replaces the holder, although no callback can be added to the JPA transaction now.
+	 * The callbacks are added when a JDBC manager next asks for that transaction.
+	 */
+	static JoinableConnectionHolder bindWhileSuspended(DataSource key, ConnectionHolder original) {
+		JoinableConnectionHolder joinable = new JoinableConnectionHolder(original);
+		TransactionSynchronizationManager.unbindResource(key);
+		TransactionSynchronizationManager.bindResource(key, joinable);
+		return joinable;
+	}
+
+	private void watchTransaction() {
+		this.isWatching = true;
+		TransactionSynchronizationManager.registerSynchronization(this);
+		TransactionSynchronizationManager.registerSynchronization(new EndMarker());
 	}
 
 	@Override
 	protected boolean isTransactionActive() {
-		return !this.hasEnded || super.isTransactionActive();
+		if (!this.isWatching && TransactionSynchronizationManager.isSynchronizationActive()
+				&& !EnclosedJdbcTransaction.mayJpaHaveEnded()) {
+			watchTransaction();
+		}
+		return (this.isWatching && !this.hasEnded) || super.isTransactionActive();
 	}
 
 	/**

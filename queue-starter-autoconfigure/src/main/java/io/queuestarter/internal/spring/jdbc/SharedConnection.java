@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -54,6 +55,8 @@ public final class SharedConnection {
 
 	private static final TransactionDefinition EXISTING = new DefaultTransactionDefinition(
 			TransactionDefinition.PROPAGATION_MANDATORY);
+
+	private final AtomicBoolean hasWarned = new AtomicBoolean();
 
 	private final DataSource database;
 
@@ -117,6 +120,11 @@ public final class SharedConnection {
 				new JdbcTemplate(this.database).execute((Connection connection) -> connection.getAutoCommit()
 						? Optional.<DataSource>empty() : managedKeyOf(connection)));
 		key.ifPresent(JoinableConnectionHolder::bind);
+		if (key.filter(EnclosedJdbcTransaction::join).isPresent() && !this.hasWarned.getAndSet(true)) {
+			LOGGER
+				.warn("A JDBC transaction inside a JPA transaction uses the outbox, so it commits and rolls back with the JPA transaction. "
+						+ "Use the JpaTransactionManager for JDBC, too; a second manager on the same DataSource commits JPA's statements early");
+		}
 		return key.isPresent();
 	}
 

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.jdbc;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -29,14 +31,20 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.Assert;
 
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
+import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.testkit.Database;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -180,6 +188,91 @@ class SharedConnectionTests {
 		});
 
 		assertThat(stored()).containsExactly("later");
+	}
+
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			nothing, inner later outer row
+			outer,   ''
+			later,   ''
+			""")
+	void jdbcTransactionThatBeganInsideJpaJoinsItOnceItAddsARow(String failing, String expected) {
+		JpaTransactionManager jpa = (JpaTransactionManager) Manager.JPA.of(this.pool, this.pool);
+		new TransactionGuard().postProcessAfterInitialization(jpa, "jpa");
+		TransactionTemplate jdbc = new TransactionTemplate(new JdbcTransactionManager(this.pool));
+		List<String> seenByCallback = new ArrayList<>();
+
+		Throwable error = catchThrowable(() -> new TransactionTemplate(jpa).executeWithoutResult((outer) -> {
+			insert("outer");
+			jdbc.executeWithoutResult((inner) -> {
+				insert("inner");
+				addRow(jpa);
+				TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+					@Override
+					public void afterCommit() {
+						seenByCallback.addAll(stored());
+					}
+				});
+			});
+			jdbc.executeWithoutResult((later) -> {
+				insert("later");
+				if (failing.equals("later")) {
+					later.setRollbackOnly();
+				}
+			});
+			Assert.state(!failing.equals("outer"), "Declined");
+		}));
+
+		assertThat(String.join(" ", stored())).isEqualTo(expected);
+		assertThat(seenByCallback).isEqualTo(stored());
+		assertThat(error == null).isEqualTo(failing.equals("nothing"));
+		assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+		assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+	}
+
+	@Test
+	void rowOfAJdbcTransactionAfterTheEndOfJpaStillCommits() {
+		this.pool.setAutoCommit(false);
+		PlatformTransactionManager jpa = Manager.JPA.of(this.pool, this.pool);
+		Runnable later = () -> new TransactionTemplate(new JdbcTransactionManager(this.pool))
+			.executeWithoutResult((transaction) -> addRow(jpa));
+
+		new TransactionTemplate(jpa)
+			.executeWithoutResult((transaction) -> AfterCommit.run(later, () -> fail("rolled back")));
+
+		assertThat(stored()).containsExactly("row");
+	}
+
+	@Test
+	void rowOfAMethodThatRequiresANewJdbcTransactionSurvivesTheRollbackOfJpa() {
+		PlatformTransactionManager jpa = Manager.JPA.of(this.pool, this.pool);
+		Runnable audit = transactional("REQUIRES_NEW", transactional("REQUIRED", () -> addRow(jpa)));
+
+		new TransactionTemplate(jpa).executeWithoutResult((transaction) -> {
+			audit.run();
+			transaction.setRollbackOnly();
+		});
+
+		assertThat(stored()).containsExactly("row");
+	}
+
+	private Runnable transactional(String propagation, Runnable method) {
+		DefaultTransactionAttribute attribute = new DefaultTransactionAttribute();
+		attribute.setPropagationBehaviorName("PROPAGATION_" + propagation);
+		ProxyFactory proxy = new ProxyFactory(Runnable.class, new TransactionInterceptor(
+				(TransactionManager) new JdbcTransactionManager(this.pool), (any, type) -> attribute));
+		proxy.setTarget(method);
+		return (Runnable) proxy.getProxy();
+	}
+
+	/** As the outbox does. */
+	private void addRow(PlatformTransactionManager manager) {
+		assertThat(checkOf(this.pool).join(manager)).isTrue();
+		insert("row");
+	}
+
+	private void insert(String id) {
+		new JdbcTemplate(this.pool).update("INSERT INTO outcome VALUES (?)", id);
 	}
 
 	private List<String> stored() {
