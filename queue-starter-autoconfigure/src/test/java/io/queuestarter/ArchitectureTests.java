@@ -62,9 +62,9 @@ class ArchitectureTests {
 	 */
 	private static final Set<String> PUBLIC_ROOT_TYPES = Set.of("Ordering", "QueueBatchException", "QueueBusyException",
 			"QueueConfigurationException", "QueueCircuitKey", "QueueContext", "QueueException", "QueueInbox",
-			"QueueLaneListener", "QueueListener", "QueueMonitor", "QueuePayloadMask", "QueueRejectException",
-			"QueueRetryException", "QueueSchedule", "QueueSnapshot", "QueueOutbox", "QueueDeadLetter",
-			"QueueDeadLetterListener", "QueueTemplate");
+			"QueueLaneListener", "QueueListener", "QueueMonitor", "QueuePartialCommitException", "QueuePayloadMask",
+			"QueueRejectException", "QueueRetryException", "QueueSchedule", "QueueSnapshot", "QueueOutbox",
+			"QueueDeadLetter", "QueueDeadLetterListener", "QueueTemplate");
 
 	private static final String INTERNAL = ROOT + ".internal.";
 

@@ -36,6 +36,7 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
 import io.queuestarter.autoconfigure.settings.ConnectionPool;
+import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
 import io.queuestarter.internal.spring.inbox.Inbox;
@@ -66,12 +67,12 @@ public final class QueueInboxAutoConfiguration {
 	@ConditionalOnBean(QueueInbox.class)
 	Inbox queueStarterInboxTransactions(QueueInbox store, KafkaQueueProperties properties,
 			ObjectProvider<DataSource> databases, ObjectProvider<PlatformTransactionManager> managers,
-			QueueRuntime runtime, BackgroundTasks tasks, IsolationGuard isolation) {
+			QueueRuntime runtime, BackgroundTasks tasks, IsolationGuard isolation, Queues queues) {
 		isolation.enable();
 		DataSource database = (store instanceof JdbcInbox) ? databases.getIfUnique() : null;
 		Inbox inbox = new Inbox(store, managerOf(database, managers), properties.inbox().validRetention(),
 				runtime.time());
-		tasks.startInbox(inbox);
+		tasks.startInbox(inbox, queues::all);
 		return inbox;
 	}
 

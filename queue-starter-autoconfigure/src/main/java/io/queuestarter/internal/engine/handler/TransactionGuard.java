@@ -131,6 +131,18 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		}
 	}
 
+	/** Runs a transaction of the queue itself, which may commit after a timeout. */
+	public static void runUnguarded(Runnable transaction) {
+		Call call = CURRENT.get();
+		CURRENT.remove();
+		try {
+			transaction.run();
+		}
+		finally {
+			CURRENT.set(call);
+		}
+	}
+
 	private record CallAllowingHiddenRollback(Call call) implements Call {
 
 		@Override

@@ -40,6 +40,9 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		 */
 		BATCH_FAILED,
 
+		/** Its database work is committed, but work after that commit may be missing. */
+		PARTLY_COMMITTED,
+
 		/** The broker acknowledged its dead letter. */
 		DEAD_LETTERED,
 

@@ -116,6 +116,21 @@ public final class ListenerDecisions {
 						Math.max(calls, attempt.attempt()), recordFailure(attempt, cause)));
 	}
 
+	/**
+	 * Rejects a record whose database work is committed, for any kind of handler. An
+	 * error handler is not asked, because it would retry the record, or recover it as if
+	 * its work were rolled back.
+	 */
+	public void rejectPartlyCommitted(Attempt attempt, Throwable error) {
+		this.outcomes.partlyCommitted(attempt);
+		if (this.decidesFailures) {
+			deadLetter(attempt, error, DeadLetterReason.NACK, 1);
+		}
+		else {
+			attempt.failed(error);
+		}
+	}
+
 	/** Stops the queue, and leaves the record unsettled. */
 	public void stop(Attempt attempt, Throwable error) {
 		this.applier.cutOff(attempt, () -> {

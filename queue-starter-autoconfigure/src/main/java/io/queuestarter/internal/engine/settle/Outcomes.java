@@ -123,6 +123,10 @@ public final class Outcomes {
 		this.journal.add(attempt.delivery(), RecordEvent.Kind.BATCH_FAILED);
 	}
 
+	void partlyCommitted(Attempt attempt) {
+		this.journal.add(attempt.delivery(), RecordEvent.Kind.PARTLY_COMMITTED);
+	}
+
 	void acknowledgedLater(Attempt attempt) {
 		if (attempt.notes().acknowledge()) {
 			this.journal.add(attempt.delivery(), RecordEvent.Kind.ACKNOWLEDGED);

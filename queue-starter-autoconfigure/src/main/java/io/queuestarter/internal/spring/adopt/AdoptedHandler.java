@@ -18,6 +18,7 @@ import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.internal.spring.inbox.LaneInbox;
 import io.queuestarter.internal.spring.listener.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.Handler;
 import io.queuestarter.internal.spring.observe.ListenerObservers;
@@ -42,6 +43,7 @@ record AdoptedHandler(PlainListener plain, Object adapter, WatchedAdapter watche
 
 	/** Creates a handler for the settings that the listener's container has now. */
 	static AdoptedHandler of(PlainListener plain, boolean followsErrorHandler, BeanFactory beans) {
+		ReplyTemplate.install(plain.adapter(), plain.registration());
 		WatchedAdapter watched = WatchedAdapter.of(plain.adapter());
 		AttemptObserver observer = new ListenerObservers(beans).of(plain.properties());
 		if (observer != null) {
@@ -74,7 +76,7 @@ record AdoptedHandler(PlainListener plain, Object adapter, WatchedAdapter watche
 
 	@Override
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> recordListener(LaneEngine lane,
-			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
+			@Nullable LaneInbox inbox) {
 		return new RecordCalls(this, lane, inbox);
 	}
 

@@ -66,7 +66,8 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		add(parts, this.plain.isManual(),
 				this.plain.registration().isAsync() ? "asynchronous results" : "manual acknowledgements");
 		add(parts, this.plain.registration().hasSendTo(),
-				"replies of @SendTo (as in Spring Kafka, a reply is not awaited, so a failed send is not retried)");
+				"replies of @SendTo (" + ((this.queue.settings().inbox() != null) ? "sent after the inbox's commit)"
+						: "as in Spring Kafka, the broker's answer is not awaited)"));
 		add(parts, this.plain.registration().hasRetryTopics() && this.rule != null,
 				"forwarding to the retry topics (their listeners stay plain)");
 		if (this.rule != null) {

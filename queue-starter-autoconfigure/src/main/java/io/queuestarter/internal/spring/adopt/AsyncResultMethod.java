@@ -1,6 +1,7 @@
 package io.queuestarter.internal.spring.adopt;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.adapter.AdapterUtils;
@@ -13,15 +14,22 @@ import reactor.core.publisher.Mono;
  * {@code Mono}. The real result goes to the call's acknowledgement, which lets the queue
  * settle or retry the record. Spring Kafka's adapter gets a future that completes only on
  * success, so that it can send the reply. The adapter must not see a failure, because it
- * would acknowledge the record.
+ * would acknowledge the record. If the adapter's send throws, the record has failed.
  */
 final class AsyncResultMethod extends InvocableHandlerMethod {
 
 	private final InvocableHandlerMethod delegate;
 
-	AsyncResultMethod(InvocableHandlerMethod delegate) {
+	/**
+	 * Whether another method of the class is asynchronous. Spring Kafka then also
+	 * acknowledges a plain result only after its reply.
+	 */
+	private final boolean awaitsEachReply;
+
+	AsyncResultMethod(InvocableHandlerMethod delegate, boolean awaitsEachReply) {
 		super(delegate.getBean(), delegate.getMethod());
 		this.delegate = delegate;
+		this.awaitsEachReply = awaitsEachReply;
 	}
 
 	@Override
@@ -29,15 +37,45 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 		Object result = this.delegate.invoke(message, providedArgs);
 		for (Object argument : providedArgs) {
 			if (argument instanceof ManualAcknowledgment call && result != null
-					&& AdapterUtils.isAsyncReply(result.getClass())) {
-				CompletableFuture<?> outcome = (result instanceof CompletableFuture<?> future)
-						? future.toCompletableFuture() : ((Mono<?>) result).toFuture();
-				CompletableFuture<Object> success = new CompletableFuture<>();
-				call.settleWith(outcome.thenAccept(success::complete));
-				return success;
+					&& (this.awaitsEachReply || AdapterUtils.isAsyncReply(result.getClass()))) {
+				Reply reply = new Reply(call, futureOf(result));
+				call.settleWith(reply.outcome.thenAccept(reply::complete));
+				return reply;
 			}
 		}
 		return result;
+	}
+
+	private static CompletableFuture<?> futureOf(Object result) {
+		if (result instanceof CompletableFuture<?> future) {
+			return future.toCompletableFuture();
+		}
+		return AdapterUtils.isAsyncReply(result.getClass()) ? ((Mono<?>) result).toFuture()
+				: CompletableFuture.completedFuture(result);
+	}
+
+	/**
+	 * The future that the adapter gets. The adapter sends the reply in
+	 * {@code whenComplete}, and discards the stage that would show a failure.
+	 */
+	private static final class Reply extends CompletableFuture<Object> {
+
+		private final ManualAcknowledgment call;
+
+		private final CompletableFuture<?> outcome;
+
+		Reply(ManualAcknowledgment call, CompletableFuture<?> outcome) {
+			this.call = call;
+			this.outcome = outcome;
+		}
+
+		@Override
+		public CompletableFuture<Object> whenComplete(BiConsumer<? super Object, ? super Throwable> send) {
+			CompletableFuture<Object> sent = super.whenComplete(send);
+			this.call.settleWith(this.outcome.thenCompose((value) -> sent));
+			return sent;
+		}
+
 	}
 
 }

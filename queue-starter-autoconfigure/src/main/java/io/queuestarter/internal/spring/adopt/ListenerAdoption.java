@@ -3,6 +3,7 @@ package io.queuestarter.internal.spring.adopt;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import org.springframework.messaging.handler.annotation.support.MessageHandlerMe
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.listener.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.QueueBuilder;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
@@ -59,6 +61,9 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 	 * because two queues must not share a group and a topic.
 	 */
 	private final List<PlainListener> candidates = new ArrayList<>();
+
+	/** The adopted listeners that have an inbox, by the id of their endpoint. */
+	private final Map<String, PlainListener> withInbox = new HashMap<>();
 
 	private final NotAdopted notAdopted;
 
@@ -124,7 +129,31 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			String id = named.get(each);
 			return (id != null && this.wanted.includes(id, this.ids)) ? prepare(id, each, all) : each;
 		});
+		changed.replaceAll(this::withInboxOfMainListener);
 		return changed;
+	}
+
+	/**
+	 * Lets the listener of a retry topic share the inbox of its main listener, which
+	 * Spring Kafka registers first. The method for Spring's dead-letter topic gets no
+	 * inbox, because it does other work.
+	 */
+	private Registration withInboxOfMainListener(Registration retries) {
+		String mainId = retries.endpoint().getMainListenerId();
+		if (mainId == null || this.candidates.stream()
+			.map(PlainListener::registration)
+			.noneMatch((main) -> mainId.equals(main.endpoint().getId()) && main.methods().equals(retries.methods()))) {
+			return retries;
+		}
+		return new Registration(retries.endpoint(), new SuppliedContainerFactory(() -> {
+			var container = (ConcurrentMessageListenerContainer<?, ?>) retries.factory()
+				.createListenerContainer(retries.endpoint());
+			PlainListener main = this.withInbox.get(mainId);
+			if (main != null) {
+				RetryTopicInbox.install(retries, container, this.context.getBean(Inbox.class), main.group());
+			}
+			return container;
+		}));
 	}
 
 	/**
@@ -163,7 +192,8 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 				.getMessageHandlerMethodFactory();
 			listener.methodEndpoint()
 				.setMessageHandlerMethodFactory(
-						(bean, method) -> new AsyncResultMethod(methods.createInvocableHandlerMethod(bean, method)));
+						(bean, method) -> new AsyncResultMethod(methods.createInvocableHandlerMethod(bean, method),
+								listener.declaresAsync() && listener.hasSendTo()));
 		}
 		WatchedAdapter.watchErrorHandler(listener.methodEndpoint());
 	}
@@ -208,6 +238,9 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 					(parts) -> new AdoptedContainer(parts, handler, obstaclesWithoutRecoverer, this.context));
 		container.setAutoStartup(container.isAutoStartup() && mayStart);
 		container.complete(containerFactory.builder().binderOf(plain.id()));
+		if (settings.inbox() != null) {
+			this.withInbox.put(Objects.requireNonNull(plain.registration().endpoint().getId()), plain);
+		}
 		return container;
 	}
 

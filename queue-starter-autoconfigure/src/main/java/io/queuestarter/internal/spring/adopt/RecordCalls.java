@@ -3,7 +3,6 @@ package io.queuestarter.internal.spring.adopt;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.function.UnaryOperator;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -24,6 +23,7 @@ import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.handler.RecordInterception;
 import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.internal.spring.inbox.LaneInbox;
 import io.queuestarter.internal.spring.listener.TracingAgent;
 
 /**
@@ -52,6 +52,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 
 	private final AcknowledgingConsumerAwareMessageListener<Object, Object> callInInbox;
 
+	private final @Nullable LaneInbox inbox;
+
 	private final RecordInterception interception;
 
 	private final PendingResults results;
@@ -76,8 +78,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	private final boolean needsNoAcknowledgment;
 
 	@SuppressWarnings("unchecked")
-	RecordCalls(AdoptedHandler handler, LaneEngine lane,
-			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
+	RecordCalls(AdoptedHandler handler, LaneEngine lane, @Nullable LaneInbox inbox) {
 		PlainListener plain = handler.plain();
 		WatchedAdapter watched = handler.watched();
 		this.plain = plain;
@@ -87,6 +88,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 				&& (this.rule == null || this.rule.handler().deliveryAttemptHeader());
 
 		this.lane = lane;
+		this.inbox = inbox;
 		this.guard = new CallGuard(plain, lane);
 		this.adapter = (AcknowledgingConsumerAwareMessageListener<Object, Object>) watched.listener();
 		this.hasFilter = watched.hasFilter();
@@ -97,9 +99,9 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		this.acknowledgesEach = plain.acknowledgesEach();
 		this.needsNoAcknowledgment = (plain.registration().isAsync() || !plain.hasManualMode())
 				&& !plain.registration().takes(Acknowledgment.class);
-		this.callInInbox = inbox
-			.apply((record, attempt, consumer) -> call(record, (Attempt) Objects.requireNonNull(attempt),
-					(Consumer<Object, Object>) Objects.requireNonNull(consumer)));
+		AcknowledgingConsumerAwareMessageListener<Object, Object> call = (record, attempt, consumer) -> call(record,
+				(Attempt) Objects.requireNonNull(attempt), (Consumer<Object, Object>) Objects.requireNonNull(consumer));
+		this.callInInbox = (inbox != null) ? inbox.guard(call) : call;
 	}
 
 	@Override
@@ -240,6 +242,10 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		}
 		if (this.rule == null || attempt.isDecided() || Failures.isOutOfMemory(error)) {
 			throw error;
+		}
+		if (this.inbox != null && this.plain.registration().hasRetryTopics()) {
+			ForwardedRecord.addHeader(record, this.inbox.recordOf(attempt, attempt),
+					this.inbox.ids().identityRule().group());
 		}
 		Duration delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
 		if (delay != null) {

@@ -70,6 +70,11 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 			.anyMatch((element) -> AnnotatedElementUtils.hasAnnotation(element, SendTo.class));
 	}
 
+	/** A method that returns a message needs no {@code @SendTo}. */
+	boolean mayReply() {
+		return hasSendTo() || methods().stream().anyMatch((method) -> method.getReturnType() != void.class);
+	}
+
 	boolean isClass() {
 		return this.endpoint instanceof MultiMethodKafkaListenerEndpoint;
 	}

@@ -75,11 +75,19 @@ record WatchedAdapter(Object listener, boolean hasFilter) {
 
 	private static WatchedAdapter ofRetryTopics(KafkaBackoffAwareMessageListenerAdapter<?, ?> adapter) {
 		WatchedAdapter inner = of(adapter.getDelegate());
-		return new WatchedAdapter(new KafkaBackoffAwareMessageListenerAdapter<>((MessageListener<?, ?>) inner.listener,
+		return new WatchedAdapter(withBackOffOf(adapter, (MessageListener<?, ?>) inner.listener), inner.hasFilter);
+	}
+
+	/**
+	 * Copies an adapter that holds records back until they are due, for another listener.
+	 */
+	static MessageListener<?, ?> withBackOffOf(KafkaBackoffAwareMessageListenerAdapter<?, ?> adapter,
+			MessageListener<?, ?> listener) {
+		return new KafkaBackoffAwareMessageListenerAdapter<>(listener,
 				(KafkaConsumerBackoffManager) PrivateField.BACK_OFF_MANAGER.required(adapter),
 				(String) PrivateField.BACK_OFF_LISTENER.required(adapter),
 				(String) PrivateField.BACK_OFF_HEADER.required(adapter),
-				(Clock) PrivateField.BACK_OFF_CLOCK.required(adapter)), inner.hasFilter);
+				(Clock) PrivateField.BACK_OFF_CLOCK.required(adapter));
 	}
 
 	/**

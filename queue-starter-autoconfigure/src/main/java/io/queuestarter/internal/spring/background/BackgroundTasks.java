@@ -1,7 +1,9 @@
 package io.queuestarter.internal.spring.background;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,12 +92,13 @@ public final class BackgroundTasks implements AutoCloseable {
 	}
 
 	/**
-	 * Starts the removal of old ids. The first run comes soon, because an instance may
-	 * not live long. The task is never interrupted, because that could close an embedded
-	 * database.
+	 * Starts the removal of old ids, and the check of its grant. The first run comes
+	 * soon, because an instance may not live long. The tasks are never interrupted,
+	 * because that could close an embedded database.
 	 */
-	public void startInbox(Inbox inbox) {
+	public void startInbox(Inbox inbox, Supplier<? extends Collection<Queue>> queues) {
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.cleanupTask());
+		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.grantCheck(queues));
 	}
 
 	public void startOutbox(RecurringTask relay) {

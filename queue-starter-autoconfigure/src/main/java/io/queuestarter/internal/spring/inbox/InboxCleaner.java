@@ -63,6 +63,9 @@ final class InboxCleaner {
 	 * database's clock.
 	 */
 	private Duration clean() {
+		if (this.store instanceof JdbcInbox table) {
+			table.checkDeleteAgain();
+		}
 		Instant limit = this.time.now().minus(this.retention);
 		long start = this.time.nanoTime();
 		while (!this.isClosed && removeBatch(limit)) {
@@ -87,6 +90,10 @@ final class InboxCleaner {
 			this.failing = true;
 			return false;
 		}
+	}
+
+	boolean isClosed() {
+		return this.isClosed;
 	}
 
 	void close() {

@@ -39,6 +39,14 @@ public record InboxIds(IdentityRule identityRule, BooleanSupplier hasListener) {
 	}
 
 	/**
+	 * Derives {@link InboxRecord#unfinishedId()}. It depends on the origin, so that
+	 * another record with the same key is an ordinary duplicate.
+	 */
+	public static String unfinishedId(String ownId, Origin origin) {
+		return new IdentityRule(ownId, IdentityRule.RECORD).ofPosition(origin);
+	}
+
+	/**
 	 * The id of the record's first dead letter. It is null after a merge, and if the
 	 * queue has no dead-letter listener.
 	 */

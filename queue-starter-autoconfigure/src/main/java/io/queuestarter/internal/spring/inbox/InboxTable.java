@@ -6,8 +6,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 import javax.sql.DataSource;
 
@@ -15,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.PermissionDeniedDataAccessException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -27,8 +31,8 @@ import io.queuestarter.internal.spring.jdbc.TableCheck;
 import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
- * Creates and checks the table {@code kafka_queue_inbox} at startup.
- * <em>Thread-safe.</em>
+ * Creates and checks the table {@code kafka_queue_inbox}, and knows which kind of
+ * {@link Reservation} it allows. <em>Thread-safe.</em>
  */
 public final class InboxTable {
 
@@ -46,6 +50,15 @@ public final class InboxTable {
 
 	/** Volatile; null until the table is checked. */
 	private volatile @Nullable String qualifiedName;
+
+	/** Volatile; runs the transactions of the checks. Null until the first check. */
+	private volatile @Nullable PlatformTransactionManager checks;
+
+	/** Volatile; a table from which ids cannot be deleted, or null. */
+	private volatile @Nullable String withoutDelete;
+
+	/** Volatile; whether a {@link PostgresReservation} works. */
+	private volatile boolean isPostgres;
 
 	public InboxTable(DataSource database) {
 		this.database = database;
@@ -94,10 +107,73 @@ public final class InboxTable {
 					"An inbox needs the table '" + NAME + "', which does not exist or may not be read.",
 					"Create it with a migration."));
 		// A pool for JTA may forbid other transactions.
-		check(name).require(
-				(manager instanceof JtaTransactionManager) ? manager : new DataSourceTransactionManager(this.database),
-				null);
+		PlatformTransactionManager used = (manager instanceof JtaTransactionManager) ? manager
+				: new DataSourceTransactionManager(this.database);
+		this.checks = used;
+		check(name).requireForInserts(used);
+		checkReservations(name, used);
 		this.qualifiedName = name;
+	}
+
+	/**
+	 * Tries a reservation, because grants are not all: a trigger may keep rows, and a
+	 * view or a server that only imitates PostgreSQL has no row addresses.
+	 */
+	private void checkReservations(String name, PlatformTransactionManager manager) {
+		if (!check(name).canDelete(manager)) {
+			this.withoutDelete = name;
+			return;
+		}
+		Set<String> ids = Set.of(UUID.randomUUID().toString());
+		this.isPostgres = withConnection(
+				(connection) -> connection.getMetaData().getDatabaseProductName().equals("PostgreSQL"))
+				&& TableCheck.isPossible(manager, () -> {
+					PostgresReservation.of(new IdRows(this.jdbc, name), ids).store(ids);
+					return true;
+				});
+		this.withoutDelete = null;
+	}
+
+	Reservation reserve(IdRows rows, Set<String> ids) {
+		return this.isPostgres ? PostgresReservation.of(rows, ids) : new StandardReservation(this, rows, ids);
+	}
+
+	/** The name of a table from which ids cannot be deleted. */
+	Optional<String> withoutDelete() {
+		return Optional.ofNullable(this.withoutDelete);
+	}
+
+	/** Notes that the grant was revoked, or that the table of a tenant lacks it. */
+	void deleteDenied(String name) {
+		this.withoutDelete = name;
+	}
+
+	void checkDeleteAgain() {
+		withoutDelete().ifPresent((name) -> checkReservations(name, Objects.requireNonNull(this.checks)));
+	}
+
+	/** Treats a {@code DELETE} that a policy has ignored like one that was denied. */
+	static void requireDeleted(boolean isDeleted) {
+		if (!isDeleted) {
+			throw new PermissionDeniedDataAccessException("The inbox's table keeps deleted rows",
+					new SQLException("No row was deleted", "42501"));
+		}
+	}
+
+	/**
+	 * Finds the table that passes a test. It also tries the table of the default schema,
+	 * because the handler may have changed the connection's schema.
+	 */
+	Optional<IdRows> ownOrDefault(IdRows own, Predicate<IdRows> test) {
+		try {
+			if (test.test(own)) {
+				return Optional.of(own);
+			}
+		}
+		catch (BadSqlGrammarException ex) {
+			LOGGER.debug("The schema that the handler has chosen has no inbox table", ex);
+		}
+		return Optional.of(new IdRows(this.jdbc, qualifiedName())).filter(test);
 	}
 
 	/** The name with its schema, once the table is checked. */

@@ -1,19 +1,27 @@
 package io.queuestarter.internal.spring.inbox;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.core.KafkaResourceHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
+import io.queuestarter.QueueException;
 import io.queuestarter.QueueInbox;
 
 /**
@@ -34,7 +42,11 @@ final class InboxTransaction {
 
 	private final int isolation;
 
-	private @Nullable RuntimeException isolationFailure;
+	private @Nullable RuntimeException failure;
+
+	private final List<Callable<Future<?>>> sends = new ArrayList<>();
+
+	private int status = TransactionSynchronization.STATUS_UNKNOWN;
 
 	InboxTransaction(PlatformTransactionManager manager, QueueInbox store, int isolation) {
 		this.manager = manager;
@@ -42,27 +54,115 @@ final class InboxTransaction {
 		this.isolation = isolation;
 	}
 
+	/** Runs the work in the transaction, and after a commit the postponed sends. */
 	End run(Supplier<End> work) {
+		End end = execute(work);
+		if (end == End.COMMIT) {
+			this.status = TransactionSynchronization.STATUS_COMMITTED;
+			sendAndWait();
+		}
+		return end;
+	}
+
+	private End execute(Supplier<End> work) {
 		TransactionTemplate template = new TransactionTemplate(this.manager);
 		template.setName(NAME);
 		template.setIsolationLevel(this.isolation);
 		CURRENT.set(this);
 		try {
 			return Objects.requireNonNull(template.execute((transaction) -> {
+				watchCompletion();
 				End end = work.get();
 				if (end != End.COMMIT) {
 					transaction.setRollbackOnly();
 				}
-				else if (this.isolationFailure != null) {
+				else if (this.failure != null) {
 					// The handler has caught the exception, but its work must not
 					// commit.
-					throw this.isolationFailure;
+					throw this.failure;
 				}
 				return end;
 			}));
 		}
 		finally {
 			CURRENT.remove();
+		}
+	}
+
+	private void watchCompletion() {
+		if (TransactionSynchronizationManager.isSynchronizationActive()) {
+			TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+				@Override
+				public void afterCompletion(int completion) {
+					InboxTransaction.this.status = completion;
+				}
+			});
+		}
+	}
+
+	void fail(RuntimeException error) {
+		this.failure = error;
+	}
+
+	boolean isCommitted() {
+		return this.status == TransactionSynchronization.STATUS_COMMITTED;
+	}
+
+	boolean isRolledBack() {
+		return this.status == TransactionSynchronization.STATUS_ROLLED_BACK;
+	}
+
+	/**
+	 * Runs a step after the callbacks that the handler has registered for the time before
+	 * the commit, because those are a part of its work.
+	 */
+	void justBeforeCommit(Runnable step) {
+		if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+			step.run();
+			return;
+		}
+		TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+			@Override
+			public void beforeCommit(boolean readOnly) {
+				try {
+					step.run();
+				}
+				catch (TransactionException ex) {
+					// After this type of exception, Spring would not roll back.
+					throw new QueueException("The inbox could not store its ids", ex);
+				}
+			}
+		});
+	}
+
+	void sendAfterCommit(Callable<Future<?>> send) {
+		this.sends.add(send);
+	}
+
+	/** Whether sends are postponed, or a Kafka transaction commits after this one. */
+	boolean hasPendingSends() {
+		return !this.sends.isEmpty() || TransactionSynchronizationManager.getResourceMap()
+			.values()
+			.stream()
+			.anyMatch(KafkaResourceHolder.class::isInstance);
+	}
+
+	/** The producer's {@code delivery.timeout.ms} limits the wait. */
+	private void sendAndWait() {
+		try {
+			List<Future<?>> results = new ArrayList<>();
+			for (Callable<Future<?>> send : this.sends) {
+				results.add(send.call());
+			}
+			for (Future<?> result : results) {
+				result.get();
+			}
+		}
+		catch (Exception ex) {
+			if (ex instanceof InterruptedException) {
+				Thread.currentThread().interrupt();
+			}
+			throw new QueueException("A send after the commit has failed", ex);
 		}
 	}
 
@@ -94,10 +194,10 @@ final class InboxTransaction {
 				.filter((known) -> known.value() == wanted.getIsolationLevel())
 				.findAny()
 				.orElseThrow();
-			this.isolationFailure = new IllegalTransactionStateException(who + " needs isolation " + level
+			this.failure = new IllegalTransactionStateException(who + " needs isolation " + level
 					+ ", but joins the weaker transaction of the inbox. Annotate the queue's method with "
 					+ "@Transactional(isolation = Isolation." + level + ")");
-			throw this.isolationFailure;
+			throw this.failure;
 		}
 	}
 

@@ -1,20 +1,16 @@
 package io.queuestarter.internal.spring.inbox;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -26,7 +22,6 @@ import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.core.PreparedStatementCallback;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionException;
@@ -36,6 +31,7 @@ import io.queuestarter.QueueInbox;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
 import io.queuestarter.internal.spring.jdbc.SharedConnection;
+import io.queuestarter.internal.spring.jdbc.TableCheck;
 import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
@@ -52,8 +48,6 @@ public final class JdbcInbox implements QueueInbox {
 	private static final Logger LOGGER = LoggerFactory.getLogger(JdbcInbox.class);
 
 	private static final int REMOVAL_BATCH_SIZE = 1_000;
-
-	private static final int INSERT_TIMEOUT_SECONDS = 5;
 
 	private final JdbcTemplate jdbc;
 
@@ -123,71 +117,16 @@ public final class JdbcInbox implements QueueInbox {
 
 	@Override
 	public Set<String> add(Set<String> ids) {
-		return (ids.size() == 1) ? addAllOrNone(ids) : addUnknown(ids);
-	}
-
-	/**
-	 * Adds ids.
-	 * @param areOfOneRecord whether the caller rolls back unless all are new
-	 * @return the new ids, or nothing if the caller must try again in a new transaction
-	 */
-	Optional<Set<String>> tryAdd(Set<String> ids, boolean areOfOneRecord) {
-		boolean wasResolving = this.resolvesTableName;
-		try {
-			return Optional.of(areOfOneRecord ? addAllOrNone(ids) : addUnknown(ids));
-		}
-		catch (BadSqlGrammarException ex) {
-			if (wasResolving) {
-				// A missing table or grant is no fault of the record.
-				throw new CannotCreateTransactionException(
-						"The handler has not run, because the inbox cannot use its table", ex);
-			}
-			LOGGER.debug("From now on, each transaction of the inbox looks for its table", ex);
-			this.resolvesTableName = true;
-			return Optional.empty();
-		}
-	}
-
-	private String tableName() {
-		return this.resolvesTableName ? findTable() : InboxTable.NAME;
-	}
-
-	private String findTable() {
-		return Tables.qualifiedName(this.jdbc, InboxTable.NAME).orElseGet(this.table::qualifiedName);
-	}
-
-	/**
-	 * Inserts the ids that are not in the table, and returns them. It queries first,
-	 * because a duplicate key would fail the whole batch.
-	 */
-	private Set<String> addUnknown(Set<String> ids) {
-		String name = tableName();
+		IdRows rows = rows();
 		Set<String> unknown = new TreeSet<>(ids);
-		unknown.removeAll(this.jdbc.queryForList("SELECT id FROM " + name + " WHERE id IN ("
-				+ String.join(",", Collections.nCopies(ids.size(), "?")) + ")", String.class, ids.toArray()));
-		return insert(name, (statement) -> {
-			for (String id : unknown) {
-				statement.setString(1, id);
-				statement.addBatch();
-			}
-			statement.executeBatch();
+		if (ids.size() > 1) {
+			unknown.removeAll(rows.find(ids));
+			rows.insert(unknown);
 			return unknown;
-		});
-	}
-
-	/**
-	 * Inserts without a query first, because most records are new. Returns no ids after a
-	 * duplicate key.
-	 */
-	private Set<String> addAllOrNone(Set<String> ids) {
+		}
 		try {
-			return insert(tableName(), (statement) -> {
-				for (String id : new TreeSet<>(ids)) {
-					statement.setString(1, id);
-					statement.executeUpdate();
-				}
-				return ids;
-			});
+			rows.insert(ids);
+			return ids;
 		}
 		catch (DuplicateKeyException ex) {
 			return Set.of();
@@ -195,25 +134,68 @@ public final class JdbcInbox implements QueueInbox {
 	}
 
 	/**
-	 * Runs the inserts with a timeout. Callers insert the ids in sorted order, so that
-	 * two transactions cannot deadlock.
+	 * Reserves ids. If ids cannot be deleted, it stores them at once instead.
+	 * @param reservations gets the reservation, if there is one
+	 * @return false if the caller must try again in a new transaction
+	 * @throws DuplicateKeyException if an id is not new
 	 */
-	private Set<String> insert(String name, PreparedStatementCallback<Set<String>> inserts) {
-		return Objects.requireNonNull(
-				this.jdbc.execute("INSERT INTO " + name + " (id) VALUES (?)", (PreparedStatement statement) -> {
-					int previousTimeout = statement.getQueryTimeout();
-					// An earlier attempt that is stuck may hold the row.
-					statement.setQueryTimeout(INSERT_TIMEOUT_SECONDS);
-					try {
-						return inserts.doInPreparedStatement(statement);
-					}
-					finally {
-						// H2 would keep the timeout for the application's statements.
-						if (!statement.isClosed()) {
-							statement.setQueryTimeout(previousTimeout);
-						}
-					}
-				}));
+	boolean tryReserve(Set<String> ids, Consumer<Reservation> reservations) {
+		boolean wasResolving = this.resolvesTableName;
+		boolean canDelete = this.table.withoutDelete().isEmpty();
+		IdRows rows = rows();
+		try {
+			if (canDelete) {
+				reservations.accept(this.table.reserve(rows, ids));
+			}
+			else {
+				rows.insert(ids);
+			}
+			return true;
+		}
+		catch (DataAccessException ex) {
+			if (!(ex instanceof BadSqlGrammarException) && !TableCheck.isDenied(ex)) {
+				throw ex;
+			}
+			if (!wasResolving) {
+				LOGGER.debug("From now on, each transaction of the inbox looks for its table", ex);
+				this.resolvesTableName = true;
+			}
+			else if (canDelete && TableCheck.isDenied(ex)) {
+				this.table.deleteDenied(rows.table());
+			}
+			else {
+				// A missing table or grant is no fault of the record.
+				throw new CannotCreateTransactionException(
+						"The handler has not run, because the inbox cannot use its table", ex);
+			}
+			return false;
+		}
+	}
+
+	/** Returns those of the ids that are stored. */
+	Set<String> find(Set<String> ids) {
+		return rows().find(ids);
+	}
+
+	Optional<String> tableWithoutDelete() {
+		return this.table.withoutDelete();
+	}
+
+	/** Notices a grant that was missing. Call it outside of a transaction. */
+	void checkDeleteAgain() {
+		try {
+			this.table.checkDeleteAgain();
+		}
+		catch (DataAccessException | TransactionException ex) {
+			LOGGER.debug("The inbox could not check its grant, so its finding stays", ex);
+		}
+	}
+
+	private IdRows rows() {
+		return new IdRows(this.jdbc,
+				this.resolvesTableName
+						? Tables.qualifiedName(this.jdbc, InboxTable.NAME).orElseGet(this.table::qualifiedName)
+						: InboxTable.NAME);
 	}
 
 	/**
@@ -225,24 +207,8 @@ public final class JdbcInbox implements QueueInbox {
 		// Ask PostgreSQL's driver if possible, because a query would cause conflicts
 		// between serializable transactions.
 		boolean isChecked = Boolean.TRUE.equals(this.jdbc.execute((ConnectionCallback<Boolean>) HiddenRollback::check));
-		if (!isChecked && !contains(id)) {
+		if (!isChecked && this.table.ownOrDefault(rows(), (each) -> !each.find(Set.of(id)).isEmpty()).isEmpty()) {
 			throw HiddenRollback.failure();
-		}
-	}
-
-	/**
-	 * Also searches the table of the default schema, because the handler may have changed
-	 * the connection's schema since the id was added.
-	 */
-	private boolean contains(String id) {
-		Predicate<String> isIn = (
-				name) -> !this.jdbc.queryForList("SELECT id FROM " + name + " WHERE id = ?", id).isEmpty();
-		try {
-			return isIn.test(tableName()) || isIn.test(this.table.qualifiedName());
-		}
-		catch (BadSqlGrammarException ex) {
-			this.resolvesTableName = true;
-			return isIn.test(this.table.qualifiedName());
 		}
 	}
 
@@ -256,7 +222,7 @@ public final class JdbcInbox implements QueueInbox {
 	@Override
 	@Deprecated
 	public void remove(Collection<String> ids) {
-		this.jdbc.batchUpdate("DELETE FROM kafka_queue_inbox WHERE id = ?", rows(ids));
+		new IdRows(this.jdbc, InboxTable.NAME).delete(new TreeSet<>(ids));
 	}
 
 	@Override
@@ -280,13 +246,6 @@ public final class JdbcInbox implements QueueInbox {
 		// Another instance may have removed an id and added it again.
 		this.jdbc.batchUpdate("DELETE FROM " + name + " WHERE id = ? AND processed_at < ?", rows);
 		return rows.size();
-	}
-
-	/** Sorts the ids, so that two transactions cannot deadlock. */
-	private static List<Object[]> rows(Collection<String> ids) {
-		List<Object[]> rows = new ArrayList<>(ids.size());
-		ids.stream().sorted().forEach((id) -> rows.add(new Object[] { id }));
-		return rows;
 	}
 
 }

@@ -8,8 +8,11 @@ import java.util.function.BooleanSupplier;
 
 import javax.sql.DataSource;
 
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.NonTransientDataAccessException;
+import org.springframework.dao.NonTransientDataAccessResourceException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -28,6 +31,8 @@ import io.queuestarter.QueueConfigurationException;
  */
 public record TableCheck(DataSource database, String table, String values) {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(TableCheck.class);
+
 	/** SQL states of PostgreSQL and H2 for a missing grant. */
 	private static final Set<String> DENIED_STATES = Set.of("42501", "90096");
 
@@ -37,16 +42,61 @@ public record TableCheck(DataSource database, String table, String values) {
 	/**
 	 * Refuses a role that lacks a grant, and a table that ignores transactions.
 	 * @param manager runs the transactions of the check
-	 * @param updatedColumn a column that the role must be able to update, or {@code null}
+	 * @param updatedColumn a column that the role must be able to update
 	 */
-	public void require(PlatformTransactionManager manager, @Nullable String updatedColumn) {
+	public void require(PlatformTransactionManager manager, String updatedColumn) {
 		requireGrant(manager, "SELECT", select());
 		requireGrant(manager, "DELETE", delete());
-		if (updatedColumn != null) {
-			requireGrant(manager, "UPDATE",
-					"UPDATE " + this.table + " SET " + updatedColumn + " = " + updatedColumn + " WHERE id = ?");
+
+		requireGrant(manager, "UPDATE",
+				"UPDATE " + this.table + " SET " + updatedColumn + " = " + updatedColumn + " WHERE id = ?");
+		requireTransactions(() -> followsTransactionsOf(manager, true));
+	}
+
+	/** Checks a table from which the role need not be able to delete. */
+	public void requireForInserts(PlatformTransactionManager manager) {
+		requireGrant(manager, "SELECT", select());
+		// Commit no test row that would have to stay.
+		requireTransactions(
+				() -> canDelete(manager) ? followsTransactionsOf(manager, true) : !isStored(manager, false, false));
+	}
+
+	/** Whether a row can be inserted and deleted. */
+	public boolean canDelete(PlatformTransactionManager manager) {
+		String id = UUID.randomUUID().toString();
+		JdbcTemplate jdbc = new JdbcTemplate(this.database);
+		return isPossible(manager, () -> {
+			jdbc.update(insert(), id);
+			return jdbc.update(delete(), id) > 0;
+		});
+	}
+
+	/**
+	 * Tries statements in a transaction that is rolled back. Returns their result, or
+	 * false if the database refuses them. An outage throws.
+	 */
+	public static boolean isPossible(PlatformTransactionManager manager, BooleanSupplier statements) {
+		try {
+			return inNewTransaction(manager, false, statements);
 		}
-		if (!withGrant("INSERT", () -> followsTransactionsOf(manager))) {
+		catch (NonTransientDataAccessResourceException ex) {
+			throw ex;
+		}
+		catch (NonTransientDataAccessException ex) {
+			LOGGER.debug("The database has refused a test statement", ex);
+			return false;
+		}
+	}
+
+	/** Whether a statement has failed for lack of a grant. */
+	public static boolean isDenied(DataAccessException error) {
+		return error.getMostSpecificCause() instanceof SQLException cause
+				&& (DENIED_STATES.contains(String.valueOf(cause.getSQLState()))
+						|| DENIED_CODES.contains(cause.getErrorCode()));
+	}
+
+	private void requireTransactions(BooleanSupplier test) {
+		if (!withGrant("INSERT", test)) {
 			throw new QueueConfigurationException(
 					"A test row in table " + this.table + " did not commit and roll back with its transaction.",
 					"On MySQL and MariaDB, use ENGINE = InnoDB. With JTA, use a DataSource that enlists its connections. Remove any policy, rule or trigger that hides rows of this table.");
@@ -62,11 +112,10 @@ public record TableCheck(DataSource database, String table, String values) {
 			return statements.getAsBoolean();
 		}
 		catch (DataAccessException ex) {
-			if (ex.getMostSpecificCause() instanceof SQLException cause
-					&& (DENIED_STATES.contains(String.valueOf(cause.getSQLState()))
-							|| DENIED_CODES.contains(cause.getErrorCode()))) {
-				throw new QueueConfigurationException("The application's database role lacks " + grant + " on table "
-						+ this.table + ": " + cause.getMessage(),
+			if (isDenied(ex)) {
+				throw new QueueConfigurationException(
+						"The application's database role lacks " + grant + " on table " + this.table + ": "
+								+ ex.getMostSpecificCause().getMessage(),
 						"Run GRANT " + grant + " ON " + this.table + " TO <role>");
 			}
 			throw ex;
@@ -75,18 +124,23 @@ public record TableCheck(DataSource database, String table, String values) {
 
 	/** Whether a row is gone after a rollback, and is there after a commit. */
 	boolean followsTransactionsOf(PlatformTransactionManager manager) {
-		return !isStored(manager, false) && isStored(manager, true);
+		return followsTransactionsOf(manager, canDelete(manager));
+	}
+
+	private boolean followsTransactionsOf(PlatformTransactionManager manager, boolean deletes) {
+		return !isStored(manager, false, deletes) && isStored(manager, true, deletes);
 	}
 
 	/**
 	 * Inserts a test row, commits or rolls back, and returns whether the row exists.
-	 * Deletes the row afterwards.
+	 * @param deletes whether to delete the row afterwards
 	 */
-	private boolean isStored(PlatformTransactionManager manager, boolean commits) {
+	private boolean isStored(PlatformTransactionManager manager, boolean commits, boolean deletes) {
 		String id = UUID.randomUUID().toString();
-		run(manager, "INSERT INTO " + this.table + " " + this.values, id, commits);
-		if (!run(manager, select(), id, true)) {
-			return false;
+		run(manager, insert(), id, commits);
+		boolean exists = run(manager, select(), id, true);
+		if (!exists || !deletes) {
+			return exists;
 		}
 		run(manager, delete(), id, true);
 		if (run(manager, select(), id, true)) {
@@ -95,6 +149,10 @@ public record TableCheck(DataSource database, String table, String values) {
 					"Remove any policy, rule or trigger that keeps rows of this table.");
 		}
 		return true;
+	}
+
+	private String insert() {
+		return "INSERT INTO " + this.table + " " + this.values;
 	}
 
 	private String select() {
@@ -107,16 +165,22 @@ public record TableCheck(DataSource database, String table, String values) {
 
 	/** Runs a statement in a new transaction, and returns whether it found a row. */
 	private boolean run(PlatformTransactionManager manager, String sql, String id, boolean commits) {
+		return inNewTransaction(manager, commits, () -> Boolean.TRUE
+			.equals(new JdbcTemplate(this.database).execute(sql, (PreparedStatement statement) -> {
+				statement.setString(1, id);
+				return statement.execute() && statement.getResultSet().next();
+			})));
+	}
+
+	private static boolean inNewTransaction(PlatformTransactionManager manager, boolean commits,
+			BooleanSupplier statements) {
 		TransactionTemplate template = new TransactionTemplate(manager);
 		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		return Boolean.TRUE.equals(template.execute((transaction) -> {
 			if (!commits) {
 				transaction.setRollbackOnly();
 			}
-			return new JdbcTemplate(this.database).execute(sql, (PreparedStatement statement) -> {
-				statement.setString(1, id);
-				return statement.execute() && statement.getResultSet().next();
-			});
+			return statements.getAsBoolean();
 		}));
 	}
 

@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.internal.spring.inbox.LaneInbox;
 
 /**
  * The code that a queue or lane calls for its records: an annotated method, a dead-letter
@@ -71,12 +72,13 @@ public interface Handler {
 
 	/**
 	 * The listener that a lane calls for each record.
-	 * @param inbox wraps a listener in the inbox's transaction, if the queue has an inbox
+	 * @param inbox the inbox of the lane, or {@code null} if the queue has none
 	 */
 	@SuppressWarnings("unchecked")
 	default AcknowledgingConsumerAwareMessageListener<Object, Object> recordListener(LaneEngine lane,
-			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
-		return inbox.apply((AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter());
+			@Nullable LaneInbox inbox) {
+		var listener = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter();
+		return (inbox != null) ? inbox.guard(listener) : listener;
 	}
 
 	/**

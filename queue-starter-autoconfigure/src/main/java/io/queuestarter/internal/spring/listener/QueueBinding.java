@@ -27,6 +27,7 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.inbox.InboxIds;
+import io.queuestarter.internal.spring.inbox.LaneInbox;
 
 /**
  * Connects each lane of one queue to its handler. It builds the chain that a worker
@@ -143,17 +144,14 @@ final class QueueBinding implements AutoCloseable {
 		if (observer != null) {
 			observer.prepare(adapter);
 		}
-		String inboxIdPart = queue.settings().inbox();
 		IdentityRule identities = queue.identities(engine.lane());
-		int isolation = QueueDefinition.isolationOf(handler.methods());
-		InboxIds ids = new InboxIds(identities, () -> queue.copyWriter().listenerGroup() != null);
-		Inbox inbox = (inboxIdPart != null) ? requireInbox(id) : null;
+		LaneInbox inbox = (queue.settings().inbox() != null) ? inboxOf(engine, handler, identities) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
 		RecordFiltering filtering = filteringFor(handler);
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = handler.batchListener(engine, environment,
-					(inner) -> (inbox != null) ? inbox.guard(inner, ids, isolation) : inner);
+					(inner) -> (inbox != null) ? inbox.guard(inner) : inner);
 			var filtered = filtering.wrap(batches);
 			var runner = new BatchHandlerRunner(decoder,
 					handler.callsInterceptors() ? filtered : TracingAgent.trace(filtered), consumer, engine.opener(),
@@ -161,11 +159,17 @@ final class QueueBinding implements AutoCloseable {
 			engine.runners().bind((batch) -> runner.run(handler.arrange(batch)));
 		}
 		else {
-			var records = handler.recordListener(engine,
-					(inner) -> (inbox != null) ? inbox.guard(inner, ids, isolation) : inner);
+			var records = handler.recordListener(engine, inbox);
 			engine.runners()
 				.bind(new HandlerRunner(decoder, filtering.wrap(records), consumer, engine.opener(), environment));
 		}
+	}
+
+	private LaneInbox inboxOf(LaneEngine engine, Handler handler, IdentityRule identities) {
+		Queue queue = queue();
+		return new LaneInbox(requireInbox(queue.id()),
+				new InboxIds(identities, () -> queue.copyWriter().listenerGroup() != null),
+				QueueDefinition.isolationOf(handler.methods()), engine.decisions()::rejectPartlyCommitted);
 	}
 
 	private Inbox requireInbox(String queue) {

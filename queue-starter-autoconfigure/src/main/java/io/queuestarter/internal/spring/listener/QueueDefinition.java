@@ -84,7 +84,7 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	 * The strictest isolation level of the methods, because the inbox begins its
 	 * transaction before it is known which method gets the record.
 	 */
-	static int isolationOf(List<Method> methods) {
+	public static int isolationOf(List<Method> methods) {
 		return methods.stream()
 			.flatMap((method) -> Stream.ofNullable(transactionOf(method)))
 			.mapToInt(TransactionAttribute::getIsolationLevel)

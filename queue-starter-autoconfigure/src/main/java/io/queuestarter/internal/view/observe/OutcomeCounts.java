@@ -63,7 +63,9 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 			case FILTERED -> passed("dropped by a filter or interceptor", count);
 			case DUPLICATE -> passed("duplicates, according to the inbox", count);
 			case SKIPPED -> passed("skipped by an operator", count);
-			case LATE, ATTEMPTED, BATCH_FAILED, ACKNOWLEDGED, MERGE_BEGUN, MERGED, REPLAYED, PURGED, UNKNOWN -> NONE;
+			case LATE, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, ACKNOWLEDGED, MERGE_BEGUN, MERGED, REPLAYED, PURGED,
+					UNKNOWN ->
+				NONE;
 		};
 	}
 

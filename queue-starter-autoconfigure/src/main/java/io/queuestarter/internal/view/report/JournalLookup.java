@@ -69,7 +69,8 @@ public final class JournalLookup {
 
 	/** Events that are not the outcome of a record. */
 	private static final Set<RecordEvent.Kind> INTERMEDIATE_EVENTS = Set.of(RecordEvent.Kind.ATTEMPTED,
-			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.MERGE_BEGUN, RecordEvent.Kind.LATE);
+			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN,
+			RecordEvent.Kind.LATE);
 
 	private final Reporter reporter;
 

@@ -25,6 +25,7 @@ final class ReportedConstants {
 	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.ofEntries(
 			Map.entry(WaitReason.UNKNOWN, WaitReason.SLOT), Map.entry(WaitReason.TENANT, WaitReason.SLOT),
 			Map.entry(WaitReason.RESULT, WaitReason.SLOT), Map.entry(WaitReason.HANDOVER, WaitReason.SLOT),
+			Map.entry(RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.LATE),
 			Map.entry(Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK),
 			Map.entry(Finding.Kind.SOURCE_REMOVED, Finding.Kind.TOPIC_UNUSABLE),
 			Map.entry(Finding.Kind.CUT_OFF, Finding.Kind.BROKER),

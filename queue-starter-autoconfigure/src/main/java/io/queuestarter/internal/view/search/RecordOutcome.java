@@ -40,7 +40,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 	/** Events after which the handler's work may be done. */
 	private static final Set<RecordEvent.Kind> POSSIBLE_EFFECTS = Set.of(RecordEvent.Kind.PROCESSED,
 			RecordEvent.Kind.LATE, RecordEvent.Kind.UNACKNOWLEDGED, RecordEvent.Kind.BATCH_FAILED,
-			RecordEvent.Kind.MERGE_BEGUN);
+			RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN);
 
 	/**
 	 * Events that prove an attempt. If a filtered record has one, the filter has only
@@ -112,6 +112,9 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 		}
 		if (!hasSucceeded && kind != Kind.UNACKNOWLEDGED && has(events, RecordEvent.Kind.UNACKNOWLEDGED)) {
 			text += " One call of its listener returned without acknowledging it, and may have had its effect.";
+		}
+		if (has(events, RecordEvent.Kind.PARTLY_COMMITTED)) {
+			text += " Its database work is committed, but its sends or other work after that commit may be missing.";
 		}
 		if (has(events, RecordEvent.Kind.MERGE_BEGUN)) {
 			text += " A merge may have reached the record, and has left no result: it still runs, or was cut short.";

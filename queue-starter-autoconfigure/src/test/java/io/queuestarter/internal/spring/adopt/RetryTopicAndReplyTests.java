@@ -5,7 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
@@ -30,6 +32,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.micrometer.KafkaRecordSenderContext;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.SendTo;
+import org.springframework.messaging.support.GenericMessage;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.util.Assert;
 import reactor.core.publisher.Mono;
@@ -37,6 +40,7 @@ import reactor.core.publisher.Mono;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -54,14 +58,14 @@ class RetryTopicAndReplyTests {
 
 	@BeforeAll
 	static void start() {
-		Stream.of("-async", "-questions", "-answers")
+		Stream.of("-async", "-questions", "-answers", "-orders", "-receipts")
 			.forEach((suffix) -> Broker.createTopic(TOPIC + suffix, 1, Map.of()));
 		app = QueueApp.of(Shop.class)
 			.with("topic", TOPIC)
 			.with("spring.kafka.listener.observation-enabled", true)
 			.with("spring.kafka.template.observation-enabled", true)
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest")
-			.with("kafka-queue.adopt", "*, charges, refunds, quotes, later-quotes")
+			.with("kafka-queue.adopt", "*, charges, refunds, quotes, later-quotes, receipts")
 			.start();
 	}
 
@@ -73,7 +77,7 @@ class RetryTopicAndReplyTests {
 	@Test
 	void onlyTheListenersOfTheMainTopicsAreQueues() {
 		assertThat(app.bean(Queues.class).all()).extracting(Queue::id)
-			.containsExactlyInAnyOrder("charges", "refunds", "quotes", "later-quotes");
+			.containsExactlyInAnyOrder("charges", "refunds", "quotes", "later-quotes", "receipts");
 	}
 
 	@Test
@@ -133,11 +137,25 @@ class RetryTopicAndReplyTests {
 				SpringBootVersion.getVersion().equals("3.4.0") ? null : "kafka.queue.process");
 	}
 
+	@Test
+	void recordRunsAgainIfTheSendOfItsLaterReplyThrows() {
+		Stream.of("completed", "pending").forEach((order) -> Broker.send(TOPIC + "-orders", null, order));
+
+		QueueApp.eventually().until(() -> Broker.committedSum(TOPIC + "-orders", TOPIC + "-orders") == 2);
+
+		// Older versions of Spring Kafka retry no failed result.
+		String topic = TOPIC + (ErrorHandlerSettings.seesFailedResults() ? "-receipts" : "-orders-dlq");
+		assertThat(DeadLetter.awaitIn(topic, 2)).map(DeadLetter::value)
+			.containsExactlyInAnyOrder("completed", "pending");
+	}
+
 	static class Shop {
 
 		static final List<String> PARENTS_OF_REPLIES = new CopyOnWriteArrayList<>();
 
 		final List<String> calls = new CopyOnWriteArrayList<>();
+
+		final Set<String> orders = ConcurrentHashMap.newKeySet();
 
 		final List<String> letters = new CopyOnWriteArrayList<>();
 
@@ -175,6 +193,16 @@ class RetryTopicAndReplyTests {
 		@KafkaListener(id = "refunds", topics = "${topic}-async", groupId = "${topic}-async")
 		CompletableFuture<Void> refund(String trip) {
 			return CompletableFuture.failedFuture(new IllegalStateException("declined"));
+		}
+
+		/** The template refuses the partition of the first reply. */
+		@SendTo("${topic}-receipts")
+		@KafkaListener(id = "receipts", topics = "${topic}-orders", groupId = "${topic}-orders")
+		CompletableFuture<Object> receipt(String order) {
+			Object reply = this.orders.add(order) ? new GenericMessage<>(order, Map.of(KafkaHeaders.PARTITION, -1))
+					: order;
+			return order.equals("completed") ? CompletableFuture.completedFuture(reply)
+					: Mono.just(reply).delayElement(Duration.ofMillis(50)).toFuture();
 		}
 
 		@DltHandler

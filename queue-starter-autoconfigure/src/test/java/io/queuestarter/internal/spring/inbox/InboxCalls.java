@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -34,7 +35,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 final class InboxCalls {
 
 	/** What the inbox has reported to the engine, such as "duplicate a". */
-	final List<String> results = new ArrayList<>();
+	final List<String> results = new CopyOnWriteArrayList<>();
+
+	int attemptNumber = 1;
+
+	int isolation = TransactionDefinition.ISOLATION_DEFAULT;
 
 	InboxIds ids = new InboxIds(new IdentityRule("billing", IdentityRule.KEY), () -> true);
 
@@ -54,6 +59,10 @@ final class InboxCalls {
 		return new ConsumerRecord<>("orders", 0, offset, bytes(key), bytes("payment"));
 	}
 
+	String idOf(String key) {
+		return this.ids.of(attempt(record(0, key))).get(0);
+	}
+
 	static byte[] bytes(String text) {
 		return text.getBytes(StandardCharsets.UTF_8);
 	}
@@ -66,8 +75,7 @@ final class InboxCalls {
 		Attempt attempt = attempt(record);
 		AcknowledgingConsumerAwareMessageListener<Object, Object> listener = (decoded, acknowledgment,
 				consumer) -> handler.accept(attempt);
-		this.inbox.guard(listener, this.ids, TransactionDefinition.ISOLATION_DEFAULT)
-			.onMessage(decode(record), attempt, null);
+		lane().guard(listener).onMessage(decode(record), attempt, null);
 	}
 
 	void deliverBatch(Consumer<Object> forEachKey, String... keys) {
@@ -81,8 +89,11 @@ final class InboxCalls {
 			assertThat(decoded).isNotEmpty();
 			decoded.forEach((record) -> forEachKey.accept(record.key()));
 		};
-		this.inbox.guard(listener, this.ids, TransactionDefinition.ISOLATION_DEFAULT)
-			.onMessage(records.stream().map(InboxCalls::decode).toList(), batchCall(records), null);
+		lane().guard(listener).onMessage(records.stream().map(InboxCalls::decode).toList(), batchCall(records), null);
+	}
+
+	private LaneInbox lane() {
+		return new LaneInbox(this.inbox, this.ids, this.isolation, Attempt::failed);
 	}
 
 	private Acknowledgment batchCall(List<ConsumerRecord<byte[], byte[]>> records) {
@@ -100,7 +111,7 @@ final class InboxCalls {
 	private Attempt attempt(ConsumerRecord<byte[], byte[]> record) {
 		InvocationHandler listener = (proxy, method, args) -> this.results
 			.add(method.getName() + " " + decode(record).key());
-		return new Attempt(new Delivery(this.range, record, RecordContext.DEFAULT, 0, 0), record, 1,
+		return new Attempt(new Delivery(this.range, record, RecordContext.DEFAULT, 0, 0), record, this.attemptNumber,
 				(AttemptResultListener) proxy(listener, AttemptResultListener.class), 0, this.clock, 1, null);
 	}
 

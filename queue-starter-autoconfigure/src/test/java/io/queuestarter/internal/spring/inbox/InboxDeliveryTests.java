@@ -4,12 +4,15 @@ import java.time.Instant;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import io.queuestarter.QueueInbox;
 import io.queuestarter.delivery.RolledBackException;
@@ -123,6 +126,54 @@ class InboxDeliveryTests {
 
 		assertThat(this.database.booked()).containsExactly("a", "b");
 		assertThat(own.results).containsExactly("duplicate a");
+	}
+
+	@Test
+	void recordWhoseCallbackFailsAfterTheCommitIsNeverSkipped() {
+		this.calls.deliverBatch(this::bookAndFailAfterCommit, "a", "b");
+
+		this.calls.deliverBatch(this.database::book, "a", "b", "c");
+		this.calls.deliver(InboxCalls.record(7, "a"), (sameKey) -> this.database.book("again"));
+
+		assertThat(this.database.booked()).containsExactly("a", "b", "c");
+		assertThat(this.calls.results).containsExactly("failed a", "failed b", "failed a", "failed b", "duplicate a");
+	}
+
+	@Test
+	void storeOfTheApplicationAlsoRemembersAFailureAfterTheCommit() {
+		InboxCalls own = new InboxCalls(new OwnStore(new HashSet<>()), this.database.manager);
+		own.deliverBatch(this::bookAndFailAfterCommit, "a");
+		own.deliverBatch(this.database::book, "b");
+
+		own.attemptNumber = 2;
+		own.deliverBatch(this.database::book, "a", "b");
+
+		assertThat(own.results).containsExactly("failed a", "failed a", "duplicate b");
+	}
+
+	/** What another instance finds during the send is what a crash would leave. */
+	@Test
+	void recordIsNoDuplicateUntilItsSendsAreDone() {
+		InboxCalls other = new InboxCalls(this.database.preparedInbox(), this.database.manager);
+
+		this.calls.deliver("a", (attempt) -> Inbox.sendAfterCommit(() -> {
+			other.deliverBatch(this.database::book, "a");
+			return CompletableFuture.completedFuture("sent");
+		}));
+		other.deliverBatch(this.database::book, "a");
+
+		assertThat(other.results).containsExactly("failed a", "duplicate a");
+		assertThat(this.database.ids()).hasSize(1);
+	}
+
+	private void bookAndFailAfterCommit(Object payment) {
+		this.database.book(payment);
+		TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+			@Override
+			public void afterCommit() {
+				throw new IllegalStateException("No receipt");
+			}
+		});
 	}
 
 	private void book(String key) {

@@ -69,13 +69,13 @@ class InboxRequirementsTests {
 	@Test
 	void missingGrantFailsStartup() {
 		this.database.createInboxTable();
-		this.database.jdbc.execute("CREATE USER clerk PASSWORD ''; GRANT SELECT, INSERT ON kafka_queue_inbox TO clerk");
+		this.database.jdbc.execute("CREATE USER clerk PASSWORD ''; GRANT SELECT, DELETE ON kafka_queue_inbox TO clerk");
 		DataSource limited = new DriverManagerDataSource(this.database.getUrl().split(";")[0], "clerk", "");
 
 		assertThatExceptionOfType(QueueConfigurationException.class)
 			.isThrownBy(
 					() -> new JdbcInbox(limited).prepare(this.scripts::add, () -> new JdbcTransactionManager(limited)))
-			.withMessageContaining("lacks DELETE");
+			.withMessageContaining("lacks INSERT");
 	}
 
 	@Test

@@ -6,7 +6,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -70,15 +69,17 @@ class InboxTableTests {
 		try (SingleConnectionDataSource database = new SingleConnectionDataSource(Database.of(product), true)) {
 			JdbcInbox inbox = new JdbcInbox(database);
 			inbox.prepare((script) -> Database.run(script, database), () -> new JdbcTransactionManager(database));
-			String shared = UUID.randomUUID().toString();
-			inbox.add(Set.of(shared));
-
+			InboxCalls calls = new InboxCalls(inbox, new JdbcTransactionManager(database));
+			List<Object> booked = new ArrayList<>();
+			calls.deliverBatch(booked::add, "shared");
 			Database.useSchema(database.getConnection(), Database.newSchema(database));
-			assertThat(inbox.tryAdd(Set.of(shared), true)).as("needs a new transaction, once").isEmpty();
-			assertThat(inbox.tryAdd(Set.of(shared, "new"), false)).contains(Set.of("new"));
-			inbox.requireAdded("new");
+
+			calls.deliverBatch(booked::add, "shared", "new");
+			assertThat(booked).containsExactly("shared", "new");
+
 			create(database);
-			assertThat(inbox.tryAdd(Set.of(shared), true)).contains(Set.of(shared));
+			calls.deliverBatch(booked::add, "shared");
+			assertThat(booked).containsExactly("shared", "new", "shared");
 		}
 	}
 
@@ -149,7 +150,7 @@ class InboxTableTests {
 		try (inbox;
 				BackgroundTasks tasks = new BackgroundTasks(
 						new ManualRuntime(new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM), timer, timer))) {
-			tasks.startInbox(inbox);
+			tasks.startInbox(inbox, List::of);
 			clock.advance(Duration.ofSeconds(2));
 			timer.runDue();
 			assertThat(jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id LIKE 'old%'")).isEmpty();

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.inbox;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 
 import org.junit.jupiter.api.Test;
@@ -39,8 +41,11 @@ class InboxTenantTests {
 		JdbcInbox inbox = this.database.preparedInbox();
 		this.database.setSchema("TENANT");
 
-		assertThat(inbox.tryAdd(Set.of("a"), true)).as("needs a new transaction").isEmpty();
-		assertThat(inbox.tryAdd(Set.of("a"), true)).contains(Set.of("a"));
+		List<Reservation> made = new ArrayList<>();
+
+		assertThat(inbox.tryReserve(Set.of("a"), made::add)).as("needs a new transaction").isFalse();
+		assertThat(inbox.tryReserve(Set.of("a"), made::add)).isTrue();
+		assertThat(made).hasSize(1);
 	}
 
 	@ParameterizedTest

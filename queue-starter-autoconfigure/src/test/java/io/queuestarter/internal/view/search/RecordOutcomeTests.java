@@ -41,6 +41,7 @@ class RecordOutcomeTests {
 			DEAD_LETTERED MERGED:1 FILTERED,   FILTERED,       true,  3, then dropped the record.
 			ATTEMPTED RECOVERED,               RECOVERED,      false, 1, took the record.
 			BATCH_FAILED PURGED:1,             PURGED,         true,  2, processed before that.
+			PARTLY_COMMITTED PURGED:1,         PURGED,         true,  2, may be missing.
 			UNACKNOWLEDGED FILTERED,           UNACKNOWLEDGED, true,  2, may have been processed.
 			UNACKNOWLEDGED RECOVERED,          RECOVERED,      true,  2, its effect.
 			UNACKNOWLEDGED ACKNOWLEDGED,       PROCESSED,      false, 2, succeeded.

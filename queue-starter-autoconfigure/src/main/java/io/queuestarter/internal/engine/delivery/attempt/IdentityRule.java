@@ -102,6 +102,11 @@ public record IdentityRule(String group, String part, String lane) {
 		return new IdentityRule(queueGroup + ".letters", LETTER).ofLetter(record, origin, 0);
 	}
 
+	/** An id that depends only on the group and a position in a topic. */
+	public String ofPosition(Origin origin) {
+		return hash("position\n" + origin.text(), null, null);
+	}
+
 	private String ofLetter(ConsumerRecord<byte[], byte[]> record, Origin origin, int merges) {
 		return hash(sourceOf(record, origin) + "\n" + merges, record.key(), record.value());
 	}

@@ -78,8 +78,9 @@ public final class HiddenRollback {
 
 	/** The failure of an attempt whose transaction the database has rolled back. */
 	public static RolledBackException failure() {
-		return new RolledBackException("The database rolled the transaction back, because a statement failed whose "
-				+ "exception the handler caught. Let the exception through, or avoid it, as with ON CONFLICT DO NOTHING");
+		return new RolledBackException(
+				"The database rolled the transaction back, because the handler called rollback(), or caught the exception "
+						+ "of a statement. Let the exception through, or avoid it, as with ON CONFLICT DO NOTHING");
 	}
 
 }

@@ -1,0 +1,30 @@
+package io.queuestarter;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The exception of a dead letter whose handler has committed its database work together
+ * with the inbox, but whose later work may be missing. That work is a Kafka transaction,
+ * a reply, or a callback after the commit.
+ * <p>
+ * The handler cannot run again without repeating its database work. So a merge
+ * dead-letters the record again. Do the missing work yourself, and purge the letter.
+ *
+ * @since 0.1.0
+ */
+public final class QueuePartialCommitException extends QueueRejectException {
+
+	private static final long serialVersionUID = 1L;
+
+	/**
+	 * Creates the exception.
+	 * @param cause the failure after the commit, or {@code null} if it happened in an
+	 * earlier attempt
+	 */
+	public QueuePartialCommitException(@Nullable Throwable cause) {
+		super("The handler's database work is committed, but its Kafka sends or other work after that commit may be missing. "
+				+ "A merge cannot repeat them, because the inbox has the record. Send what is missing, and purge this letter",
+				cause);
+	}
+
+}

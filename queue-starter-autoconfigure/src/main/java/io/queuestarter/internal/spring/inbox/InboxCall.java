@@ -1,0 +1,263 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.QueueInbox;
+import io.queuestarter.QueuePartialCommitException;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.handler.TransactionGuard;
+import io.queuestarter.internal.spring.inbox.InboxTransaction.End;
+
+/**
+ * One call of a handler through the inbox: leaves out duplicates, calls the handler in a
+ * transaction, and stores the ids with its work. <em>Worker thread only.</em>
+ */
+/*
+ * Every outcome other than success must roll the transaction back. Otherwise the next
+ * attempt, or a merge of the dead letter, would find the id and skip the record.
+ *
+ * Work after the commit, such as the commit of a Kafka transaction, can fail when the id
+ * is stored already. The record's "unfinished id" notes that, and a record that has it is
+ * dead-lettered instead of skipped. If sends are pending, that id commits with the
+ * handler's work and is deleted after them, so that it also covers a crash. Otherwise,
+ * and where ids cannot be deleted, it is added after the failure.
+ */
+final class InboxCall {
+
+	private final QueueInbox store;
+
+	private final PlatformTransactionManager manager;
+
+	private final Warnings warnings;
+
+	/** The records that are not known to be duplicates. */
+	private final List<InboxRecord> records;
+
+	/** Records to look up before the next transaction, because an id was not new. */
+	private final List<InboxRecord> suspects = new ArrayList<>();
+
+	/** Null if the ids are stored before the handler, because they cannot be deleted. */
+	private @Nullable Reservation reservation;
+
+	private boolean areIdsStored;
+
+	private boolean areUnfinishedIdsStored;
+
+	InboxCall(QueueInbox store, PlatformTransactionManager manager, Warnings warnings, List<InboxRecord> records) {
+		this.store = store;
+		this.manager = manager;
+		this.warnings = warnings;
+		this.records = new ArrayList<>(records);
+	}
+
+	/**
+	 * Makes the call, unless all records are duplicates.
+	 * @param handler returns whether it has succeeded
+	 */
+	void run(int isolation, BooleanSupplier handler) {
+		while (!this.records.isEmpty()
+				&& run(new InboxTransaction(this.manager, this.store, isolation), handler) == End.BEGIN_AGAIN) {
+			leaveOutKnownSuspects();
+		}
+	}
+
+	private End run(InboxTransaction transaction, BooleanSupplier handler) {
+		try {
+			End end = transaction.run(() -> callIfNew(transaction, handler));
+			if (this.areUnfinishedIdsStored) {
+				afterwards("note that all work is done; if the record comes again, it is dead-lettered",
+						() -> Objects.requireNonNull(this.reservation).rows().delete(unfinishedIdsOf(this.records)));
+			}
+			return end;
+		}
+		catch (Throwable ex) {
+			if (!transaction.isCommitted()) {
+				throw ex;
+			}
+			failAfterCommit(ex);
+			return End.COMMIT;
+		}
+		finally {
+			if (transaction.isRolledBack() && this.reservation != null && !this.areIdsStored) {
+				abandon(this.reservation);
+			}
+		}
+	}
+
+	private End callIfNew(InboxTransaction transaction, BooleanSupplier handler) {
+		if (!((this.store instanceof JdbcInbox table) ? reserveIn(table) : addToOwnStore())) {
+			return End.BEGIN_AGAIN;
+		}
+		if (!handler.getAsBoolean()) {
+			return End.ROLLBACK;
+		}
+		transaction.justBeforeCommit(() -> storeIds(transaction.hasPendingSends()));
+		return End.COMMIT;
+	}
+
+	/** Returns whether the handler may run in this transaction. */
+	private boolean reserveIn(JdbcInbox table) {
+		table.requireTransactionOf(this.manager);
+		try {
+			return table.tryReserve(idsOf(this.records), (made) -> this.reservation = made);
+		}
+		catch (DuplicateKeyException ex) {
+			this.suspects.addAll(this.records);
+			return false;
+		}
+	}
+
+	/**
+	 * Adds the ids to a store of the application, and returns whether the handler may run
+	 * in this transaction.
+	 */
+	private boolean addToOwnStore() {
+		Set<String> added = Set.copyOf(this.store.add(idsOf(this.records)));
+		for (InboxRecord record : this.records.stream().filter((each) -> !added.containsAll(each.ids())).toList()) {
+			if (record.hasFailedBefore()) {
+				this.suspects.add(record);
+			}
+			else {
+				leaveOut(record, false);
+			}
+		}
+		// If a duplicate had one known and one new id, the new id must not be committed,
+		// or a merge of that record would be skipped.
+		return !this.records.isEmpty() && this.suspects.isEmpty() && idsOf(this.records).containsAll(added);
+	}
+
+	private void storeIds(boolean hasPendingSends) {
+		if (this.reservation != null) {
+			Set<String> ids = idsOf(this.records);
+			if (hasPendingSends) {
+				ids.addAll(unfinishedIdsOf(this.records));
+			}
+			this.reservation.store(ids);
+			this.areIdsStored = true;
+			this.areUnfinishedIdsStored = hasPendingSends;
+		}
+		else if (this.store instanceof JdbcInbox table) {
+			// Check the record's own id, because another transaction may have added an id
+			// that it shares.
+			table.requireAdded(this.records.get(0).ids().get(0));
+		}
+	}
+
+	private void leaveOutKnownSuspects() {
+		if (!(this.store instanceof JdbcInbox table)) {
+			this.suspects.forEach((record) -> leaveOut(record,
+					lookUp(() -> this.store.add(Set.of(record.unfinishedId())).isEmpty())));
+		}
+		else if (!this.suspects.isEmpty()) {
+			Set<String> ids = idsOf(this.suspects);
+			ids.addAll(unfinishedIdsOf(this.suspects));
+			Set<String> known = lookUp(() -> table.find(ids));
+			if (this.suspects.size() > 1) {
+				this.suspects.removeIf((record) -> Collections.disjoint(known, record.ids()));
+			}
+			if (this.suspects.isEmpty()) {
+				throw new ConcurrencyFailureException(
+						"The handler has not run, because the inbox refused an id of the batch that it no longer shows");
+			}
+			this.suspects.forEach((record) -> leaveOut(record, known.contains(record.unfinishedId())));
+		}
+		this.suspects.clear();
+	}
+
+	/** Runs a query in a transaction that is rolled back. */
+	private <T> T lookUp(Supplier<T> query) {
+		return Objects.requireNonNull(new TransactionTemplate(this.manager).execute((transaction) -> {
+			transaction.setRollbackOnly();
+			return query.get();
+		}));
+	}
+
+	private void leaveOut(InboxRecord record, boolean isUnfinished) {
+		this.records.remove(record);
+		if (isUnfinished) {
+			reject(record, null);
+		}
+		else {
+			record.skip();
+		}
+	}
+
+	private void failAfterCommit(Throwable error) {
+		if (!this.areUnfinishedIdsStored) {
+			afterwards("note that work is missing; a merge would skip the record",
+					() -> this.store.add(unfinishedIdsOf(this.records)));
+		}
+		this.records.forEach((record) -> reject(record, error));
+	}
+
+	private void reject(InboxRecord record, @Nullable Throwable cause) {
+		this.warnings.warn(
+				"The database work of {} is committed, but its Kafka sends or other work after that commit may be missing ({}); the record is rejected",
+				record.toString(), (cause != null) ? Errors.describe(cause) : "an earlier attempt did not finish");
+		record.reject(new QueuePartialCommitException(cause));
+	}
+
+	private void abandon(Reservation unused) {
+		afterwards("check whether the failed handler has committed a part of its work", () -> {
+			if (unused.abandon()) {
+				this.warnings
+					.warn("The handler of {} committed the inbox's transaction itself, and then failed; a retry repeats the committed work. "
+							+ "Leave the commit to Spring: call no commit(), run no DDL such as TRUNCATE, and give jOOQ Spring's TransactionProvider",
+							this.records.get(0).toString());
+			}
+		});
+	}
+
+	/**
+	 * Runs statements in a new transaction, even if the attempt has timed out. A failure
+	 * is only logged, because it must not replace the result of the call.
+	 */
+	private void afterwards(String purpose, Runnable statements) {
+		boolean isInterrupted = Thread.interrupted();
+		try {
+			TransactionGuard.runUnguarded(() -> new TransactionTemplate(this.manager)
+				.executeWithoutResult((transaction) -> statements.run()));
+		}
+		catch (RuntimeException ex) {
+			this.warnings.warn("For {}, the inbox could not {}: {}", this.records.get(0).toString(), purpose,
+					Errors.describe(ex));
+		}
+		finally {
+			if (isInterrupted) {
+				Thread.currentThread().interrupt();
+			}
+		}
+	}
+
+	private static Set<String> idsOf(List<InboxRecord> records) {
+		return records.stream()
+			.flatMap((record) -> record.ids().stream())
+			.collect(Collectors.toCollection(TreeSet::new));
+	}
+
+	private static Set<String> unfinishedIdsOf(List<InboxRecord> records) {
+		return records.stream().map(InboxRecord::unfinishedId).collect(Collectors.toCollection(TreeSet::new));
+	}
+
+	/** Logs warnings, but not one for each record. */
+	interface Warnings {
+
+		void warn(String text, Object... arguments);
+
+	}
+
+}

@@ -1,0 +1,87 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.sql.ResultSet;
+import java.util.Set;
+import java.util.TreeSet;
+
+import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
+
+/**
+ * A reservation on PostgreSQL, with one request before the handler and one after it. The
+ * server tells whether the handler has committed or rolled back the transaction.
+ *
+ * @param rows the table with its schema, because the handler may change the search path
+ * @param transaction the server's id of the transaction that made the reservation
+ */
+/*
+ * The rows are deleted by their physical address (ctid). A search by id would read a page
+ * of the index, and a scan the whole table, so serializable transactions with different
+ * ids would conflict. The planner would scan a small table even for an address, so that
+ * is switched off for the DELETE. The id is compared too, because addresses repeat in a
+ * partitioned table.
+ *
+ * Settings that end with the transaction carry values from one statement to the next.
+ */
+record PostgresReservation(IdRows rows, long transaction) implements Reservation {
+
+	/** The subquery hides the number of ids, so that the server keeps one plan. */
+	private static final String IDS = "(SELECT string_to_array(?, ','))::text[]";
+
+	private static final String INSERT = "WITH added AS (INSERT INTO {table} (id) SELECT unnest(" + IDS
+			+ ") RETURNING ctid) ";
+
+	private static final String RESERVE = INSERT
+			+ """
+					SELECT set_config('kafka_queue.rows', array_agg(ctid)::text, true),
+						set_config('kafka_queue.seqscan', current_setting('enable_seqscan'), true) FROM added;
+					SET LOCAL enable_seqscan = off;
+					WITH deleted AS (DELETE FROM {table} WHERE ctid = ANY ((SELECT current_setting('kafka_queue.rows')::tid[])::tid[])
+						AND id || '' = ANY ({ids}) RETURNING 1)
+					SELECT count(*), txid_current(), (pg_identify_object('pg_class'::regclass, to_regclass(?), 0)).identity,
+						set_config('enable_seqscan', current_setting('kafka_queue.seqscan'), true) FROM deleted"""
+				.replace("{ids}", IDS);
+
+	private static final String STATUS = "SELECT txid_status(?)";
+
+	/** Reserves ids, and throws a {@code DuplicateKeyException} if one exists. */
+	static PostgresReservation of(IdRows rows, Set<String> ids) {
+		return rows.execute(RESERVE.replace("{table}", rows.table()), (statement) -> {
+			statement.setString(1, listOf(ids));
+			statement.setString(2, listOf(ids));
+			statement.setString(3, rows.table());
+			statement.execute();
+			// Skip the results of INSERT and SET.
+			statement.getMoreResults();
+			statement.getMoreResults();
+			try (ResultSet result = statement.getResultSet()) {
+				InboxTable.requireDeleted(result.next() && result.getInt(1) == ids.size());
+				return new PostgresReservation(new IdRows(rows.jdbc(), result.getString(3)), result.getLong(2));
+			}
+		});
+	}
+
+	@Override
+	public void store(Set<String> ids) {
+		this.rows.execute(INSERT.replace("{table}", this.rows.table()) + STATUS, (statement) -> {
+			HiddenRollback.check(statement.getConnection());
+			statement.setString(1, listOf(ids));
+			statement.setLong(2, this.transaction);
+			try (ResultSet status = statement.executeQuery()) {
+				if (!status.next() || "aborted".equals(status.getString(1))) {
+					throw HiddenRollback.failure();
+				}
+				return true;
+			}
+		});
+	}
+
+	@Override
+	public boolean abandon() {
+		return "committed".equals(this.rows.jdbc().queryForObject(STATUS, String.class, this.transaction));
+	}
+
+	private static String listOf(Set<String> ids) {
+		return String.join(",", new TreeSet<>(ids));
+	}
+
+}

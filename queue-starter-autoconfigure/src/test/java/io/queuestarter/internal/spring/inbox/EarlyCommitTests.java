@@ -1,0 +1,315 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+
+import javax.sql.DataSource;
+
+import ch.qos.logback.classic.Level;
+import com.zaxxer.hikari.HikariDataSource;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.LogLines;
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+/**
+ * The inbox stores an id only with all the work of its record, and changes nothing else
+ * in the handler's transaction.
+ */
+@Tag("slow")
+class EarlyCommitTests {
+
+	@AutoClose
+	private final HikariDataSource pool = new HikariDataSource();
+
+	@AutoClose("shutdownNow")
+	private final ExecutorService threads = Executors.newCachedThreadPool();
+
+	private final JdbcTemplate jdbc = new JdbcTemplate(this.pool);
+
+	private JdbcTemplate outside;
+
+	private InboxCalls calls;
+
+	@OnEachDatabase
+	void recordWhoseHandlerCommitsAndThenFailsRunsAgain(String product) {
+		open(product);
+		try (LogLines log = LogLines.of(Inbox.class.getName(), Level.WARN).withoutEarlierThreads()) {
+			failAfter(() -> book("rolled back"));
+			assertThat(log.texts(Level.WARN)).noneMatch((line) -> line.contains("orders-0@0 committed"));
+
+			failAfter(() -> {
+				book("first half");
+				commit();
+				assertThat(ids()).as("what a crash would leave").doesNotContain(this.calls.idOf("a"));
+			});
+
+			assertThat(log.texts(Level.WARN)).anyMatch((line) -> line.contains("orders-0@0 committed"));
+		}
+		failAfter(() -> this.jdbc.execute("TRUNCATE TABLE event"));
+		assertThat(ids()).isEmpty();
+
+		for (int delivery = 0; delivery < 2; delivery++) {
+			this.calls.deliver("a", (attempt) -> {
+				commit();
+				book("second half");
+			});
+		}
+
+		assertThat(booked()).containsExactly("first half", "second half");
+		assertThat(ids()).containsExactly(this.calls.idOf("a"));
+	}
+
+	@OnEachDatabase
+	void batchAndCallbackThatCommitAndThenFailRunAgain(String product) {
+		open(product);
+		Runnable commitAndFail = () -> {
+			commit();
+			throw new IllegalStateException("Declined");
+		};
+
+		assertThatIllegalStateException()
+			.isThrownBy(() -> this.calls.deliverBatch((key) -> commitAndFail.run(), "a", "b"));
+		assertThatIllegalStateException()
+			.isThrownBy(() -> this.calls.deliver("c", (attempt) -> TransactionSynchronizationManager
+				.registerSynchronization(new TransactionSynchronization() {
+					@Override
+					public void beforeCommit(boolean readOnly) {
+						commitAndFail.run();
+					}
+				})));
+		this.calls.deliverBatch(this::book, "a", "b", "c");
+
+		assertThat(booked()).containsExactly("a", "b", "c");
+	}
+
+	@OnEachDatabase
+	void rollbackOnTheWayFailsTheAttempt(String product) {
+		open(product);
+
+		assertThatExceptionOfType(RolledBackException.class).isThrownBy(() -> this.calls.deliver("a", (attempt) -> {
+			book("first half");
+			this.jdbc.execute("ROLLBACK");
+			book("second half");
+		}));
+
+		assertThat(booked()).isEmpty();
+		assertThat(ids()).isEmpty();
+	}
+
+	@OnEachDatabase
+	void duplicatesOnOtherInstancesWaitForTheRunningCall(String product) {
+		open(product);
+		List<InboxCalls> others = List.of(instance(this.pool), instance(this.pool));
+
+		deliverDuplicatesDuringACall(others, () -> book("a"));
+
+		assertThat(others).allSatisfy((other) -> assertThat(other.results).containsExactly("duplicate a"));
+		assertThat(booked()).containsExactly("a");
+	}
+
+	@Test
+	void duplicateOnThisInstanceAlsoWaitsForACallThatHasCommitted() {
+		open("h2");
+
+		deliverDuplicatesDuringACall(List.of(this.calls), this::commit);
+
+		assertThat(this.calls.results).containsExactly("duplicate a");
+	}
+
+	private void deliverDuplicatesDuringACall(List<InboxCalls> instances, Runnable work) {
+		List<Future<?>> duplicates = new ArrayList<>();
+		this.calls.deliver("a", (attempt) -> {
+			work.run();
+			instances.forEach((each) -> duplicates
+				.add(this.threads.submit(() -> each.deliver("a", (again) -> each.results.add("ran")))));
+			QueueApp.eventually()
+				.during(Duration.ofMillis(300))
+				.until(() -> duplicates.stream().noneMatch(Future::isDone));
+		});
+		assertThat(duplicates).allSatisfy((each) -> assertThat(each).succeedsWithin(Duration.ofMinutes(1)));
+	}
+
+	/**
+	 * Another transaction sells a seat while the handler would wait for the lock of its
+	 * event.
+	 */
+	@OnEachDatabase
+	void handlerSeesWhatWasCommittedBeforeItsFirstQuery(String product) {
+		open(product);
+		for (DataSource database : List.of(this.pool, withoutDelete(product))) {
+			InboxCalls instance = instance(database);
+			JdbcTemplate own = new JdbcTemplate(database);
+			String prefix = booked().size() + "-";
+			for (String keys : List.of("a", "b c", "a c d e")) {
+				AtomicBoolean hasCounted = new AtomicBoolean();
+				instance.deliverBatch((key) -> {
+					if (!hasCounted.getAndSet(true)) {
+						this.outside.update("INSERT INTO booking VALUES ('seat')");
+						assertThat(own.queryForList("SELECT * FROM booking")).as(keys).hasSameSizeAs(booked());
+					}
+				}, Stream.of(keys.split(" ")).map(prefix::concat).toArray(String[]::new));
+			}
+		}
+		assertThat(booked()).hasSize(6);
+	}
+
+	@OnEachDatabase
+	void serializableCallsWithDifferentIdsDoNotConflict(String product) {
+		open(product);
+		if (product.equals("postgresql")) {
+			this.jdbc.execute("VACUUM ANALYZE kafka_queue_inbox");
+		}
+		this.calls.isolation = TransactionDefinition.ISOLATION_SERIALIZABLE;
+
+		this.calls.deliver("a", (attempt) -> {
+			assertThat(this.threads.submit(() -> this.calls.deliverBatch(this::book, "b", "c")))
+				.succeedsWithin(Duration.ofMinutes(1));
+			book("a");
+		});
+
+		assertThat(booked()).containsExactly("a", "b", "c");
+	}
+
+	@Test
+	void handlerOnPostgresKeepsItsPlannerAndMayChangeItsSchema() {
+		open("postgresql");
+
+		this.calls.deliver("a", (attempt) -> {
+			assertThat(this.jdbc.queryForObject("SHOW enable_seqscan", String.class)).isEqualTo("on");
+			this.jdbc.execute("SET LOCAL search_path = nowhere");
+		});
+
+		assertThat(ids()).hasSize(1);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = {
+			"ALTER TABLE kafka_queue_inbox RENAME TO ids; CREATE VIEW kafka_queue_inbox AS SELECT * FROM ids",
+			"CREATE RULE keep AS ON DELETE TO kafka_queue_inbox DO INSTEAD NOTHING" })
+	void unusualTableOnPostgresWorks(String change) {
+		open("postgresql");
+		this.jdbc.execute(change);
+		InboxCalls restarted = instance(this.pool);
+
+		restarted.deliverBatch(this::book, "a");
+		restarted.deliverBatch(this::book, "a", "b");
+
+		assertThat(booked()).containsExactly("a", "b");
+		assertThat(ids()).hasSize(2);
+	}
+
+	@OnEachDatabase
+	void inboxFollowsTheGrantOfDelete(String product) {
+		open(product);
+		DataSource limited = withoutDelete(product);
+		JdbcInbox inbox = prepared(limited);
+		InboxCalls clerk = new InboxCalls(inbox, new JdbcTransactionManager(limited));
+		clerk.deliverBatch(this::book, "a");
+		assertThat(inbox.tableWithoutDelete()).isPresent();
+
+		this.jdbc.execute("GRANT DELETE ON kafka_queue_inbox TO " + role(product));
+		inbox.checkDeleteAgain();
+		clerk.deliverBatch(this::book, "a", "b");
+		assertThat(inbox.tableWithoutDelete()).isEmpty();
+
+		this.jdbc.execute("REVOKE DELETE ON kafka_queue_inbox FROM " + role(product));
+		clerk.deliverBatch(this::book, "a", "b", "c");
+		assertThat(inbox.tableWithoutDelete()).isPresent();
+
+		assertThat(booked()).containsExactly("a", "b", "c");
+		assertThat(ids()).hasSize(3);
+	}
+
+	private void open(String product) {
+		this.pool.setJdbcUrl(Database.of(product));
+		this.pool.setMinimumIdle(0);
+		this.outside = new JdbcTemplate(new DelegatingDataSource(this.pool));
+		Database.run("io/queuestarter/inbox/schema-" + product + ".sql", this.pool);
+		this.jdbc.execute("CREATE TABLE booking (name VARCHAR(20))");
+		this.jdbc.execute("CREATE TABLE event (id INT)");
+		this.calls = instance(this.pool);
+	}
+
+	private DataSource withoutDelete(String product) {
+		this.jdbc.execute("CREATE USER " + role(product) + (product.equals("h2") ? " PASSWORD ''" : ""));
+		Stream.of("kafka_queue_inbox", "booking")
+			.forEach((table) -> this.jdbc.execute("GRANT SELECT, INSERT ON " + table + " TO " + role(product)));
+		return new DriverManagerDataSource(this.pool.getJdbcUrl().split("[;?]")[0], role(product).split("@")[0], "");
+	}
+
+	private String role(String product) {
+		return "u" + Integer.toHexString(this.pool.getJdbcUrl().hashCode())
+				+ (product.startsWith("m") ? "@localhost" : "");
+	}
+
+	private static JdbcInbox prepared(DataSource database) {
+		JdbcInbox inbox = new JdbcInbox(database);
+		inbox.prepare(new ArrayList<>()::add, () -> new JdbcTransactionManager(database));
+		return inbox;
+	}
+
+	private static InboxCalls instance(DataSource database) {
+		return new InboxCalls(prepared(database), new JdbcTransactionManager(database));
+	}
+
+	private void failAfter(Runnable work) {
+		assertThatIllegalStateException().isThrownBy(() -> this.calls.deliver("a", (attempt) -> {
+			work.run();
+			throw new IllegalStateException("Declined");
+		}));
+	}
+
+	private void commit() {
+		this.jdbc.execute((Connection connection) -> {
+			connection.commit();
+			return null;
+		});
+	}
+
+	private void book(Object name) {
+		this.jdbc.update("INSERT INTO booking VALUES (?)", name);
+	}
+
+	private List<String> booked() {
+		return this.outside.queryForList("SELECT name FROM booking ORDER BY name", String.class);
+	}
+
+	private List<String> ids() {
+		return this.outside.queryForList("SELECT id FROM kafka_queue_inbox", String.class);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "h2", "postgresql", "mariadb", "mysql" })
+	@Retention(RetentionPolicy.RUNTIME)
+	@interface OnEachDatabase {
+
+	}
+
+}
