@@ -37,6 +37,9 @@ public final class CommitSchedule {
 
 	private long lastNanos;
 
+	/** No commit starts before this time. */
+	private long earliestNanos;
+
 	private int failures;
 
 	private @Nullable Instant failingSince;
@@ -44,6 +47,7 @@ public final class CommitSchedule {
 	CommitSchedule(long intervalNanos, long nowNanos) {
 		this.intervalNanos = intervalNanos;
 		this.lastNanos = nowNanos;
+		this.earliestNanos = nowNanos;
 	}
 
 	/**
@@ -83,7 +87,12 @@ public final class CommitSchedule {
 			return Long.MAX_VALUE;
 		}
 		long pause = Math.min(this.intervalNanos, this.isRetry ? RETRY_NANOS : this.intervalCapNanos);
-		return this.lastNanos + pause - nowNanos;
+		return Math.max(this.lastNanos + pause - nowNanos, this.earliestNanos - nowNanos);
+	}
+
+	/** Delays a commit that is due. */
+	void postponeUntil(long nanos) {
+		this.earliestNanos = nanos;
 	}
 
 	/**

@@ -1,6 +1,9 @@
 package io.queuestarter.internal.engine.consumer.commit;
 
+import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -13,11 +16,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
+import io.queuestarter.internal.engine.consumer.topicid.IdRequest;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 
 /**
@@ -26,9 +31,23 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
  * leaves out topics that were deleted or recreated, because old offsets must not apply to
  * a new topic. <em>Consumer thread only</em>, except {@link #renew()}.
  */
+/*
+ * A broker accepts a commit by the name of its topic. The next owner could not tell an
+ * offset of a deleted topic from a valid one, or from one that a mirror has translated.
+ * So each commit waits until the broker has confirmed the ids of its topics.
+ */
 public final class Committer {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Committer.class);
+
+	/**
+	 * Longest wait for topic ids. After that, the consumer polls on, and looks for the
+	 * answer at this interval.
+	 */
+	private static final Duration ID_WAIT = Duration.ofMillis(10);
+
+	/** Without an answer in this time, the commit fails, and the next asks again. */
+	private static final long ID_TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
 
 	private final ConsumerHost queue;
 
@@ -44,6 +63,9 @@ public final class Committer {
 
 	/** Set by any thread. */
 	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
+
+	/** The request that the next commit waits for, or null. */
+	private @Nullable IdCheck idCheck;
 
 	public Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
 			RecreatedTopicDetector recreatedTopics) {
@@ -72,6 +94,9 @@ public final class Committer {
 	 * its commit. If so, the next poll must end in time for the commit.
 	 */
 	public boolean hasUncommitted() {
+		if (this.idCheck != null) {
+			return true;
+		}
 		// The few partitions with records are checked first, which usually saves the
 		// loop over all.
 		for (RangeReader reader : this.intake.flowControl().busy()) {
@@ -92,14 +117,45 @@ public final class Committer {
 		if (this.schedule.nanosUntilDue(now) > 0) {
 			return;
 		}
-		if (this.isRenewalDue.getAndSet(false)) {
-			this.intake.partitions().forEach(OwnedPartition::renew);
+		IdCheck check = this.idCheck;
+		boolean isNew = check == null;
+		if (check == null) {
+			if (this.isRenewalDue.getAndSet(false)) {
+				this.intake.partitions().forEach(OwnedPartition::renew);
+			}
+			Set<OwnedPartition> changed = changes().keySet();
+			check = new IdCheck(changed, this.recreatedTopics.requestIds(changed), now);
 		}
+		if (check.request().await(isNew ? ID_WAIT : Duration.ZERO) || now - check.askedNanos() >= ID_TIMEOUT_NANOS) {
+			this.idCheck = null;
+			commit(check, now);
+		}
+		else {
+			this.idCheck = check;
+			this.schedule.postponeUntil(now + ID_WAIT.toNanos());
+		}
+	}
+
+	private Map<OwnedPartition, OffsetAndMetadata> changes() {
 		this.recreatedTopics.stamp(this.intake.partitions());
 		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(this.intake.partitions());
 		changes.keySet().removeIf((partition) -> !this.recreatedTopics.mayCommit(partition));
+		return changes;
+	}
+
+	private void commit(IdCheck check, long now) {
+		// Read again, because partitions may have been revoked or found stale meanwhile.
+		Map<OwnedPartition, OffsetAndMetadata> changes = check.partitions().isEmpty() ? new LinkedHashMap<>()
+				: changes();
+		changes.keySet().retainAll(check.partitions());
 		this.schedule.begin(now, changes);
 		if (changes.isEmpty()) {
+			return;
+		}
+		Throwable unconfirmed = check.request().failure();
+		if (unconfirmed != null) {
+			commitFailed(new QueueException("The broker did not confirm the ids of the topics: " + unconfirmed,
+					unconfirmed));
 			return;
 		}
 		try {
@@ -138,6 +194,9 @@ public final class Committer {
 
 	private static boolean isUnknownTopic(@Nullable Throwable error) {
 		return error instanceof UnknownTopicOrPartitionException || error instanceof UnknownTopicIdException;
+	}
+
+	private record IdCheck(Set<OwnedPartition> partitions, IdRequest request, long askedNanos) {
 	}
 
 }

@@ -170,6 +170,14 @@ public final class RecreatedTopicDetector {
 		}
 	}
 
+	/**
+	 * Requests the ids of topics before their regular commit, without waiting. A topic
+	 * without a known id is left out, because no answer could show that it was recreated.
+	 */
+	public IdRequest requestIds(Collection<OwnedPartition> partitions) {
+		return this.topicIds.requestIds(topicsOf(partitions).stream().filter(this.topicIds::isKnown).toList());
+	}
+
 	/** Schedules a check soon, after a hint that a topic was recreated. */
 	public void checkSoon() {
 		this.isCheckRequested = true;

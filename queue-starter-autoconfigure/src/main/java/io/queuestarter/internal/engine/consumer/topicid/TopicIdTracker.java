@@ -7,8 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
@@ -74,11 +72,6 @@ public final class TopicIdTracker {
 		this.admin = admin;
 	}
 
-	/** Requests the current topic ids without waiting for the response. */
-	void requestIds(Collection<String> names) {
-		query(names);
-	}
-
 	/**
 	 * Reads the current ids of topics, and insists on a new answer, because an earlier
 	 * answer may have come from another cluster.
@@ -106,13 +99,8 @@ public final class TopicIdTracker {
 	 * response nothing changes.
 	 */
 	public void await(Collection<String> names, Duration timeout) {
-		try {
-			if (!query(names).await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-				LOGGER.debug("The broker did not describe {} within {}", names, timeout);
-			}
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
+		if (!requestIds(names).await(timeout)) {
+			LOGGER.debug("The broker did not describe {} within {}", names, timeout);
 		}
 	}
 
@@ -130,25 +118,28 @@ public final class TopicIdTracker {
 		return this.sharedRequests.get();
 	}
 
-	private CountDownLatch query(Collection<String> names) {
+	/** Requests the current topic ids without waiting for the response. */
+	IdRequest requestIds(Collection<String> names) {
 		if (names.isEmpty() || this.admin == null) {
-			return new CountDownLatch(0);
+			return new IdRequest(0);
 		}
 		try {
 			PendingDescriptions sightings = this.admin.apply(names);
 			Map<String, KafkaFuture<TopicDescription>> answers = sightings.topics();
-			CountDownLatch unanswered = new CountDownLatch(answers.size());
+			IdRequest request = new IdRequest(answers.size());
 			sightings.cluster()
 				.whenComplete((clusterId, unknown) -> answers
 					.forEach((name, answer) -> answer.whenComplete((description, error) -> {
 						answered(name, clusterId, description, error);
-						unanswered.countDown();
+						request.answered((error != null) ? error : unknown);
 					})));
-			return unanswered;
+			return request;
 		}
 		catch (ClusterException ex) {
 			LOGGER.warn("Queue '{}' cannot read topic ids and would not detect a recreated topic", this.queue, ex);
-			return new CountDownLatch(0);
+			IdRequest failed = new IdRequest(1);
+			failed.answered(ex);
+			return failed;
 		}
 	}
 

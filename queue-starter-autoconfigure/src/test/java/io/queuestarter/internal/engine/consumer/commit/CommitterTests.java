@@ -27,6 +27,7 @@ import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.internals.KafkaFutureImpl;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,6 +100,9 @@ class CommitterTests {
 	private final OwnedPartition partition = begin(P0, AckedSet.EMPTY);
 
 	private Uuid topicId = new Uuid(7, 1);
+
+	/** The ids of topics are known once this is complete. */
+	private KafkaFuture<String> cluster = KafkaFuture.completedFuture("cluster");
 
 	@BeforeEach
 	void readTopicId() {
@@ -203,6 +207,39 @@ class CommitterTests {
 				new RetriableCommitFailedException(new UnknownTopicIdException("Deleted")));
 	}
 
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void commitWaitsForTheIdOfItsTopic(boolean isRecreated) {
+		KafkaFutureImpl<String> answer = new KafkaFutureImpl<>();
+		this.cluster = answer;
+		this.topicId = isRecreated ? new Uuid(7, 2) : this.topicId;
+		settle(5);
+
+		assertThat(commitAfter(INTERVAL)).isNull();
+		assertThat(commitAfter(INTERVAL)).isNull();
+		answer.complete("cluster");
+
+		assertThat(commitAfter(Duration.ofMillis(10))).isEqualTo(isRecreated ? null : commitOf(6));
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void commitWithoutAConfirmedIdIsReportedAndRetried(boolean hasFailed) {
+		KafkaFutureImpl<String> answer = new KafkaFutureImpl<>();
+		if (hasFailed) {
+			answer.completeExceptionally(new TimeoutException("No answer"));
+		}
+		this.cluster = answer;
+		settle(5);
+
+		assertThat(commitAfter(INTERVAL)).isNull();
+		assertThat(commitAfter(Duration.ofSeconds(5))).isNull();
+		assertThat(this.host.problem).contains("ids of the topics", "No answer");
+		this.cluster = KafkaFuture.completedFuture("cluster");
+
+		assertThat(commitAfter(Duration.ofMillis(100))).isEqualTo(commitOf(6));
+	}
+
 	@Test
 	void otherFailuresRequestNoTopicIds() {
 		failCommitAndRecreateTopic(new TimeoutException());
@@ -301,8 +338,7 @@ class CommitterTests {
 
 	private PendingDescriptions describeTopic() {
 		TopicDescription topic = new TopicDescription(P0.topic(), false, List.of(), Set.of(), this.topicId);
-		return new PendingDescriptions(KafkaFuture.completedFuture("cluster"),
-				Map.of(P0.topic(), KafkaFuture.completedFuture(topic)));
+		return new PendingDescriptions(this.cluster, Map.of(P0.topic(), KafkaFuture.completedFuture(topic)));
 	}
 
 	private static Map<TopicPartition, OffsetAndMetadata> commitOf(long offset) {
