@@ -180,7 +180,7 @@ class SideTopicTests {
 	}
 
 	@Test
-	void recordTooLargeForItBecomesADeadLetter() {
+	void recordTooLargeForItRunsFromItsSource() {
 		String topic = Broker.newTopic("side-large", 1);
 		Broker.createTopic(topic + "-side-retry", 1, Map.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, "1000"));
 		byte[] incompressible = new byte[3750];
@@ -189,10 +189,13 @@ class SideTopicTests {
 		Broker.sendNumbers(topic, 1, 500);
 
 		try (QueueApp app = app(topic).start()) {
-			DeadLetter letter = DeadLetter.awaitOne(topic);
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(app.queue("side").copyWriter().problem()).contains("too large",
+						"max.message.bytes"));
+			app.bean(Handler.class).repair();
 
-			assertThat(letter.reason()).isEqualTo("too_large");
-			assertThat(letter.value()).hasSize(5004);
+			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 501);
+			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
 			assertThat(app.queue("side").copyWriter().counts().copied(Kind.SIDE)).isZero();
 		}
 	}

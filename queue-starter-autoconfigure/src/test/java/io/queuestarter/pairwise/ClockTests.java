@@ -80,6 +80,18 @@ class ClockTests {
 		assertThat(world.now().toEpochMilli() - bad.letter.timestamp()).isBetween(0L, 5_000L);
 	}
 
+	@Test
+	void scheduledCopyDoesNotLookExpiredIfTheClockIsBehind() {
+		World world = started(new Setup().withReports());
+		world.faults.setClock(world.instances.get(0), -240 * HOUR);
+
+		Trip later = world.send(1, (trip, number) -> trip.due = 2 * MINUTE).get(0);
+		world.run(MINUTE);
+
+		assertThat(world.now().toEpochMilli() - later.lastCopy.timestamp()).isLessThanOrEqualTo(HOUR + MINUTE);
+		assertThat(world.kafka.records(World.SIDE + "-scheduled")).hasSize(1);
+	}
+
 	/** The estimate of the brokers' time comes from one broker, which may be wrong. */
 	@ParameterizedTest
 	@CsvSource({ "2, 0", "-240, 0", "0, -240", "0, 2" })

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -59,6 +60,9 @@ final class FakeKafka {
 
 	/** Topics that accept no write. */
 	Predicate<String> refuses = (topic) -> false;
+
+	/** The error with which a topic refuses one record, or null. */
+	Function<ProducerRecord<byte[], byte[]>, Exception> refusal = (record) -> null;
 
 	/** Topics that store a write, but do not acknowledge it for now. */
 	Predicate<String> withholdsAnswers = (topic) -> false;

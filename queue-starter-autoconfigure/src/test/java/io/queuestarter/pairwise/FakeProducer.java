@@ -10,6 +10,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidTimestampException;
@@ -66,7 +67,7 @@ final class FakeProducer implements InvocationHandler {
 	private void send(ProducerRecord<byte[], byte[]> record, Callback callback) {
 		String topic = record.topic();
 		long timestamp = (record.timestamp() != null) ? record.timestamp() : this.clients.time().now().toEpochMilli();
-		Exception error = refusal(topic, timestamp);
+		Exception error = refusal(record, timestamp);
 		if (error != null) {
 			this.kafka.answers.add(() -> callback.onCompletion(null, error));
 			return;
@@ -82,14 +83,20 @@ final class FakeProducer implements InvocationHandler {
 		});
 	}
 
-	private Exception refusal(String topic, long timestamp) {
+	private Exception refusal(ProducerRecord<byte[], byte[]> record, long timestamp) {
+		String topic = record.topic();
 		if (!this.kafka.ids.containsKey(topic)) {
 			return absent(topic);
 		}
 		if (this.clients.isCutOff.getAsBoolean() || this.kafka.refuses.test(topic)) {
 			return new NotEnoughReplicasException("Refused");
 		}
-		return this.kafka.accepts(topic, timestamp) ? null : new InvalidTimestampException("Out of range");
+		if (this.kafka.accepts(topic, timestamp)) {
+			return this.kafka.refusal.apply(record);
+		}
+		// Kafka's client reports the class only for a record that is refused alone.
+		String text = "Timestamp " + timestamp + " of message with offset 0 is out of range.";
+		return this.kafka.answers.isEmpty() ? new InvalidTimestampException(text) : new InvalidRecordException(text);
 	}
 
 	private void answer(ConsumerRecord<byte[], byte[]> stored, long sentNanos, Callback callback) {

@@ -7,14 +7,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
@@ -22,7 +26,9 @@ import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
@@ -36,6 +42,7 @@ import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicChoices;
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.deadletter.WriteErrors;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 
@@ -183,6 +190,25 @@ class KafkaContractTests {
 
 		assertThatThrownBy(() -> write(connect(side), System.currentTimeMillis() + 7_200_000, "a"))
 			.hasRootCauseInstanceOf(InvalidTimestampException.class);
+	}
+
+	@Test
+	void refusedTimestampsOfOneBatchAreRecognized() {
+		create(Side.BROKER, TopicChoices.NONE.then("message.timestamp.after.max.ms", "3600000"));
+		List<Exception> errors = new CopyOnWriteArrayList<>();
+
+		try (Producer<byte[], byte[]> producer = new KafkaProducer<>(
+				Map.of("bootstrap.servers", Broker.bootstrap(), "linger.ms", 60_000), new ByteArraySerializer(),
+				new ByteArraySerializer())) {
+			for (String value : List.of("a", "b")) {
+				producer.send(new ProducerRecord<>(this.topic, 0, System.currentTimeMillis() + 7_200_000, null,
+						Broker.bytes(value)), (written, error) -> errors.add(error));
+			}
+		}
+
+		assertThat(errors).hasSize(2)
+			.hasOnlyElementsOfType(InvalidRecordException.class)
+			.allMatch(WriteErrors::isTimestampRefused);
 	}
 
 	@ParameterizedTest

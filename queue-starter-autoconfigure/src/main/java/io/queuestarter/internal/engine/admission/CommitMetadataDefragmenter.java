@@ -38,7 +38,7 @@ final class CommitMetadataDefragmenter {
 		this.moving.removeIf((delivery) -> !delivery.isDropped() && delivery.waitsFor() != WaitReason.MOVE);
 		if (this.moving.isEmpty() && range.window().isMetadataNearlyFull()) {
 			range.ledger().forEachOutstanding((delivery) -> {
-				if (this.moving.size() < MAX_CONCURRENT_MOVES && shouldMove(delivery)) {
+				if (this.moving.size() < MAX_CONCURRENT_MOVES && shouldMove(delivery) && delivery.mayMove(nowNanos)) {
 					this.moving.add(delivery);
 				}
 			});

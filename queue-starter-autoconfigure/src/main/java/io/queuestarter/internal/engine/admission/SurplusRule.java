@@ -58,7 +58,7 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 		// If the former owner of the partition may still run the record, a copy would
 		// run it again.
 		if (!isSurplus || lane.isPaused() || lane.parkedRecords().isPaused(delivery.source())
-				|| delivery.isWithFormerOwner()) {
+				|| delivery.isWithFormerOwner() || !delivery.mayMove(nowNanos)) {
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);

@@ -14,8 +14,9 @@ import io.queuestarter.setting.TooLarge;
  * and to the topics of other lanes.
  *
  * @param group the queue's consumer group
- * @param fallback returns the dead-letter topic, to which a record goes if another topic
- * refuses it or finds it too large; with {@code null}, the record waits in memory
+ * @param fallback returns the dead-letter topic, to which a record goes if the topic of
+ * another lane refuses it or finds it too large; with {@code null}, the record waits in
+ * memory
  * @param onWritten called with the name of a side or schedule topic after a record was
  * written to it, so that the queue starts to read that topic; must be quick
  * @param onTooLarge action for a record that is too large for the dead-letter topic

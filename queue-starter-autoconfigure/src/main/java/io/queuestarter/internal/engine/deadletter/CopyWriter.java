@@ -16,8 +16,8 @@ public interface CopyWriter {
 	 * write. Thread-safe; never blocks and never throws because of a failed write.
 	 * <p>
 	 * A failed write is repeated until it succeeds or the record is released unsettled,
-	 * for example in a rebalance. After the writer is closed, records are released at
-	 * once.
+	 * for example in a rebalance. A record that only moves may run here instead. After
+	 * the writer is closed, records are released at once.
 	 * @param delivery a polled record in state {@code COPYING}
 	 * @param failure why the record is moved
 	 */

@@ -34,10 +34,10 @@ public enum DeadLetterReason {
 	/** An operator dead-lettered the records that waited during a pause. */
 	OPERATOR,
 
-	/** It is too large for the side topic or the topic of another lane. */
+	/** It is too large for the topic of another lane. */
 	TOO_LARGE,
 
-	/** The side topic, or the topic of another lane, refused it. */
+	/** The topic of another lane refused it. */
 	REFUSED,
 
 	/** The key or value could not be deserialized. */

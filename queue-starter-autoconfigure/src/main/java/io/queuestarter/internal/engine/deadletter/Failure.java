@@ -17,16 +17,15 @@ import io.queuestarter.internal.engine.delivery.headers.RetryState;
 public record Failure(DeadLetterReason reason, int attempts, Throwable error, @Nullable RetryState retry) {
 
 	/**
-	 * Marks a record that is moved although it has not failed here. The attempts and the
-	 * error are written only if the topic refuses the record, and it is dead-lettered
-	 * instead.
+	 * Marks a record that is moved although it has not failed here. Its values are never
+	 * written.
 	 */
 	public static final Failure NONE = new Failure(DeadLetterReason.REFUSED, 0,
 			new QueueException("Could not be moved to the side or schedule topic", null));
 
 	/**
 	 * Marks a copy that moves to the side topic because an operator has ended its retry
-	 * delay. As with {@link #NONE}, its values are written only to a dead letter.
+	 * delay. As with {@link #NONE}, its values are never written.
 	 */
 	public static final Failure DUE_NOW = new Failure(DeadLetterReason.REFUSED, 0,
 			new QueueException("Could not be moved to the side topic", null));

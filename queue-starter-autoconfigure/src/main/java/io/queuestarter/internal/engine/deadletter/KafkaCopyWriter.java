@@ -21,7 +21,6 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,6 +67,9 @@ import io.queuestarter.setting.TooLarge;
  * record that is too large is written again compressed, and then without exception
  * message and stack trace. If that fails too, it waits alone, as a refused record does.
  * Other records of a refused batch are written again.
+ *
+ * A failed move to a side or schedule topic never makes a dead letter. The record runs
+ * from its own partition once it is due, unless it must run on another instance.
  */
 public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 
@@ -89,6 +91,8 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	private final RefusedCopies oversized = new RefusedCopies("too large for");
 
 	private final RefusedCopies refused = new RefusedCopies("refused by");
+
+	private final RefusedMoves refusedMoves;
 
 	private final LogLimit refusalLogLimit;
 
@@ -129,6 +133,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		this.renewal = new ProducerRenewal(settings.queueId(), producers);
 		this.topics = topics;
 		this.time = time;
+		this.refusedMoves = new RefusedMoves(time, settings.maxPause(), (task, delay) -> schedule(task, delay, null));
 		this.movedLogLimit = new LogLimit(time::nanoTime);
 		this.refusalLogLimit = new LogLimit(time::nanoTime);
 		this.thread = (timer != null) ? timer
@@ -199,7 +204,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		// The record was only moving in order to wait, and that wait is over. So it runs
 		// on this instance instead of waiting for a failing topic.
 		if (isFailing(copy.destination().topic()) && copy.isDue(this.time)) {
-			copy.runHereInstead();
+			copy.runHereInstead(this.time.nanoTime());
 			return;
 		}
 		if (backlog(copy).holdsBack(copy)) {
@@ -380,7 +385,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 			return;
 		}
 		hold(copy);
-		if (error instanceof InvalidTimestampException) {
+		if (WriteErrors.isTimestampRefused(error)) {
 			backlog(copy).timestamps().refused();
 			topicFailed(copy, new QueueException("'" + topic
 					+ "' refuses the timestamps of copies, because the clocks of this host and the broker differ; synchronize them",
@@ -405,7 +410,7 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		backlog.failed((message != null) ? message : cause.getClass().getSimpleName() + " for '" + topic + "'");
 		// A record that can run here does not wait for the topic's retry delay.
 		if (copy.isDue(this.time)) {
-			copy.runHereInstead();
+			copy.runHereInstead(this.time.nanoTime());
 		}
 		if (!backlog.isPausing()) {
 			this.ensured.remove(topic);
@@ -421,16 +426,16 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	}
 
 	/**
-	 * Writes a copy that is too large with less content. If a record for a side topic or
-	 * another lane is still too large, it is dead-lettered, provided that the queue has a
-	 * dead-letter topic. A dead letter may be written as a stub without its value. A
-	 * merged dead letter never becomes a stub, because the full dead letter would then
-	 * count as resolved. If nothing helps, the record waits in memory.
+	 * Writes a copy that is too large with less content. If a record for another lane is
+	 * still too large, it is dead-lettered, provided that the queue has a dead-letter
+	 * topic. A dead letter may be written as a stub without its value. A merged dead
+	 * letter never becomes a stub, because the full dead letter would then count as
+	 * resolved. If nothing helps, the record waits in memory.
 	 */
 	private void tooLarge(PendingCopy copy, Form form, Throwable error) {
 		String topic = copy.destination().topic();
 		boolean dead = copy.isDeadLetter();
-		Destination fallback = dead ? null : this.settings.fallback().apply(copy.delivery());
+		Destination fallback = fallbackOf(copy);
 		if (form == Form.FULL) {
 			send(copy, Form.BRIEF);
 			return;
@@ -448,38 +453,55 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 		String advice = (limit != null) ? "raise " + limit + " under spring.kafka.producer.properties"
 				: "raise max.message.bytes of the topic";
 		Duration pause = holdAlone(copy, this.oversized, advice);
+		if (copy.destination().kind().isRead) {
+			logRefusal(copy, "it is too large; " + advice, pause);
+			return;
+		}
 		copy.log()
 			.run(() -> LOGGER.error("{} is too large for '{}', even{}; {}, next write in {}", copy.delivery(), topic,
 					form.text, advice, pause, error));
 	}
 
 	/**
-	 * Dead-letters a record that a side topic or another lane has refused. If the
-	 * dead-letter topic has refused it, or there is none, the record waits in memory.
+	 * Dead-letters a record that the topic of another lane has refused. Any other record
+	 * waits in memory.
 	 */
 	private void refused(PendingCopy copy, Throwable error) {
-		Destination fallback = copy.isDeadLetter() ? null : this.settings.fallback().apply(copy.delivery());
+		Destination fallback = fallbackOf(copy);
 		if (fallback != null) {
 			send(copy.redirectTo(fallback, DeadLetterReason.REFUSED));
 			return;
 		}
-		Duration pause = holdAlone(copy, this.refused, "see the log for the cause");
+		logRefusal(copy, error.getMessage(), holdAlone(copy, this.refused, "see the log for the cause"));
+	}
+
+	/** Only a record of another lane is dead-lettered, because it can never run here. */
+	private @Nullable Destination fallbackOf(PendingCopy copy) {
+		return (copy.destination().kind() == Destination.Kind.FORWARD) ? this.settings.fallback().apply(copy.delivery())
+				: null;
+	}
+
+	private void logRefusal(PendingCopy copy, @Nullable String cause, Duration pause) {
+		String next = copy.mayRunHere() ? "and runs from there when it is due" : "next write in " + pause;
 		copy.log()
 			.run(() -> this.refusalLogLimit.warn(LOGGER,
-					"Queue '{}': {} was refused by '{}': {}; it waits in memory, next write in {}",
-					this.settings.queueId(), copy.delivery().toString(), copy.destination().topic(), error.getMessage(),
-					pause));
+					"Queue '{}': {} was refused by '{}': {}; it waits in memory, {}", this.settings.queueId(),
+					copy.delivery().toString(), copy.destination().topic(), cause, next));
 	}
 
 	/**
-	 * Repeats one copy after the maximum retry delay, which it returns. Other copies for
-	 * the topic do not wait.
+	 * Repeats one copy after the maximum retry delay, which it returns, unless its record
+	 * runs here soon. Other copies for the topic do not wait.
 	 */
 	private Duration holdAlone(PendingCopy copy, RefusedCopies held, String advice) {
 		Duration pause = this.settings.maxPause();
 		held.add(copy.delivery(), copy.destination().topic(), advice);
 		copy.hold();
-		schedule(() -> send(copy), pause, copy);
+		this.refusedMoves.add(copy);
+		// A record whose write is open at its due time would be overtaken by others.
+		if (!copy.isDueWithin(pause.multipliedBy(2), this.time)) {
+			schedule(() -> send(copy), pause, copy);
+		}
 		return pause;
 	}
 

@@ -54,6 +54,12 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 */
 	private static final Duration LONG_AGO = Duration.ofDays(1);
 
+	/**
+	 * A copy in the schedule topic has the time of this host. If that is far behind, the
+	 * copy looks at most this old, so that retention does not delete it.
+	 */
+	private static final Duration MAX_SCHEDULED_AGE = Duration.ofHours(1);
+
 	/** Creates a pending copy with the log context of the calling thread. */
 	static PendingCopy of(Delivery delivery, Failure failure, Destination destination) {
 		return new PendingCopy(delivery, failure, destination, LogContext.current(), new AtomicBoolean(), null);
@@ -146,19 +152,32 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	 * run here instead.
 	 */
 	boolean isDue(TimeSource time) {
-		ConsumerRecord<byte[], byte[]> record = this.delivery.record();
-		if (record == null || !mayRunHere()) {
+		return isDueWithin(Duration.ZERO, time);
+	}
+
+	boolean isDueWithin(Duration span, TimeSource time) {
+		if (this.delivery.record() == null || !mayRunHere()) {
 			return false;
 		}
 		// A schedule is compared with the wall clock, which may have jumped since the
 		// move began.
-		long scheduled = this.failure.equals(Failure.NONE) ? Schedule.dueMillis(record, time) : 0;
-		return (scheduled > 0) ? scheduled <= time.now().toEpochMilli()
-				: this.delivery.waitsUntil() - time.nanoTime() <= 0;
+		long scheduled = scheduledMillis(time);
+		return (scheduled > 0) ? scheduled <= time.now().plus(span).toEpochMilli()
+				: this.delivery.waitsUntil() - time.nanoTime() <= span.toNanos();
 	}
 
-	/** Lets the record run here instead. */
-	void runHereInstead() {
+	/** The time of day for which the record waits, or 0. */
+	long scheduledMillis(TimeSource time) {
+		ConsumerRecord<byte[], byte[]> record = this.delivery.record();
+		return (record != null && this.failure.equals(Failure.NONE)) ? Schedule.dueMillis(record, time) : 0;
+	}
+
+	/**
+	 * Lets the record run here instead.
+	 * @param nextMoveNanos from when another move may be tried
+	 */
+	void runHereInstead(long nextMoveNanos) {
+		this.delivery.noteFailedMove(nextMoveNanos);
 		this.delivery.requeueInsteadOfCopy();
 	}
 
@@ -192,6 +211,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 			millis = time.now().toEpochMilli();
 			partition = Schedule.spread(Schedule.partition(Schedule.dueMillis(headers, time) - millis),
 					this.delivery.source().partition(), partitions.getAsInt());
+			millis = Math.max(millis, timestamp.minus(MAX_SCHEDULED_AGE).toEpochMilli());
 		}
 		return new ProducerRecord<>(this.destination.topic(), partition, millis, record.key(),
 				(form == Form.STUB) ? null : record.value(), headers);

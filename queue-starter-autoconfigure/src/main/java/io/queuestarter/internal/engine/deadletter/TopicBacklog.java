@@ -124,7 +124,7 @@ final class TopicBacklog {
 		this.held.removeIf((copy) -> {
 			boolean isDue = copy.isDue(this.time);
 			if (isDue) {
-				copy.runHereInstead();
+				copy.runHereInstead(this.time.nanoTime());
 			}
 			return isDue;
 		});

@@ -1,7 +1,10 @@
 package io.queuestarter.internal.engine.deadletter;
 
+import java.util.regex.Pattern;
+
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InvalidTimestampException;
 
 /**
  * Recognizes the producer errors that concern a single record instead of its topic. If a
@@ -9,6 +12,8 @@ import org.apache.kafka.common.KafkaException;
  * other records fail too, although they are valid.
  */
 public final class WriteErrors {
+
+	private static final Pattern TIMESTAMP = Pattern.compile("Timestamp .* is out of range");
 
 	private WriteErrors() {
 	}
@@ -19,7 +24,15 @@ public final class WriteErrors {
 	 * clock.
 	 */
 	public static boolean isRecordRefused(Throwable error) {
-		return error instanceof InvalidRecordException;
+		return error instanceof InvalidRecordException && !isTimestampRefused(error);
+	}
+
+	/** Whether the timestamp is too far from the broker's clock. */
+	public static boolean isTimestampRefused(Throwable error) {
+		// If several records of a batch are refused, Kafka's client keeps only the
+		// broker's text.
+		return error instanceof InvalidTimestampException || (error instanceof InvalidRecordException
+				&& TIMESTAMP.matcher(String.valueOf(error.getMessage())).find());
 	}
 
 	/**

@@ -41,6 +41,11 @@ public abstract class DeliveryHistory extends PolledRecord {
 	/** Volatile; end of the last wait. */
 	private volatile long untilNanos;
 
+	/**
+	 * Volatile; from when the record may move again; not known until a move has failed.
+	 */
+	private volatile long nextMoveNanos = NOT_KNOWN;
+
 	DeliveryHistory(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
 		super(range, record, context, size, admittedNanos);
@@ -103,6 +108,20 @@ public abstract class DeliveryHistory extends PolledRecord {
 	/** Whether the record's last wait had this reason, even if that wait is over. */
 	public boolean waitedFor(WaitReason why) {
 		return this.reason == why;
+	}
+
+	/** Notes that a move has failed, and from when another may be tried. */
+	public void noteFailedMove(long nextNanos) {
+		this.nextMoveNanos = nextNanos;
+	}
+
+	public boolean hasFailedMove() {
+		return this.nextMoveNanos != NOT_KNOWN;
+	}
+
+	/** Whether a move to a side or schedule topic may be tried. */
+	public boolean mayMove(long nowNanos) {
+		return !hasFailedMove() || nowNanos - this.nextMoveNanos >= 0;
 	}
 
 	/** Notes that the filter and interceptors have accepted the record. */

@@ -39,8 +39,8 @@ public final class RecordInterventions {
 	private static final long LONG_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	/**
-	 * Minimum time to try a write to the schedule topic. It is needed because, once
-	 * writes fail, none is tried for a record that is due already.
+	 * Minimum time to try a move. It is needed because, once writes fail, none is tried
+	 * for a record that is due already.
 	 */
 	private static final long MIN_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -73,12 +73,17 @@ public final class RecordInterventions {
 	 * Moves a record that would block its partition to a side, schedule or dead-letter
 	 * topic. A failed record keeps its retry delay.
 	 * @return {@code false} if the record is already settled, released or being written,
-	 * or if its running attempt still has more than half of its time
+	 * if its last move was just refused, or if its running attempt still has more than
+	 * half of its time
 	 */
 	public boolean moveAside(Delivery delivery, Destination destination) {
+		if (!delivery.mayMove(this.time.nanoTime())) {
+			return false;
+		}
 		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
-		// A retry may have started since the record was chosen.
-		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime());
+		// A retry may have started since the record was chosen. After a failed move, no
+		// call is cancelled, or a slow record would never finish.
+		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime()) && !delivery.hasFailedMove();
 		return intervene(delivery, true, isSlow, blocking.error(), () -> {
 			Attempt last = delivery.attempt();
 			// The slow attempt can no longer time out, which must not be taken for a
@@ -91,7 +96,7 @@ public final class RecordInterventions {
 				return publish(delivery, destination, blocking);
 			}
 			Failure failure = (last != null) ? withRetryState(last, blocking) : unattempted(delivery);
-			delivery.noteWait(WaitReason.MOVE, fallbackNanos(destination));
+			delivery.noteWait(WaitReason.MOVE, fallbackNanos(delivery, destination));
 			return publish(delivery, destination, failure);
 		});
 	}
@@ -108,13 +113,12 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * The time from which a record runs here if the schedule topic cannot be written.
-	 * Other moves have no such time.
+	 * The time from which a record runs here if its copy cannot be written.
 	 */
-	private long fallbackNanos(Destination destination) {
+	private long fallbackNanos(Delivery delivery, Destination destination) {
 		long now = this.time.nanoTime();
-		return (destination.kind() == Destination.Kind.SCHEDULED)
-				? now + Math.max(destination.dueNanos() - now, MIN_WRITE_NANOS) : Delivery.NOT_KNOWN;
+		long due = (destination.kind() == Destination.Kind.SCHEDULED) ? destination.dueNanos() : delivery.readyNanos();
+		return now + Math.max(due - now, MIN_WRITE_NANOS);
 	}
 
 	/**

@@ -153,9 +153,9 @@ class RefusedCopyTests {
 	}
 
 	@Test
-	void recordTooLargeForItsSideTopicGoesToTheDeadLetterTopicWhole() {
+	void recordTooLargeForAnotherLaneGoesToTheDeadLetterTopicWhole() {
 		this.rig.onTooLarge = TooLarge.STUB;
-		Delivery delivery = this.rig.publish(this.rig.poll(), CopyRig.NACK, CopyRig.SIDE);
+		Delivery delivery = this.rig.publish(this.rig.poll(), CopyRig.NACK, CopyRig.LANE);
 
 		refuseFullAndBriefCopy();
 		this.rig.acknowledge(6);
@@ -164,8 +164,8 @@ class RefusedCopyTests {
 	}
 
 	@Test
-	void recordThatASideTopicRefusesBecomesADeadLetter() {
-		Delivery delivery = this.rig.move(this.rig.poll(), 5);
+	void recordThatAnotherLaneRefusesBecomesADeadLetter() {
+		Delivery delivery = this.rig.publish(this.rig.poll(), CopyRig.NACK, CopyRig.LANE);
 
 		this.rig.failLast(new InvalidRecordException("no key"));
 		this.rig.acknowledge(1);
@@ -226,7 +226,7 @@ class RefusedCopyTests {
 		assertThat(this.rig.last().topic()).isEqualTo("orders-dlq");
 		assertThat(this.rig.last().value()).hasSize(10);
 		assertThat(this.rig.writer().counts().published(reason)).isOne();
-		assertThat(this.rig.writer().counts().copied(Kind.SIDE)).isZero();
+		assertThat(this.rig.writer().counts().copied(Kind.FORWARD)).isZero();
 		assertThat(this.rig.writer().counts().waiting()).isZero();
 		assertThat(this.rig.writer().counts().moving()).isZero();
 		assertThat(this.rig.writer().problem()).isNull();

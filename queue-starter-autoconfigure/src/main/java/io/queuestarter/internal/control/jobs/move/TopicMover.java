@@ -13,7 +13,6 @@ import com.netflix.concurrency.limits.limit.Gradient2Limit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
@@ -191,7 +190,8 @@ public final class TopicMover implements Mover {
 			if (smaller != null) {
 				send(next.letter(), next.copy(), smaller, next.attempt() + 1);
 			}
-			else if (next.error() instanceof InvalidTimestampException && next.attempt() < MAX_ATTEMPTS) {
+			else if (next.error() != null && WriteErrors.isTimestampRefused(next.error())
+					&& next.attempt() < MAX_ATTEMPTS) {
 				timestampsOf(next.letter()).refused();
 				send(next.letter(), copyOf(next.letter()), next.compression(), next.attempt() + 1);
 			}
