@@ -158,7 +158,7 @@ public final class DeadLetterActions {
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
 		parameters.refuse("omit it for action give-up", "planId", "target", "rate", "max", "value", "headers",
-				"confirm");
+				"confirm", JobRequest.IGNORE_LISTENER);
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
 		GivenUp result = dryRun ? GivenUp.count(queue, this.reports) : QueueCommands.auditedIfUnconfirmed(
@@ -195,8 +195,12 @@ public final class DeadLetterActions {
 		if (action == JobAction.PURGE) {
 			parameters.refuse("omit it for action purge", "target");
 		}
+		else {
+			parameters.refuse("omit it unless the action is purge", JobRequest.IGNORE_LISTENER);
+		}
 		return new JobRequest(action, filter, target(queue, action, parameters.text("target", "handler")), rate, max,
-				edit, null, nameOf(user), parameters.text("reason"));
+				edit, null, nameOf(user), parameters.text("reason"),
+				parameters.flag(JobRequest.IGNORE_LISTENER, false));
 	}
 
 	private JobTarget target(Queue queue, JobAction action, String text) {
@@ -261,7 +265,14 @@ public final class DeadLetterActions {
 		if (refusal != null) {
 			return refusal.response();
 		}
-		JobRequest request = request(queue, action, new ActionParameters(plan.parameters()), user)
+		// Only the plan shows whether the listener lags, so this can be chosen
+		// afterwards.
+		Map<String, String> planned = new HashMap<>(plan.parameters());
+		String ignoreListener = parameters.text(JobRequest.IGNORE_LISTENER);
+		if (ignoreListener != null) {
+			planned.put(JobRequest.IGNORE_LISTENER, ignoreListener);
+		}
+		JobRequest request = request(queue, action, new ActionParameters(planned), user)
 			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_VALIDITY)))
 			.by(nameOf(user), parameters.text("reason"));
 		request.filter()
@@ -272,7 +283,9 @@ public final class DeadLetterActions {
 			return problem.response();
 		}
 		this.executions.values().removeIf((other) -> other.expires.isBefore(queue.time().brokerNow()));
-		return this.executions.computeIfAbsent(planId, (id) -> new PlanExecution(plan.expires()))
+		// A plan whose job has waited in vain can be executed again without the wait.
+		return this.executions
+			.computeIfAbsent(planId + " " + request.ignoresListener(), (id) -> new PlanExecution(plan.expires()))
 			.startOnce(() -> start(queue, request));
 	}
 
@@ -385,8 +398,8 @@ public final class DeadLetterActions {
 	 * @param skipped matching dead letters that would stay, by reason
 	 * @param estimated duration at the requested rate, or {@code null} without a rate
 	 * @param obstacles what prevents records from being deleted, by partition
-	 * @param unseenByListener letters that a purge of all would delete before the
-	 * dead-letter listener has finished them
+	 * @param unseenByListener letters that a purge of all would wait for, because the
+	 * dead-letter listener has not finished them
 	 */
 	public record Counts(long matched, long toMove, long notDeleted, long scanned, long toScan, boolean complete,
 			Map<String, Long> perException, Map<String, Long> perTarget, long old, Map<String, Long> skipped,

@@ -9,6 +9,7 @@ import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
 
 import io.queuestarter.internal.control.jobs.JobListener;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
@@ -37,18 +38,22 @@ public final class QueueAudit implements JobListener {
 	}
 
 	@Override
-	public void started(JobView job) {
-		publish("QUEUE_JOB_STARTED", job.by(), job);
+	public void started(JobView job, JobRequest request) {
+		Map<String, @Nullable Object> data = dataOf(job);
+		if (request.ignoresListener()) {
+			data.put(JobRequest.IGNORE_LISTENER, true);
+		}
+		publish("QUEUE_JOB_STARTED", job.by(), data);
 	}
 
 	@Override
 	public void cancelled(JobView job, String by) {
-		publish("QUEUE_JOB_CANCELLED", by, job);
+		publish("QUEUE_JOB_CANCELLED", by, dataOf(job));
 	}
 
 	@Override
 	public void ended(JobView job) {
-		publish("QUEUE_JOB_ENDED", job.by(), job);
+		publish("QUEUE_JOB_ENDED", job.by(), dataOf(job));
 	}
 
 	void publishGiveUp(String queue, int records, String by, @Nullable String reason) {
@@ -85,7 +90,7 @@ public final class QueueAudit implements JobListener {
 				new AuditEvent(request.by(), (value != null) ? "QUEUE_LIMIT_SET" : "QUEUE_LIMIT_RESET", data)));
 	}
 
-	private void publish(String type, @Nullable String by, JobView job) {
+	private static Map<String, @Nullable Object> dataOf(JobView job) {
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("job", job.id());
 		data.put("queue", job.queue());
@@ -100,6 +105,10 @@ public final class QueueAudit implements JobListener {
 		putIfKnown(data, "reason", job.reason());
 		putIfKnown(data, "edited", job.edited());
 		putIfKnown(data, "lastError", job.lastError());
+		return data;
+	}
+
+	private void publish(String type, @Nullable String by, Map<String, @Nullable Object> data) {
 		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent((by != null) ? by : "", type, data)));
 	}
 

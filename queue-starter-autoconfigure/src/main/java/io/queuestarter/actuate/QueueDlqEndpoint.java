@@ -208,6 +208,9 @@ public class QueueDlqEndpoint {
 	 * @param to as in a search
 	 * @param lane as in a search
 	 * @param securityContext the user
+	 * @param ignoreListener {@code true} to let a purge of all delete letters that the
+	 * dead-letter listener has not finished; last, because JMX clients pass arguments by
+	 * position
 	 * @return a plan, a job, or a problem
 	 */
 	@WriteOperation
@@ -217,12 +220,12 @@ public class QueueDlqEndpoint {
 			@Nullable String exception, @Nullable String deadLetterReason, @Nullable String header,
 			@Nullable String key, @Nullable String contains, @Nullable String topic, @Nullable String partition,
 			@Nullable String offsets, @Nullable String from, @Nullable String to, @Nullable String lane,
-			@Nullable SecurityContext securityContext) {
+			@Nullable SecurityContext securityContext, @Nullable String ignoreListener) {
 		Map<String, String> parameters = parameterMap("action", action, "dryRun", dryRun, "planId", planId, "target",
 				target, "rate", rate, "max", max, "value", value, "headers", headers, "reason", reason, "confirm",
-				confirm, "exception", exception, "deadLetterReason", deadLetterReason, "header", header, "key", key,
-				"contains", contains, "topic", topic, "partition", partition, "offsets", offsets, "from", from, "to",
-				to, "lane", lane);
+				confirm, "ignoreListener", ignoreListener, "exception", exception, "deadLetterReason", deadLetterReason,
+				"header", header, "key", key, "contains", contains, "topic", topic, "partition", partition, "offsets",
+				offsets, "from", from, "to", to, "lane", lane);
 		return withLetters(id, (queue) -> this.actions.act(queue, parameters, securityContext));
 	}
 

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -41,6 +42,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.testkit.Balancer;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
@@ -48,6 +50,7 @@ import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -260,6 +263,29 @@ class LetterPageTests extends BrowserVisits {
 			sees(page, "No record waits for a retry, outside of jobs.");
 			PlaywrightAssertions.assertThat(button(page, "Retry all now")).isHidden();
 		});
+	}
+
+	@Test
+	@Variant(of = "verdictLeadsToTheNewestLettersWhichAreDeletedEditedAndRetried")
+	void purgeOfAllCanIgnoreAListenerThatLags() {
+		String trips = Broker.newTopic("unheard", 1);
+		Broker.createTopic(trips + "-dlq", 1, Map.of());
+		Broker.send(new ProducerRecord<>(trips + "-dlq", 0, null, null, Broker.bytes("trip"),
+				List.of(new RecordHeader(DeadLetterHeaders.NOTIFY, Broker.bytes(trips + ".letters")))));
+
+		try (QueueApp app = Checkout.exposed(QueueApp.of(Shop.class))
+			.with("topic", trips)
+			.with("ordered", Broker.newTopic("unused", 1))
+			.start()) {
+			visit(app, "", null, (page) -> {
+				page.locator("#letters-billing").click();
+				button(page, "Delete all matches").click();
+				page.getByLabel("Do not wait").check();
+				page.getByLabel("To confirm").fill("delete " + trips + "-dlq");
+				look(page, "purge-listener");
+				carryOut(page, "Delete 1", "deleted");
+			});
+		}
 	}
 
 	@Test

@@ -121,20 +121,24 @@ export const preview = ({ id, request, chosen, isPicked = false, atEnd }, parent
   const { action } = request;
   const [name, , effect] = ACTIONS[action];
   const { toMove, matched, old, skipped, notDeleted, obstacles, unseenByListener } = planned.plan;
-  const cancel = h('button', { type: 'button', onclick: () => parent.replaceChildren() }, toMove > 0 ? 'Cancel' : 'Close');
-  if (toMove === 0) {
+  // A purge of all also erases resolved letters, which the listener may still need.
+  const count = Math.max(toMove, unseenByListener);
+  const cancel = h('button', { type: 'button', onclick: () => parent.replaceChildren() }, count > 0 ? 'Cancel' : 'Close');
+  if (count === 0) {
     show(parent, h('form', { className: 'panel', ariaLabel: 'Plan' }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), cancel));
     cancel.focus();
     return '';
   }
-  const them = toMove === 1 ? 'it' : 'them';
+  const them = count === 1 ? 'it' : 'them';
   const reason = h('input', { id: 'reason', required: true, maxLength: 300 });
   // Whoever has picked each letter knows what the action covers.
   const confirm = h('input', { id: 'confirm', required: true, value: isPicked ? planned.confirm ?? '' : '' });
-  const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go' }, `${name} ${number(toMove)}`);
+  const ignore = h('input', { type: 'checkbox' });
+  const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go' }, `${name} ${number(count)}`);
   const start = async () => {
     button.disabled = true;
-    const { job } = await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value.trim() }) })
+    const { job } = await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value.trim() }),
+      ...(ignore.checked && { ignoreListener: true }) })
       .finally(() => button.disabled = false);
     follow(job, parent, atEnd).catch((error) => show(parent, h('p', { className: 'bad' }, `Job ${job.id} has started, but cannot be shown. ${explain(error)}`))).then(() => parent.isConnected && ended());
     return '';
@@ -143,10 +147,11 @@ export const preview = ({ id, request, chosen, isPicked = false, atEnd }, parent
     event.preventDefault();
     act(start);
   } },
-  h('p', {}, h('strong', {}, `${name} ${some(toMove, 'dead letter')}`), ` (${chosen}). `, effect.replace('{}', them),
+  h('p', {}, h('strong', {}, `${name} ${some(count, 'dead letter')}`), ` (${chosen}). `, effect.replace('{}', them),
     action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` The topic keeps ${them} until its retention ends.`)),
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
-  unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them, and may never get them.`),
+  unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them. The job waits for it, and fails if it stalls.`),
+  unseenByListener > 0 && h('label', {}, 'Do not wait; the listener may never get them', ignore),
   notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
   [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
   h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),

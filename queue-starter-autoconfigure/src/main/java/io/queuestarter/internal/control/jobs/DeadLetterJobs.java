@@ -146,7 +146,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	}
 
 	private void begin(Job job, Queue queue) {
-		notifyListeners((listener) -> listener.started(job.view()));
+		notifyListeners((listener) -> listener.started(job.view(), job.request()));
 		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules);
 		Thread thread = queue.cluster().threads().create("queue-job-" + job.id(), () -> {
 			run.run();

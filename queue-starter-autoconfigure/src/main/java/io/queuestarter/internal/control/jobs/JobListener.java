@@ -1,5 +1,6 @@
 package io.queuestarter.internal.control.jobs;
 
+import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
@@ -11,7 +12,7 @@ import io.queuestarter.internal.control.jobs.model.JobView;
 public interface JobListener {
 
 	/** A job was started. */
-	void started(JobView job);
+	void started(JobView job, JobRequest request);
 
 	/**
 	 * A job was cancelled. It may still wait for dead letters in flight.

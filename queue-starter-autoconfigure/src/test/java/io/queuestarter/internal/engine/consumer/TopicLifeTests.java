@@ -100,6 +100,30 @@ class TopicLifeTests {
 		}
 	}
 
+	/** After a kill, the next owner would start at such a commit. */
+	@ParameterizedTest
+	@Cases(value = "classic", variants = "consumer")
+	void noCommitPassesARecordOfTheNewTopicThatHasNotRun(String protocol) {
+		try (Trial trial = Trial.on("passed", 1)) {
+			Hold hold = new Hold();
+			Set<String> handled = handledAnew(trial, hold, 40);
+			trial.send(1, 50);
+			QueueApp app = trial.start(PROTOCOL + protocol);
+			trial.awaitCommitted(40);
+			// The new log must pass the old position before the client fetches again.
+			Trial.container(app).pause();
+			QueueApp.eventually().until(Trial.container(app)::isContainerPaused);
+
+			Broker.deleteTopic(trial.topic());
+			createAnew(trial, 100);
+			hold.release();
+			Trial.container(app).resume();
+
+			long first = QueueApp.eventually().until(() -> trial.committed(0), (offset) -> offset > 0);
+			assertThat(handled).containsAll(IntStream.range(0, (int) first).mapToObj((i) -> "new-" + i).toList());
+		}
+	}
+
 	@Test
 	void aTopicCreatedAnewWhileTheGroupIsStoppedIsReadFromItsBeginning() {
 		try (Trial trial = Trial.on("stopped", 1)) {

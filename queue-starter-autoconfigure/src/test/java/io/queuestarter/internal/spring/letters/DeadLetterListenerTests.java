@@ -55,8 +55,6 @@ import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
-import io.queuestarter.testkit.Http;
-import io.queuestarter.testkit.LetterDesk;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
@@ -209,23 +207,6 @@ class DeadLetterListenerTests {
 
 			assertThat(callsOf(app, 4)).containsExactly("nack live 0");
 			assertThat(app.bean(Lanes.class).seen).containsExactly("canary canary");
-		}
-	}
-
-	@Test
-	void planOfAPurgeCountsTheLettersThatItHasNotSeen() {
-		try (LetterDesk desk = LetterDesk.of(app(Failures.class).logging("io.queuestarter", Level.WARN))) {
-			Broker.send(this.topic, null, "seen");
-			callsOf(desk.app(), 1);
-			desk.app().bean(KafkaListenerEndpointRegistry.class).getListenerContainer(Charges.ID + "-letters").stop();
-			Broker.send(this.topic, null, "unseen");
-			DeadLetter.await(this.topic, 2);
-
-			assertThat(Http.actuator(desk.app())
-				.post("queuedlq/" + Charges.ID, Map.of("action", "purge"))
-				.at("/plan/unseenByListener")).isEqualTo("1");
-			desk.run(Map.of("action", "purge"));
-			assertThat(desk.app().log().texts(Level.WARN)).anyMatch((line) -> line.endsWith("may never get: up to 1"));
 		}
 	}
 

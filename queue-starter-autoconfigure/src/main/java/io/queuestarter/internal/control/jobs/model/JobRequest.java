@@ -22,9 +22,21 @@ import io.queuestarter.internal.control.browse.LetterFilter;
  * offsets; {@code null} without a plan
  * @param by who requested the job
  * @param reason reason given by the requester
+ * @param ignoresListener whether a purge of all deletes letters that the dead-letter
+ * listener has not finished
  */
 public record JobRequest(JobAction action, LetterFilter filter, JobTarget target, int rate, long max,
-		@Nullable Edit edit, @Nullable PlanEnds ends, @Nullable String by, @Nullable String reason) {
+		@Nullable Edit edit, @Nullable PlanEnds ends, @Nullable String by, @Nullable String reason,
+		boolean ignoresListener) {
+
+	/** The name of {@link #ignoresListener()} in requests and audit events. */
+	public static final String IGNORE_LISTENER = "ignoreListener";
+
+	/** Creates a request that does not ignore the dead-letter listener. */
+	public JobRequest(JobAction action, LetterFilter filter, JobTarget target, int rate, long max, @Nullable Edit edit,
+			@Nullable PlanEnds ends, @Nullable String by, @Nullable String reason) {
+		this(action, filter, target, rate, max, edit, ends, by, reason, false);
+	}
 
 	/**
 	 * Returns a copy that stops at the end offsets of a plan, which is a dry run of the
@@ -32,7 +44,7 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	 */
 	public JobRequest until(PlanEnds limits) {
 		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, limits, this.by,
-				this.reason);
+				this.reason, this.ignoresListener);
 	}
 
 	/**
@@ -59,7 +71,7 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	 */
 	public JobRequest by(@Nullable String who, @Nullable String why) {
 		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, this.ends, who,
-				(why != null) ? why : this.reason);
+				(why != null) ? why : this.reason, this.ignoresListener);
 	}
 
 	/**

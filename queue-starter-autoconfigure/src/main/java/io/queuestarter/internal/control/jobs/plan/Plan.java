@@ -29,8 +29,8 @@ import io.queuestarter.internal.control.jobs.model.MergeRules;
  * @param estimated estimated duration at the requested rate, or {@code null} without a
  * rate
  * @param obstacles why records cannot be deleted, by partition
- * @param unseenByListener letters that a purge of all would delete before the dead-letter
- * listener has finished them
+ * @param unseenByListener letters that a purge of all would wait for, because the
+ * dead-letter listener has not finished them
  */
 public record Plan(JobRequest request, long matched, long toMove, long notDeleted, long scanned, long toScan,
 		boolean complete, Map<String, Long> perException, Map<String, Long> perTarget, long old,

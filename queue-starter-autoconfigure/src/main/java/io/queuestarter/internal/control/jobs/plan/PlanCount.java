@@ -66,8 +66,8 @@ final class PlanCount {
 	private long old;
 
 	/**
-	 * Letters that a purge of all would delete before the dead-letter listener has
-	 * finished them.
+	 * Letters that a purge of all would wait for, because the dead-letter listener has
+	 * not finished them.
 	 */
 	private long unseenByListener;
 

@@ -73,16 +73,12 @@ public final class Planner {
 	}
 
 	/**
-	 * Returns a test for letters that would be deleted before the dead-letter listener
-	 * has finished them. Only a purge of all deletes letters, so the test is false for
-	 * other jobs.
+	 * Returns a test for letters that the dead-letter listener must finish before they
+	 * are deleted. Only a purge of all deletes letters, so the test is false for other
+	 * jobs.
 	 */
 	private static Predicate<DeadLetter> awaitsListener(Queue queue, JobRequest request) {
-		LetterSource source = LetterSource.of(queue);
-		String group = queue.copyWriter().listenerGroup();
-		ListenerProgress progress = (request.isPurgeOfAll() && group != null)
-				? new ListenerProgress(queue.cluster(), group) : null;
-		return (letter) -> progress != null && source.owns(letter) && !progress.hasFinished(letter);
+		return request.isPurgeOfAll() ? new ListenerProgress(queue)::needs : (letter) -> false;
 	}
 
 	private record Unfinished(PlanCount count, Instant expires) {

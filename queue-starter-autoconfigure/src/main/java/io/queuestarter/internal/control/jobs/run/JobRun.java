@@ -133,7 +133,6 @@ public final class JobRun implements Runnable {
 				Map<TopicPartition, Long> deletable = move(guard, consumer, begins, resolved);
 				if (purge != null && !this.job.isCancelled()) {
 					resolved.check();
-					warnOfUnseen(begins, deletable);
 					purge.run(begins, deletable);
 				}
 			}
@@ -151,18 +150,8 @@ public final class JobRun implements Runnable {
 		}
 	}
 
-	private void warnOfUnseen(Map<TopicPartition, Long> begins, Map<TopicPartition, Long> ends) {
-		String listener = this.queue.copyWriter().listenerGroup();
-		if (listener == null) {
-			return;
-		}
-		ListenerProgress progress = new ListenerProgress(this.cluster, listener);
-		long unseen = ends.entrySet()
-			.stream()
-			.mapToLong(
-					(end) -> progress.unfinished(end.getKey(), begins.getOrDefault(end.getKey(), 0L), end.getValue()))
-			.sum();
-		if (unseen > 0) {
+	private void warnOfUnseen(long unseen) {
+		if (unseen > 0 && !this.job.isCancelled()) {
 			LOGGER.warn(
 					"{} deletes letters that the dead-letter listener has not finished, and may never get: up to {}",
 					this.job, unseen);
@@ -205,9 +194,10 @@ public final class JobRun implements Runnable {
 				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE,
 				this.queue.lanes().heapShare().job());
 		LetterSelector selector = new LetterSelector(this.queue, this.job.request(), this.rules, this.source);
+		ListenerWait listener = new ListenerWait(this.job, new ListenerProgress(this.queue), ends);
 		this.job.running(this.job.time().now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
-			LetterLoop loop = new LetterLoop(this.job, batch(), guard::check, feed, resolved, mover, selector,
+			LetterLoop loop = new LetterLoop(this.job, batch(), guard::check, feed, resolved, mover, selector, listener,
 					JobJournal.of(this.job, this.queue.journal()));
 			try {
 				loop.run();
@@ -218,6 +208,7 @@ public final class JobRun implements Runnable {
 			}
 			loop.finish();
 		}
+		warnOfUnseen(listener.ignored());
 		return selector.deletable(feed.positions());
 	}
 

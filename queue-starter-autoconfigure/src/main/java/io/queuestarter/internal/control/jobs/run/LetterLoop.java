@@ -68,6 +68,8 @@ final class LetterLoop {
 
 	private final LetterSelector selector;
 
+	private final ListenerWait listener;
+
 	private final @Nullable RateLimiter limiter;
 
 	private long startedMoves;
@@ -90,7 +92,8 @@ final class LetterLoop {
 	 * @param lockCheck throws if the partitions no longer belong to this job
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
-			LetterSelector selector, JobJournal journal) {
+			LetterSelector selector, ListenerWait listener, JobJournal journal) {
+		this.listener = listener;
 		this.journal = journal;
 		this.time = job.time();
 		this.nextCommit = this.time.nanoTime();
@@ -128,12 +131,17 @@ final class LetterLoop {
 			String obstacle = this.job.isPaused() ? "action resume" : this.mover.obstacle();
 			boolean more = obstacle == null && takeAll();
 			this.job.progress(this.feed.positions(), this.mover.inFlight(),
-					(obstacle != null) ? obstacle : this.mover.stallReason());
+					(obstacle != null) ? obstacle : stallReason());
 			commitIfDue();
 			logIfDue();
 			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0;
 			this.feed.poll(busy ? BUSY_POLL_TIMEOUT : POLL_TIMEOUT, !isDone());
 		}
+	}
+
+	private @Nullable String stallReason() {
+		String awaited = this.listener.obstacle();
+		return (awaited != null) ? awaited : this.mover.stallReason();
 	}
 
 	private boolean isDone() {
@@ -163,8 +171,8 @@ final class LetterLoop {
 	}
 
 	/**
-	 * Moves or skips the next record. Returns false if it must wait for the rate or for
-	 * other letters, and stays in the feed.
+	 * Moves or skips the next record. Returns false if it must wait for the rate, other
+	 * letters or the dead-letter listener, and stays in the feed.
 	 */
 	private boolean take(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
@@ -173,7 +181,8 @@ final class LetterLoop {
 		SkipReason reason = matches ? this.selector.skipReason(letter) : null;
 		String refusal = (matches && reason == null) ? this.selector.refusal(letter) : null;
 		boolean moves = matches && reason == null && refusal == null;
-		if (moves && !mayMove()) {
+		boolean isKept = this.selector.keeps(letter);
+		if ((moves && !mayMove()) || (!isKept && this.listener.holds(letter))) {
 			return false;
 		}
 		long expected = this.feed.take(record);
@@ -187,7 +196,6 @@ final class LetterLoop {
 		if (!matches && ResolvedNotes.isNote(letter)) {
 			this.resolved.of(partition).add(record.offset(), record.offset());
 		}
-		boolean isKept = this.selector.keeps(letter);
 		this.job.scanned(moves && isKept);
 		if (reason != null) {
 			this.job.skipped(letter, reason);
