@@ -67,8 +67,7 @@ final class FormerTopics {
 	 */
 	private final Set<String> empty = new HashSet<>();
 
-	/** The last result of {@link RemovedSources}. */
-	private List<Finding> removedSourceFindings = List.of();
+	private Set<String> listed = Set.of();
 
 	/** Volatile; when a search was last requested. */
 	private volatile long searchRequestedNanos;
@@ -100,8 +99,7 @@ final class FormerTopics {
 	 * records.
 	 * @param commits commits of the queue's group
 	 * @param grants receives missing permissions
-	 * @return findings on topics that can be deleted, could not be checked, or belong to
-	 * a removed source
+	 * @return findings on topics that can be deleted, or could not be checked
 	 */
 	List<Finding> check(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
 		long now = this.time.nanoTime();
@@ -109,6 +107,7 @@ final class FormerTopics {
 		Set<String> names = new HashSet<>(this.found.keySet());
 		boolean searches = now - this.searchRequestedNanos < EAGER_SEARCH_NANOS
 				|| now - this.searchedNanos >= SEARCH_INTERVAL_NANOS;
+		this.listed = searches ? this.catalog.names(this.queue.cluster()) : Set.of();
 		if (searches) {
 			names.addAll(search.candidates(this.topics.sources()));
 		}
@@ -129,22 +128,14 @@ final class FormerTopics {
 						"records may wait in this topic; the queue keeps trying. " + ex.getMessage()));
 			}
 		}
-		if (searches || !this.removedSourceFindings.isEmpty()) {
-			this.removedSourceFindings = findRemoved(commits);
-		}
-		findings.addAll(this.removedSourceFindings);
+
 		this.searchedNanos = searches ? now : this.searchedNanos;
 		return findings;
 	}
 
-	private List<Finding> findRemoved(Map<TopicPartition, OffsetAndMetadata> commits) {
-		try {
-			return new RemovedSources(this.queue, this.catalog, commits, this.removedSourceFindings).find();
-		}
-		catch (QueueException ex) {
-			return List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(),
-					"records of a removed source may wait; the queue keeps trying. " + ex.getMessage()));
-		}
+	/** The cluster's topics if the last check has listed them, otherwise none. */
+	Set<String> listed() {
+		return this.listed;
 	}
 
 	/**

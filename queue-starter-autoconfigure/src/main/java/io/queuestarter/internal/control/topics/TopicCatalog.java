@@ -12,6 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
@@ -63,14 +64,22 @@ public final class TopicCatalog {
 	 * or writes to it.
 	 */
 	Predicate<String> usedBy(KafkaCluster cluster, String group) {
-		List<Queue> own = this.queues.stream()
-			.filter((queue) -> queue.group().equals(group) && queue.cluster().address().equals(cluster.address()))
-			.toList();
+		List<Queue> own = queuesOf(cluster, group).toList();
 		Set<String> targets = own.stream()
 			.flatMap((queue) -> queue.topics().targets().stream())
 			.map(TargetTopic::name)
 			.collect(Collectors.toSet());
 		return (topic) -> targets.contains(topic) || own.stream().anyMatch((queue) -> queue.topics().consumes(topic));
+	}
+
+	/** Whether a queue of a group on this instance runs the copies in a topic. */
+	boolean isRead(KafkaCluster cluster, String group, String topic) {
+		return queuesOf(cluster, group).anyMatch((queue) -> queue.topics().sideTopics().isRead(topic));
+	}
+
+	private Stream<Queue> queuesOf(KafkaCluster cluster, String group) {
+		return this.queues.stream()
+			.filter((queue) -> queue.group().equals(group) && queue.cluster().address().equals(cluster.address()));
 	}
 
 	/**

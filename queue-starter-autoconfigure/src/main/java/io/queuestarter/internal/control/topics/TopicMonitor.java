@@ -47,7 +47,7 @@ public final class TopicMonitor {
 
 	private final TakeoverCheck takeover;
 
-	private final LeftCopies leftCopies;
+	private final StrandedCopies strandedCopies;
 
 	/**
 	 * Runs in each survey, once it is known which topics the queue can use.
@@ -68,7 +68,7 @@ public final class TopicMonitor {
 		this.formerTopics = new FormerTopics(queue, queue.topics(), catalog);
 		this.nestedTopics = new NestedTopics(queue, catalog);
 		this.takeover = new TakeoverCheck(queue);
-		this.leftCopies = new LeftCopies(queue, catalog);
+		this.strandedCopies = new StrandedCopies(queue, catalog);
 		this.onPrepared = onPrepared;
 	}
 
@@ -78,7 +78,7 @@ public final class TopicMonitor {
 	 */
 	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		boolean areFirst = this.takeover.startsFrom(partitions, commits);
-		return this.leftCopies.startsFrom(commits) || areFirst;
+		return this.strandedCopies.startsFrom(commits) || areFirst;
 	}
 
 	/**
@@ -97,7 +97,7 @@ public final class TopicMonitor {
 	 */
 	public Duration survey(BooleanSupplier maySkip, boolean readsCommands) {
 		if (this.lastPermissionText.isEmpty() && !this.formerTopics.isDraining() && !this.takeover.isDue()
-				&& maySkip.getAsBoolean()) {
+				&& !this.strandedCopies.isUrgent() && maySkip.getAsBoolean()) {
 			return INTERVAL;
 		}
 		KafkaCluster cluster = this.queue.cluster();
@@ -127,8 +127,11 @@ public final class TopicMonitor {
 		this.lastPermissionText = missing;
 		this.queue.findings().report("survey", List.of());
 		this.queue.findings().report("topics", found);
-		this.leftCopies.checkIfDue();
-		boolean isHealthy = !this.formerTopics.isDraining()
+		survey.commits().ifPresent((commits) -> this.strandedCopies.check(commits, this.formerTopics.listed()));
+		if (this.strandedCopies.hasFailed()) {
+			searchSoon();
+		}
+		boolean isHealthy = !this.formerTopics.isDraining() && !this.strandedCopies.isUrgent()
 				&& found.stream().allMatch((finding) -> finding.kind() == Finding.Kind.TOPIC_DRAINED);
 		return isHealthy ? INTERVAL : SHORT_INTERVAL;
 	}

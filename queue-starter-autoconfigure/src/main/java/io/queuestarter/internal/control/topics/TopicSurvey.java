@@ -67,6 +67,8 @@ final class TopicSurvey {
 
 	private boolean lackedTopics;
 
+	private Optional<Map<TopicPartition, OffsetAndMetadata>> commits = Optional.empty();
+
 	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics formerTopics, String group) {
 		this.cluster = cluster;
 		this.topics = topics;
@@ -93,7 +95,8 @@ final class TopicSurvey {
 		this.targets.forEach(this::prepare);
 		onPrepared.run();
 		this.targets.forEach(this::checkPermissions);
-		commitsOf(this.group, "no record is processed").ifPresent((commits) -> {
+		this.commits = commitsOf(this.group, "no record is processed");
+		this.commits.ifPresent((commits) -> {
 			findWaitingRecords(commits.keySet());
 			this.findings.addAll(this.formerTopics.check(commits, this.grants));
 		});
@@ -125,6 +128,11 @@ final class TopicSurvey {
 	 */
 	boolean lackedTopics() {
 		return this.lackedTopics;
+	}
+
+	/** The commits of the queue's group, unless they are denied. */
+	Optional<Map<TopicPartition, OffsetAndMetadata>> commits() {
+		return this.commits;
 	}
 
 	List<Finding> findings() {
