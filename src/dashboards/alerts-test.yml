@@ -329,6 +329,17 @@ tests:
         eval_time: 51m
         exp_samples: []
 
+  - name: rows of a renamed service raise one alert
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_outbox_stranded{job="shop"}', values: 5x15 }
+      - { series: 'kafka_queue_findings{queue="billing", job="shop", kind="outbox_stranded"}', values: 1x15 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="QueueOutboxStranded"}', value: 1 }
+
   - name: records expire before a restart under the same name
     interval: 1m
     input_series:

@@ -193,9 +193,17 @@ groups:
         annotations:
           summary: "A consumer of {{ $labels.queue }} has so many partitions that it can stall the brokers"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/broker-load.md
+      - alert: QueueOutboxStranded
+        expr: max by (cluster, namespace, job, app, application) (kafka_queue_outbox_stranded) > 0
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The outbox of {{ $labels.job }} has rows that no instance sends"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/outbox.md#rename-the-application
       - alert: QueueFinding
         expr: |
-          sum by (cluster, namespace, job, app, application, queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind"}) > 0
+          sum by (cluster, namespace, job, app, application, queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind|outbox_stranded"}) > 0
           unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 10m
         labels:

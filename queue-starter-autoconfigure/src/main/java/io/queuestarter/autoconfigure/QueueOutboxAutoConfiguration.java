@@ -207,6 +207,8 @@ public final class QueueOutboxAutoConfiguration {
 				Gauge.builder("kafka.queue.outbox.due", () -> orNaN(watch.obtain().status().due())).register(registry);
 				Gauge.builder("kafka.queue.outbox.scheduled", () -> orNaN(watch.obtain().status().scheduled()))
 					.register(registry);
+				Gauge.builder("kafka.queue.outbox.stranded", () -> orNaN(watch.obtain().strandedCount()))
+					.register(registry);
 				Gauge.builder("kafka.queue.outbox.oldest.age", () -> orNaN(watch.obtain().status().oldestSeconds()))
 					.baseUnit("seconds")
 					.register(registry);

@@ -136,7 +136,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		HEADER_MISSING,
 
 		/** Records wait for a slot, while other instances have no partition. */
-		TOO_FEW_PARTITIONS;
+		TOO_FEW_PARTITIONS,
+
+		/** Rows wait in the outbox for a service name that no instance has. */
+		OUTBOX_STRANDED;
 
 		/** Value of the meter tag {@code kind}. */
 		public String tag() {

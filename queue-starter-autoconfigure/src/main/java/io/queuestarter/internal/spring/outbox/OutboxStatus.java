@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * unknown
  * @param refused how many of them have failed, or {@code null} if unknown
  * @param scheduled rows that are not due, or {@code null} if unknown
- * @param behind whether a row has been due for over a minute, or the table cannot be read
+ * @param behind whether a row has been due for over a minute, rows wait that no instance
+ * sends, or the table cannot be read
  * @param text the state in a sentence
  */
 public record OutboxStatus(@Nullable Long due, @Nullable Double oldestSeconds, @Nullable Long refused,

@@ -147,7 +147,9 @@ public final class OutboxTable {
 			found.ifPresent((schema) -> {
 				this.isNewService = session.inTransaction((own) -> {
 					this.relayDatabase.learnFrom(own);
-					return own.queryNumber("SELECT COUNT(*) FROM " + schema.table() + " WHERE id = ?", leaseId()) == 0;
+					return own.queryNumber(
+							"SELECT COUNT(*) FROM " + schema.table() + " WHERE id = ? AND name IS NOT NULL",
+							leaseId()) == 0;
 				});
 				LOGGER.info("The outbox sends the rows of service '{}' in table {}", this.service, schema.table());
 			});

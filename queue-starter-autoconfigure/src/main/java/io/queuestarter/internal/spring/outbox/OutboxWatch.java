@@ -27,7 +27,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * A background task that counts the due and scheduled rows of the outbox for operators.
  * If a row has been due for over a minute, it reports {@code OUTBOX_BEHIND}: as a finding
- * of the queues that consume the row's topic, or else in the log. <em>Thread-safe.</em>
+ * of the queues that consume the row's topic, or else in the log. All queues report
+ * {@link StrandedRows} as {@code OUTBOX_STRANDED}. <em>Thread-safe.</em>
  */
 public final class OutboxWatch implements AutoCloseable {
 
@@ -58,7 +59,11 @@ public final class OutboxWatch implements AutoCloseable {
 
 	private static final long LONGEST_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
+	private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
 	private final OutboxTable table;
+
+	private final StrandedRows strandedRows;
 
 	private final Queues queues;
 
@@ -70,6 +75,12 @@ public final class OutboxWatch implements AutoCloseable {
 			"The rows are not counted yet.");
 
 	private volatile boolean isClosed;
+
+	/** Volatile; the rows that nobody sends. */
+	private volatile List<StrandedRows.Rows> stranded = List.of();
+
+	/** Confined to the task. */
+	private long nextHeartbeatNanos;
 
 	/** Volatile; the start of the count that runs, or null. */
 	private volatile @Nullable Long countStartNanos;
@@ -85,6 +96,8 @@ public final class OutboxWatch implements AutoCloseable {
 
 	public OutboxWatch(OutboxTable table, Queues queues, TimeSource time, BooleanSupplier isStarted) {
 		this.table = table;
+		this.strandedRows = new StrandedRows(table);
+		this.nextHeartbeatNanos = time.nanoTime();
 		this.queues = queues;
 		this.time = time;
 		this.isStarted = isStarted;
@@ -100,7 +113,22 @@ public final class OutboxWatch implements AutoCloseable {
 		boolean isSilent = countStart != null
 				&& TimeUnit.NANOSECONDS.toSeconds(this.time.nanoTime() - countStart) >= SILENT_SECONDS;
 		return isSilent ? new OutboxStatus(null, null, null, null, true,
-				"The database does not answer, or has no free connection.") : this.status;
+				"The database does not answer, or has no free connection.") : withStranded(this.status);
+	}
+
+	private OutboxStatus withStranded(OutboxStatus own) {
+		String text = strandedText();
+		return (own.behind() || text.isEmpty()) ? own
+				: new OutboxStatus(own.due(), own.oldestSeconds(), own.refused(), own.scheduled(), true, text);
+	}
+
+	private String strandedText() {
+		return this.stranded.stream().map(StrandedRows.Rows::text).collect(Collectors.joining("\n"));
+	}
+
+	/** The number of rows that no running instance sends, or null if it is unknown. */
+	public @Nullable Long strandedCount() {
+		return (status().due() != null) ? this.stranded.stream().mapToLong(StrandedRows.Rows::count).sum() : null;
 	}
 
 	public RecurringTask task() {
@@ -116,6 +144,7 @@ public final class OutboxWatch implements AutoCloseable {
 		this.countStartNanos = this.time.nanoTime();
 		try {
 			countScheduledIfDue();
+			reportStrandedIfDue();
 			long start = this.time.nanoTime();
 			report(this.table.inTransaction(this::countDueByTopic));
 			return INTERVAL
@@ -155,9 +184,8 @@ public final class OutboxWatch implements AutoCloseable {
 		long start = this.time.nanoTime();
 		if (start - this.nextScheduledNanos >= 0) {
 			if (this.scheduled < 0) {
-				StrandedRows stranded = new StrandedRows(this.table);
-				stranded.warnOfOtherServices(BEHIND_MILLIS);
-				stranded.warnOfOtherSchemas();
+				this.strandedRows.warnOfOtherServices();
+				this.strandedRows.warnOfOtherSchemas();
 			}
 			this.scheduled = this.table.inTransaction((session) -> session.queryNumber(
 					"SELECT COUNT(*) FROM " + this.table.name() + " WHERE service = ? AND send_at > ? AND attempts = 0",
@@ -168,6 +196,22 @@ public final class OutboxWatch implements AutoCloseable {
 			this.nextScheduledNanos = start
 					+ Math.min(SCHEDULED_PAUSE_FACTOR * Math.min(took, this.lastCountNanos), LONGEST_PAUSE_NANOS);
 			this.lastCountNanos = took;
+		}
+	}
+
+	private void reportStrandedIfDue() {
+		if (this.time.nanoTime() - this.nextHeartbeatNanos < 0) {
+			return;
+		}
+		boolean isLogged = !this.stranded.isEmpty();
+		this.strandedRows.writeHeartbeat();
+		this.stranded = this.strandedRows.find();
+		this.nextHeartbeatNanos = this.time.nanoTime() + HEARTBEAT_NANOS;
+		List<Finding> found = this.stranded.isEmpty() ? List.of()
+				: List.of(Finding.of(Finding.Kind.OUTBOX_STRANDED, null, this.time.now(), strandedText()));
+		this.queues.all().forEach((queue) -> queue.findings().report("stranded rows", found));
+		if (!isLogged && this.queues.all().isEmpty()) {
+			found.forEach((finding) -> LOGGER.warn("{}: {}", finding.kind(), finding.text()));
 		}
 	}
 

@@ -110,6 +110,25 @@ class OutboxDatabaseTests {
 		}
 	}
 
+	@ParameterizedTest
+	@MethodSource("products")
+	void rowsOfAStoppedServiceAreSentAfterTheStatementInTheFinding(String product) {
+		DataSource database = pool(Database.of(product), 1);
+		OutboxWithoutBroker outbox = new OutboxWithoutBroker(database);
+		outbox.commit(() -> outbox.send("orders", "left"));
+		outbox.jdbc.update("UPDATE kafka_queue_outbox SET service = ?, due_at = due_at - 61000", "Joe's");
+		new StrandedRows(new OutboxTable(database, "Joe's")).writeHeartbeat();
+		StrandedRows stranded = new StrandedRows(outbox.table);
+		stranded.writeHeartbeat();
+		assertThat(stranded.find()).isEmpty();
+
+		outbox.jdbc.update("UPDATE kafka_queue_outbox SET bytes = bytes - 61000 WHERE topic IS NULL");
+		outbox.jdbc.execute(stranded.find().get(0).text().split("\n")[1]);
+
+		assertThat(stranded.find()).isEmpty();
+		assertThat(outbox.relay()).containsExactly("left");
+	}
+
 	@Test
 	void routeBehindAnyWrapperIsAcceptedOnlyIfItLeadsToTheRelaysDatabase() {
 		String url = Database.postgres();

@@ -105,8 +105,45 @@ class OutboxStatusTests {
 		this.rows.add("a1", "b1");
 		this.rows.change("a1", "service = 'store', due_at = due_at - 60001");
 		this.rows.change("b1", "service = 'mail'");
-		statusAfter(0);
-		assertThat(this.log.texts(Level.WARN)).singleElement().asString().contains("waiting rows of [store]");
+
+		assertThat(statusAfter(0).behind()).isTrue();
+		statusAfter(20_000);
+		assertThat(this.log.texts(Level.WARN)).singleElement()
+			.asString()
+			.contains("OUTBOX_STRANDED", "service 'store'")
+			.doesNotContain("mail");
+	}
+
+	@Test
+	void scheduledRowsAreStrandedOnlyWhileTheirServiceDoesNotRun() {
+		OutboxWatch old = watch(new OutboxTable(this.database, "store"));
+		this.rows.schedule(86_400_000, "a1", "a2");
+		this.rows.change("a%", "service = 'store'");
+		for (int round = 0; round < 10; round++) {
+			assertThat(statusAfter(20_000).behind()).isFalse();
+		}
+
+		old.close();
+		assertThat(statusAfter(50_000).behind()).isFalse();
+		assertThat(statusAfter(11_000).text()).startsWith("2 rows wait in the outbox for service 'store'");
+		this.watch.close();
+		this.watch = watch(new OutboxTable(this.database, "shop"));
+		assertThat(statusAfter(0).behind()).as("after a restart").isTrue();
+		assertThat(this.watch.strandedCount()).isEqualTo(2);
+
+		watch(new OutboxTable(this.database, "store"));
+		assertThat(statusAfter(10_000).behind()).isFalse();
+	}
+
+	@Test
+	void scheduledRefusedAndHeldRowsOfAnEarlierReleaseAreNotStranded() {
+		this.rows.add("a1", "a2");
+		this.rows.schedule(86_400_000, "b1");
+		this.rows.change("a1", "attempts = 9, held_key = 7, send_at = due_at + 310000");
+		this.rows.change("a2", "held_key = 7, send_at = -1");
+		this.rows.change("%", "service = 'mail'");
+
+		assertThat(statusAfter(300_000).behind()).isFalse();
 	}
 
 	@Test
@@ -121,6 +158,10 @@ class OutboxStatusTests {
 		assertThat(this.log.texts(Level.WARN)).singleElement()
 			.asString()
 			.contains("wait in [\"USED\".kafka_queue_outbox]");
+		this.rows.delete("a1");
+		assertThat(statusAfter(61_000).text()).startsWith("1 rows of this service wait in \"USED\"");
+		this.database.jdbc.execute("DROP TABLE used.kafka_queue_outbox");
+		assertThat(statusAfter(10_000).behind()).isFalse();
 	}
 
 	private OutboxWatch watch(OutboxTable table) {

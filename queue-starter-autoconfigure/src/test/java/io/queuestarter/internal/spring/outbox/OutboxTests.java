@@ -13,6 +13,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.TransactionDefinition;
@@ -25,6 +26,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueOutbox;
 import io.queuestarter.QueueTemplate;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
 
@@ -93,6 +95,26 @@ class OutboxTests {
 			QueueApp.eventually().until(() -> mail.rowsOf(this.topic) == 1);
 			shop.app().bean(OutboxRelay.class).start();
 			assertThat(shop.sentTo(this.topic)).containsExactly("mail", "shop");
+		}
+	}
+
+	@Test
+	void queueOfARenamedApplicationReportsItsRowsForAnyTopic() {
+		String unread = Broker.newTopic("unread", 1);
+		try (OutboxApp old = new OutboxApp(OutboxApp.on(this.url).with("spring.application.name", "store").start())) {
+			QueueApp.eventually().until(() -> old.status().due() != null);
+			old.commit((outbox) -> outbox.to(unread).after(Duration.ofDays(1)).send("left"));
+		}
+		new JdbcTemplate(new DriverManagerDataSource(this.url))
+			.update("UPDATE kafka_queue_outbox SET bytes = bytes - 61000 WHERE topic IS NULL");
+
+		try (OutboxApp app = new OutboxApp(OutboxApp.on(this.url, Charges.class).with("topic", this.topic).start())) {
+			Charges.awaitFinding(app.app(), "OUTBOX_STRANDED", "1 rows wait in the outbox for service 'store'");
+
+			app.jdbc().execute(app.status().text().split("\n")[1]);
+			app.advance(Duration.ofDays(1));
+			assertThat(app.sentTo(unread)).containsExactly("left");
+			QueueApp.eventually().until(() -> Charges.findings(app.app()).isEmpty());
 		}
 	}
 
