@@ -61,7 +61,7 @@ public final class QueueControl implements QueueEvents {
 		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
 		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics());
 		this.placeSidePartitions = new RecurringTask(placement::refresh, queue::isClosed);
-		this.topicMonitor = new TopicMonitor(queue, catalog, () -> {
+		this.topicMonitor = new TopicMonitor(queue, catalog, this.commands, () -> {
 			// The placement does nothing before the first survey, so it can begin now.
 			if (placement.markSurveyed()) {
 				this.placeSidePartitions.wake();

@@ -139,7 +139,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		TOO_FEW_PARTITIONS,
 
 		/** Rows wait in the outbox for a service name that no instance has. */
-		OUTBOX_STRANDED;
+		OUTBOX_STRANDED,
+
+		/** A topic in which records waited was deleted, or is not on this mirror. */
+		COPIES_MISSING;
 
 		/** Value of the meter tag {@code kind}. */
 		public String tag() {

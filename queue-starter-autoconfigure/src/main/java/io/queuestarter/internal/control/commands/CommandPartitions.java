@@ -71,6 +71,10 @@ record CommandPartitions(String queue, Predicate<String> consumes, SideTopics si
 	 * side topic, and then those of {@code trips}. Waits for the broker.
 	 */
 	List<TopicPartition> candidates(String target) {
+		return MissingTopic.partitionOf(target).map(List::of).orElseGet(() -> candidatesOfCommand(target));
+	}
+
+	private List<TopicPartition> candidatesOfCommand(String target) {
 		TopicPartition targetPartition = this.partitionOfTarget.apply(target);
 		if (targetPartition == null) {
 			throw new QueueException("The queue has no topic yet", null);

@@ -117,6 +117,11 @@ public final class Commands {
 		return inForce(Command.Action.LIMIT);
 	}
 
+	/** The stored notes on topics whose copies are missing. */
+	public List<MissingTopic> missingTopics() {
+		return this.known.stream().flatMap(MissingTopic::in).toList();
+	}
+
 	private List<Command> inForce(Command.Action action) {
 		Instant now = this.time.brokerNow();
 		return this.known.stream().filter((command) -> command.action() == action && !command.isOver(now)).toList();
@@ -206,6 +211,8 @@ public final class Commands {
 
 	private void applyStored() {
 		applyCommands(this.store.commands(), this.store.mayHidePause());
+		this.queue.findings()
+			.report("missing topics", missingTopics().stream().map((note) -> note.finding(this.queue)).toList());
 		this.queue.findings()
 			.report("unreadable commands",
 					this.store.unreadable()

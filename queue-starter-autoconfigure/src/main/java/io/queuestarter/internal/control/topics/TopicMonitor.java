@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -49,6 +50,8 @@ public final class TopicMonitor {
 
 	private final StrandedCopies strandedCopies;
 
+	private final MissingCopies missingCopies;
+
 	/**
 	 * Runs in each survey, once it is known which topics the queue can use.
 	 * {@link SidePlacement} assigns no reader to a side partition before the first call.
@@ -63,12 +66,13 @@ public final class TopicMonitor {
 
 	private boolean hasFailed;
 
-	public TopicMonitor(Queue queue, TopicCatalog catalog, Runnable onPrepared) {
+	public TopicMonitor(Queue queue, TopicCatalog catalog, Commands commands, Runnable onPrepared) {
 		this.queue = queue;
 		this.formerTopics = new FormerTopics(queue, queue.topics(), catalog);
 		this.nestedTopics = new NestedTopics(queue, catalog);
 		this.takeover = new TakeoverCheck(queue);
 		this.strandedCopies = new StrandedCopies(queue, catalog);
+		this.missingCopies = new MissingCopies(queue, commands);
 		this.onPrepared = onPrepared;
 	}
 
@@ -78,7 +82,8 @@ public final class TopicMonitor {
 	 */
 	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		boolean areFirst = this.takeover.startsFrom(partitions, commits);
-		return this.strandedCopies.startsFrom(commits) || areFirst;
+		boolean lacksCopies = this.missingCopies.startsFrom(commits);
+		return this.strandedCopies.startsFrom(commits) || areFirst || lacksCopies;
 	}
 
 	/**
@@ -96,14 +101,14 @@ public final class TopicMonitor {
 	 * permission needs no check
 	 */
 	public Duration survey(BooleanSupplier maySkip, boolean readsCommands) {
-		if (this.lastPermissionText.isEmpty() && !this.formerTopics.isDraining() && !this.takeover.isDue()
-				&& !this.strandedCopies.isUrgent() && maySkip.getAsBoolean()) {
+		if (this.lastPermissionText.isEmpty() && !isUrgent() && !this.takeover.isDue() && maySkip.getAsBoolean()) {
 			return INTERVAL;
 		}
 		KafkaCluster cluster = this.queue.cluster();
 		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.formerTopics, this.queue.group());
 		try {
 			survey.run(this.onPrepared, readsCommands);
+			survey.commits().ifPresent(this.missingCopies::check);
 		}
 		catch (QueueException ex) {
 			return failed(ex);
@@ -131,9 +136,13 @@ public final class TopicMonitor {
 		if (this.strandedCopies.hasFailed()) {
 			searchSoon();
 		}
-		boolean isHealthy = !this.formerTopics.isDraining() && !this.strandedCopies.isUrgent()
+		boolean isHealthy = !isUrgent()
 				&& found.stream().allMatch((finding) -> finding.kind() == Finding.Kind.TOPIC_DRAINED);
 		return isHealthy ? INTERVAL : SHORT_INTERVAL;
+	}
+
+	private boolean isUrgent() {
+		return this.formerTopics.isDraining() || this.strandedCopies.isUrgent() || this.missingCopies.isUrgent();
 	}
 
 	/**

@@ -39,6 +39,9 @@ import java.util.zip.CRC32C;
  * bitmap only if the run lengths do not fit.</li>
  * </ul>
  * <p>
+ * A {@link CopyMark} pads the last run length, or extends the bitmap, by up to three such
+ * bytes. It is left out if they do not fit.
+ * <p>
  * Tools that translate offsets between clusters may copy the text next to another offset.
  * The checksum includes the watermark, so it then fails. If the offset stays the same,
  * the {@link PartitionStamp}, a hash of topic id and partition, reveals the copy.
@@ -168,9 +171,15 @@ public final class AckedSetCodec {
 	 * included only if the text names an offset, either as settled or in the mark.
 	 */
 	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, CrashMark mark) {
+		return encode(ledger, startedEnd, stamp, mark, CopyMark.NONE);
+	}
+
+	/** Encodes the settled offsets of a ledger together with both marks. */
+	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, CrashMark mark,
+			CopyMark copies) {
 		this.ranges.clear();
 		ledger.collectSettled(this.ranges);
-		return encodeRanges(ledger.watermark(), startedEnd, List.of(), stampIfNeeded(stamp, mark), mark);
+		return encodeRanges(ledger.watermark(), startedEnd, List.of(), stampIfNeeded(stamp, mark), mark, copies);
 	}
 
 	/**
@@ -187,7 +196,7 @@ public final class AckedSetCodec {
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp) {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
-		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stamp, CrashMark.NONE);
+		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stamp, CrashMark.NONE, CopyMark.NONE);
 	}
 
 	/**
@@ -195,9 +204,14 @@ public final class AckedSetCodec {
 	 * included only if the text names an offset, either as settled or in the mark.
 	 */
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark) {
+		return encode(watermark, set, stamp, mark, CopyMark.NONE);
+	}
+
+	/** Encodes the progress above a watermark together with both marks. */
+	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark, CopyMark copies) {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
-		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stampIfNeeded(stamp, mark), mark);
+		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stampIfNeeded(stamp, mark), mark, copies);
 	}
 
 	private PartitionStamp stampIfNeeded(PartitionStamp stamp, CrashMark mark) {
@@ -205,9 +219,9 @@ public final class AckedSetCodec {
 	}
 
 	private Encoded encodeRanges(long watermark, long startedEnd, List<Long> gapEnds, PartitionStamp stamp,
-			CrashMark mark) {
+			CrashMark mark, CopyMark copies) {
 		int count = this.ranges.size();
-		if (count == 0 && startedEnd <= watermark && mark.equals(CrashMark.NONE)) {
+		if (count == 0 && startedEnd <= watermark && mark.equals(CrashMark.NONE) && copies.equals(CopyMark.NONE)) {
 			return Encoded.NOTHING;
 		}
 		Header header = new Header(stamp.packWith(Math.max(startedEnd - watermark, 0)), mark, watermark);
@@ -217,12 +231,24 @@ public final class AckedSetCodec {
 			return new Encoded("", count > 0);
 		}
 		Encoding best = writeBestEncoding(watermark, header, gapEnds);
+		addMark(best, copies);
 		char letter = header.letter((best == this.bitmap) ? BITMAP : RUNS);
 		int sum = this.checksum.of(watermark, letter, best.content, CHECKSUM_BYTES, best.length);
 		for (int i = 0; i < CHECKSUM_BYTES; i++) {
 			best.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
 		}
 		return new Encoded(text(letter, best), count > 0 && best.upTo < this.ranges.last(count - 1));
+	}
+
+	private void addMark(Encoding encoding, CopyMark copies) {
+		for (int left = copies.padding(); left > 0 && encoding.length + left <= this.maxBytes; left--) {
+			if (encoding == this.runs) {
+				encoding.pad();
+			}
+			else {
+				encoding.content[encoding.length++] = 0;
+			}
+		}
 	}
 
 	/**

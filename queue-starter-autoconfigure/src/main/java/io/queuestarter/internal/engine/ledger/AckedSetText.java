@@ -69,6 +69,35 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 	}
 
 	/**
+	 * Reads where copies wait. The checksum is ignored, because the mark also holds
+	 * beside an offset that a mirror has translated.
+	 */
+	public static CopyMark copiesIn(String metadata) {
+		int prefix = AckedSetCodec.PREFIX.length();
+		if (!metadata.startsWith(AckedSetCodec.PREFIX) || metadata.length() == prefix) {
+			return CopyMark.NONE;
+		}
+		try {
+			byte[] body = Base64.getUrlDecoder().decode(metadata.substring(prefix + 1));
+			Reader reader = new Reader(body, AckedSetCodec.CHECKSUM_BYTES);
+			reader.readVarint();
+			char letter = metadata.charAt(prefix);
+			if (Character.isUpperCase(letter)) {
+				readMark(0, reader);
+			}
+			int valueBits = (Character.toLowerCase(letter) == AckedSetCodec.RUNS) ? 0x7F : 0xFF;
+			int padding = 0;
+			while (reader.hasMore()) {
+				padding = ((reader.next() & valueBits) == 0) ? padding + 1 : 0;
+			}
+			return CopyMark.ofPadding(padding);
+		}
+		catch (IllegalArgumentException | ArithmeticException ex) {
+			return CopyMark.NONE;
+		}
+	}
+
+	/**
 	 * The offset is stored as its distance from the watermark plus one, or as 0 if the
 	 * mark has none.
 	 */

@@ -164,6 +164,7 @@ final class Consumers implements ConsumerHost {
 			.unblocker(refetcher, this.moveLogLimit, this.time.nanoTime());
 		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(unblocker), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
+		intake.markCopiesWith(sideTopics()::copyMarkOf);
 		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		added.delayFirstPollWhile(this.runtime.addConsumer(this.settings));
 		this.all.add(added);

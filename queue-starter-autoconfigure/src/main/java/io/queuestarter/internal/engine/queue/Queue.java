@@ -120,7 +120,7 @@ public final class Queue {
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
 		KafkaCopyWriter copyWriter = runtime.newCopyWriter(settings, group,
-				(delivery) -> admission().deadLetterOf(delivery), sideTopics::markForReading, access, this.time);
+				(delivery) -> admission().deadLetterOf(delivery), sideTopics::markWritten, access, this.time);
 		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
 		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, this.time, copyWriter,
 				this::wakeConsumers, this::share, this.lifecycle::fail);

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.ledger.CopyMark;
 
 /**
  * Topics in which records of a queue wait. Each source topic may have a side topic, for
@@ -47,6 +48,9 @@ public final class SideTopics {
 
 	/** Side and schedule topics that hold records. */
 	private final Set<String> withRecords = ConcurrentHashMap.newKeySet();
+
+	/** Topics in which unfinished copies may wait, and how often that was noted. */
+	private final Map<String, Long> waiting = new ConcurrentHashMap<>();
 
 	/**
 	 * Topics for which the permission to read is missing. Reading any of them would fail
@@ -135,6 +139,33 @@ public final class SideTopics {
 			readSideOf(role(topic));
 			this.listener.run();
 		}
+	}
+
+	/** Notes that the broker has stored a copy in a topic. */
+	public void markWritten(String topic) {
+		markWaiting(topic);
+		markForReading(topic);
+	}
+
+	/** Notes that unfinished copies may wait in a topic. */
+	public void markWaiting(String topic) {
+		this.waiting.merge(topic, 1L, Long::sum);
+	}
+
+	/** A snapshot of the topics in which unfinished copies may wait. */
+	public Map<String, Long> waiting() {
+		return OrderedCopy.of(this.waiting);
+	}
+
+	/** Notes that no copy waits in a topic, unless one was noted after a snapshot. */
+	public void unmarkWaiting(String topic, Map<String, Long> snapshot) {
+		this.waiting.remove(topic, snapshot.getOrDefault(topic, 0L));
+	}
+
+	/** Where unfinished copies of a topic's records may wait. */
+	public CopyMark copyMarkOf(String source) {
+		return this.waiting.isEmpty() ? CopyMark.NONE
+				: new CopyMark(this.waiting.containsKey(nameFor(source)), this.waiting.containsKey(scheduled(source)));
 	}
 
 	private void readSideOf(TopicRole role) {

@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CopyMark;
 
 /**
  * The partitions that one consumer owns. It creates their ledgers and byte budgets,
@@ -41,6 +42,8 @@ public final class Intake {
 	private final IntakeLimits limits;
 
 	private final Function<String, TopicRole> roles;
+
+	private Function<String, CopyMark> copyMarks = (topic) -> CopyMark.NONE;
 
 	private final LaneSorter lanes;
 
@@ -102,6 +105,11 @@ public final class Intake {
 		this.capacityListener = capacityListener;
 	}
 
+	/** Sets who knows the {@link CopyMark} for the commits of a topic. */
+	public void markCopiesWith(Function<String, CopyMark> marks) {
+		this.copyMarks = marks;
+	}
+
 	/**
 	 * Starts reading a partition, for the first time or from another position.
 	 * @param committed commit that the broker is known to hold, or {@code null} to commit
@@ -111,6 +119,7 @@ public final class Intake {
 	public OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed,
 			int incarnation) {
 		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
+		ranges.markCopiesWith(() -> this.copyMarks.apply(partition.topic()));
 		openRanges(partition, progress, ranges);
 		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, incarnation, this.counts);
 		this.partitions.put(partition, owned);

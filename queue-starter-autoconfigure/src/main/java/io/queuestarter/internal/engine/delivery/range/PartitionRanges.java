@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -17,6 +18,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
@@ -68,6 +70,8 @@ public final class PartitionRanges {
 
 	/** Volatile; set once by the consumer thread. */
 	private volatile String topicId = "";
+
+	private Supplier<CopyMark> copies = () -> CopyMark.NONE;
 
 	private boolean isTruncated;
 
@@ -273,15 +277,17 @@ public final class PartitionRanges {
 		if (watermark < 0) {
 			return null;
 		}
+		// Read after the watermark, because a copy is noted before its record is settled.
+		CopyMark waiting = this.copies.get();
 		AckedSetCodec.Encoded metadata = isSplit()
-				? this.codec.encode(watermark, ledgerProgress().above(), this.stamp, this.suspects.mark())
-				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark());
+				? this.codec.encode(watermark, ledgerProgress().above(), this.stamp, this.suspects.mark(), waiting)
+				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark(), waiting);
 		// This check must follow the reading of the ledger. An offset is noted as
 		// unacknowledged before it is settled, so none can be missed.
 		if (this.unacknowledged.first() != UnacknowledgedOffsets.NONE) {
 			Progress acknowledged = progress();
 			watermark = acknowledged.watermark();
-			metadata = this.codec.encode(watermark, acknowledged.above(), this.stamp, this.suspects.mark());
+			metadata = this.codec.encode(watermark, acknowledged.above(), this.stamp, this.suspects.mark(), waiting);
 		}
 		this.isTruncated = metadata.truncated();
 		int epoch = leaderEpoch();
@@ -319,6 +325,11 @@ public final class PartitionRanges {
 	 */
 	public void stamp(PartitionStamp current) {
 		this.stamp = current;
+	}
+
+	/** Sets who knows the {@link CopyMark} for each commit. */
+	public void markCopiesWith(Supplier<CopyMark> marks) {
+		this.copies = marks;
 	}
 
 	/**
