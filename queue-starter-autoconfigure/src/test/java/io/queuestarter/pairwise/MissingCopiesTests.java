@@ -8,6 +8,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,11 +16,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** The topics in which copies wait are deleted, or are not on a mirror. */
 @ExtendWith(Quiet.class)
+@Tag("slow")
+@Tag("simulation")
 class MissingCopiesTests {
 
 	private static final String SCHEDULE = World.SIDE + "-scheduled";
@@ -38,7 +42,7 @@ class MissingCopiesTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { World.SIDE, SCHEDULE, World.SIDE + " " + SCHEDULE })
+	@Cases(value = World.SIDE + " " + SCHEDULE, variants = { World.SIDE, SCHEDULE })
 	void findingLastsUntilTheTopicsAreCopied(String names) {
 		List<String> topics = List.of(names.split(" "));
 		List<ConsumerRecord<byte[], byte[]>> copies = topics.stream()
