@@ -1,6 +1,7 @@
 package io.queuestarter.upgrade;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 
 import org.junit.jupiter.api.Tag;
@@ -16,6 +17,7 @@ import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -52,6 +54,32 @@ class ChangedSettingsTests {
 	}
 
 	@Test
+	@Variant(of = "scheduledRecordsOfARemovedTopicAreCounted")
+	void queueWithAPatternReportsADeletedSourceAndADeletedScheduleTopic() {
+		String removed = Broker.newTopic("removed", 1);
+		List<String> sources = List.of(this.topic, removed);
+		sources.forEach((source) -> Billing.send(source, "scheduled", 5, QueueSchedule.HEADER,
+				Instant.now().plusSeconds(3_600).toString()));
+		try (QueueApp app = QueueApp.of(ByPattern.class)
+			.with("topic", this.topic)
+			.with("pattern", String.join("|", sources))
+			.start()) {
+			QueueApp.eventually()
+				.until(() -> sources.stream().allMatch((source) -> Broker.committedSum(this.topic, source) == 5));
+		}
+		Broker.deleteTopic(removed);
+		Broker.deleteTopic(this.topic + "-charges-retry-scheduled");
+
+		try (QueueApp app = QueueApp.of(ByPattern.class)
+			.with("topic", this.topic)
+			.with("pattern", this.topic)
+			.start()) {
+			Charges.awaitFinding(app, "SOURCE_REMOVED", "5 records", "Add '" + removed + "'");
+			Charges.awaitFinding(app, "COPIES_MISSING " + this.topic + "-charges-retry-scheduled");
+		}
+	}
+
+	@Test
 	void pauseAndLimitOfARemovedLaneCanBeEnded() {
 		try (QueueApp app = Billing.web(this.topic)
 			.with("kafka-queue.defaults.lanes.header", "lane")
@@ -73,6 +101,14 @@ class ChangedSettingsTests {
 	private static void post(QueueApp app, String path, Map<String, String> body) {
 		Http.Answer answer = Http.actuator(app).post("queues/billing" + path, body);
 		assertThat(answer.status()).as(answer.body()).isEqualTo(200);
+	}
+
+	static class ByPattern {
+
+		@QueueListener(id = Charges.ID, topicPattern = "${pattern}", groupId = "${topic}")
+		void charge(String value) {
+		}
+
 	}
 
 	static class TwoTopics {

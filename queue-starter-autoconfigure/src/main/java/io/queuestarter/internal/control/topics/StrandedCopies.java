@@ -33,6 +33,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.deadletter.WriterLabel;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -95,13 +96,16 @@ final class StrandedCopies {
 
 	/**
 	 * Notes the commits of newly assigned partitions, and returns whether any may come
-	 * from a reset. Kafka's tools commit neither metadata nor a leader epoch, whereas a
-	 * queue that has moved a record commits its epoch.
+	 * from a reset. Kafka's tools commit neither settled offsets nor a leader epoch,
+	 * whereas a queue that has moved a record commits its epoch.
 	 */
 	boolean startsFrom(Map<TopicPartition, OffsetAndMetadata> commits) {
 		commits.forEach((partition, commit) -> {
-			if (commit != null && commit.offset() > 0 && commit.metadata().isEmpty() && commit.leaderEpoch().isEmpty()
-					&& this.queue.topics().isSource(partition.topic())) {
+			if (commit != null && commit.offset() > 0
+					&& AckedSetCodec.decode(commit.offset(), commit.metadata())
+						.filter((set) -> set.settled().isEmpty())
+						.isPresent()
+					&& commit.leaderEpoch().isEmpty() && this.queue.topics().isSource(partition.topic())) {
 				this.resets.put(partition, commit.offset());
 			}
 		});
