@@ -140,9 +140,10 @@ class FormerTopicsTests {
 			.start()) {
 			Billing.awaitFinding(app, "TOPIC_DRAINED " + any + "-committed");
 			Billing.awaitFinding(app, "TOPIC_DRAINED " + any + "-configured");
+			Billing.awaitFinding(app, "SOURCE_REMOVED " + this.topic + "-eu-billing-retry-1");
 
 			assertThat(Billing.values(app)).hasSize(13);
-			assertThat(Billing.findings(app)).hasSize(2);
+			assertThat(Billing.findings(app)).hasSize(3);
 		}
 	}
 
