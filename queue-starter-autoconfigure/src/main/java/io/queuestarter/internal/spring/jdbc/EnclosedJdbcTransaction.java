@@ -1,9 +1,10 @@
 package io.queuestarter.internal.spring.jdbc;
 
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -15,9 +16,12 @@ import org.springframework.jdbc.datasource.SimpleConnectionHandle;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
@@ -35,8 +39,6 @@ import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
  * end of the JPA transaction.
  */
 final class EnclosedJdbcTransaction implements TransactionSynchronization {
-
-	private static final Set<String> AFTER_THE_END = Set.of("invokeAfterCommit", "invokeAfterCompletion");
 
 	private final DataSource key;
 
@@ -63,7 +65,7 @@ final class EnclosedJdbcTransaction implements TransactionSynchronization {
 				&& TransactionSynchronizationManager.getSynchronizations()
 					.stream()
 					.noneMatch(EnclosedJdbcTransaction.class::isInstance)
-				&& !Annotation.requiresNew() && !mayJpaHaveEnded()) {
+				&& !Annotation.requiresNew() && isJpaOpen()) {
 			TransactionSynchronizationManager.registerSynchronization(new EnclosedJdbcTransaction(key, holder));
 			return true;
 		}
@@ -71,12 +73,27 @@ final class EnclosedJdbcTransaction implements TransactionSynchronization {
 	}
 
 	/**
-	 * In a callback after its end, JPA's connection is still bound, but nobody would
-	 * commit it again. Only the call stack shows that.
+	 * Asks the thread's entity managers, by reflection because JPA is optional. In a
+	 * callback after the end of a JPA transaction, its connection is still bound, but
+	 * nobody would commit it again.
 	 */
-	static boolean mayJpaHaveEnded() {
-		return StackWalker.getInstance()
-			.walk((frames) -> frames.map(StackWalker.StackFrame::getMethodName).anyMatch(AFTER_THE_END::contains));
+	static boolean isJpaOpen() {
+		List<Object> managers = TransactionSynchronizationManager.getResourceMap()
+			.values()
+			.stream()
+			.filter((resource) -> resource instanceof ResourceHolderSupport holder
+					&& holder.isSynchronizedWithTransaction())
+			.filter((holder) -> ClassUtils.hasMethod(holder.getClass(), "getEntityManager"))
+			.flatMap((holder) -> Stream.ofNullable(PrivateField.ENTITY_MANAGER.of(holder)))
+			.toList();
+		return !managers.isEmpty() && managers.stream()
+			.allMatch((manager) -> Boolean.TRUE.equals(call(call(manager, "getTransaction"), "isActive")));
+	}
+
+	private static Object call(Object target, String getter) {
+		Method method = ClassUtils.getInterfaceMethodIfPossible(ClassUtils.getMethod(target.getClass(), getter),
+				target.getClass());
+		return Objects.requireNonNull(ReflectionUtils.invokeMethod(method, target));
 	}
 
 	@Override

@@ -67,7 +67,7 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 	@Override
 	protected boolean isTransactionActive() {
 		if (!this.isWatching && TransactionSynchronizationManager.isSynchronizationActive()
-				&& !EnclosedJdbcTransaction.mayJpaHaveEnded()) {
+				&& EnclosedJdbcTransaction.isJpaOpen()) {
 			watchTransaction();
 		}
 		return (this.isWatching && !this.hasEnded) || super.isTransactionActive();

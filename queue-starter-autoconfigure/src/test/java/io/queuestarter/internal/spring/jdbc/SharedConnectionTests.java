@@ -244,6 +244,22 @@ class SharedConnectionTests {
 	}
 
 	@Test
+	void rowRollsBackWithAJpaTransactionThatACallbackHasBegun() {
+		PlatformTransactionManager jpa = Manager.JPA.of(this.pool, this.pool);
+		TransactionTemplate separate = new TransactionTemplate(jpa);
+		separate.setPropagationBehaviorName("PROPAGATION_REQUIRES_NEW");
+		Runnable later = () -> separate.executeWithoutResult((transaction) -> {
+			transactional("REQUIRED", () -> addRow(jpa)).run();
+			transaction.setRollbackOnly();
+			this.outside.update("INSERT INTO outcome VALUES ('callback')");
+		});
+
+		separate.executeWithoutResult((transaction) -> AfterCommit.run(later, () -> fail("rolled back")));
+
+		assertThat(stored()).containsExactly("callback");
+	}
+
+	@Test
 	void rowOfAMethodThatRequiresANewJdbcTransactionSurvivesTheRollbackOfJpa() {
 		PlatformTransactionManager jpa = Manager.JPA.of(this.pool, this.pool);
 		Runnable audit = transactional("REQUIRES_NEW", transactional("REQUIRED", () -> addRow(jpa)));
