@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * a reply, or a callback after the commit.
  * <p>
  * The handler cannot run again without repeating its database work. So a merge
- * dead-letters the record again. Do the missing work yourself, and purge the letter.
+ * dead-letters the record again. Do the missing work yourself, and purge the letter. A
+ * {@link QueueDeadLetterListener} does not get it.
  *
  * @since 0.1.0
  */

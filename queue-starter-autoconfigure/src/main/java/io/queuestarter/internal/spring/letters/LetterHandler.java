@@ -17,6 +17,7 @@ import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListe
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
@@ -103,6 +104,10 @@ final class LetterHandler implements Handler {
 		DeadLetter letter = DeadLetter.of(record);
 		if (isForOtherListener(letter)) {
 			return true;
+		}
+		// The handler's work is committed, so a listener must not undo it.
+		if (QueuePartialCommitException.class.getName().equals(letter.exception())) {
+			return false;
 		}
 		String origin = letter.originTopic();
 		return this.source.obtain().owns(letter)

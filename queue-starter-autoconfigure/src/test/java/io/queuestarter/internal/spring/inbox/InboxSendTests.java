@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +28,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.Assert;
 
+import io.queuestarter.QueueDeadLetter;
+import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.testkit.Broker;
@@ -41,7 +44,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Handlers with an inbox that also send: in a Kafka transaction, as a reply, or to retry
  * topics. One application runs them all.
  */
-@Tag("broker")
+@Tag("slow")
 class InboxSendTests {
 
 	private static final String TOPIC = Broker.newTopic("sending", 1);
@@ -60,7 +63,7 @@ class InboxSendTests {
 		app = QueueApp.of(Database.Beans.class, Shop.class)
 			.web()
 			.with("topic", TOPIC)
-			.with("url", Database.h2())
+			.with("url", Database.postgres())
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest")
 			// So that retries come soon.
 			.with("spring.kafka.consumer.fetch-max-wait", "20ms")
@@ -68,6 +71,7 @@ class InboxSendTests {
 			.with("management.endpoints.web.exposure.include", "*")
 			.with("management.endpoints.access.default", "unrestricted")
 			.with("kafka-queue.dlq.show-payloads", "always")
+			.with("kafka-queue.inbox.initialize-schema", "always")
 			.with("kafka-queue.adopt", "charges, bookings")
 			.with("kafka-queue.listeners.charges.inbox", "key")
 			.with("kafka-queue.listeners.bookings.inbox", "record")
@@ -101,6 +105,10 @@ class InboxSendTests {
 			.containsOnly(QueuePartialCommitException.class.getName());
 		QueueApp.eventually()
 			.untilAsserted(() -> assertThat(booked("payment")).containsExactly("payment-good", "payment-large"));
+
+		Broker.send(TOPIC, null, "declined");
+		QueueApp.eventually().until(() -> Broker.committedSum(TOPIC + ".letters", TOPIC + "-dlq") == 4);
+		assertThat(booked("refund")).containsExactly("refund of declined");
 	}
 
 	@Test
@@ -175,6 +183,7 @@ class InboxSendTests {
 
 		@QueueListener(id = "payments", topics = "${topic}", groupId = "${topic}", inbox = "record")
 		void pay(String payment) {
+			Assert.state(!payment.equals("declined"), "declined");
 			new KafkaTemplate<>(this.producers).send(TOPIC + "-receipts", work(payment));
 		}
 
@@ -188,6 +197,11 @@ class InboxSendTests {
 					Broker.await(new CompletableFuture<>());
 				}
 			});
+		}
+
+		@QueueDeadLetterListener(queue = "payments")
+		void refund(QueueDeadLetter letter, @Nullable String payment) {
+			work("refund of " + payment);
 		}
 
 		@RetryableTopic(attempts = "4")
