@@ -34,7 +34,7 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 /*
  * A broker accepts a commit by the name of its topic. The next owner could not tell an
  * offset of a deleted topic from a valid one, or from one that a mirror has translated.
- * So each commit waits until the broker has confirmed the ids of its topics.
+ * So each regular commit waits until the broker has confirmed the ids of its topics.
  */
 public final class Committer {
 
