@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -54,8 +55,8 @@ public final class InboxTable {
 	/** Volatile; runs the transactions of the checks. Null until the first check. */
 	private volatile @Nullable PlatformTransactionManager checks;
 
-	/** Volatile; a table from which ids cannot be deleted, or null. */
-	private volatile @Nullable String withoutDelete;
+	/** The qualified names of the tables from which ids cannot be deleted. */
+	private final Set<String> withoutDelete = new ConcurrentSkipListSet<>();
 
 	/** Volatile; whether a {@link PostgresReservation} works. */
 	private volatile boolean isPostgres;
@@ -121,17 +122,17 @@ public final class InboxTable {
 	 */
 	private void checkReservations(String name, PlatformTransactionManager manager) {
 		if (!check(name).canDelete(manager)) {
-			this.withoutDelete = name;
+			this.withoutDelete.add(name);
 			return;
 		}
-		Set<String> ids = Set.of(UUID.randomUUID().toString());
+		Set<String> ids = Set.of(UUID.randomUUID().toString(), UUID.randomUUID().toString());
 		this.isPostgres = withConnection(
 				(connection) -> connection.getMetaData().getDatabaseProductName().equals("PostgreSQL"))
 				&& TableCheck.isPossible(manager, () -> {
 					PostgresReservation.of(new IdRows(this.jdbc, name), ids).store(ids);
 					return true;
 				});
-		this.withoutDelete = null;
+		this.withoutDelete.remove(name);
 	}
 
 	Reservation reserve(IdRows rows, Set<String> ids) {
@@ -140,16 +141,34 @@ public final class InboxTable {
 
 	/** The name of a table from which ids cannot be deleted. */
 	Optional<String> withoutDelete() {
-		return Optional.ofNullable(this.withoutDelete);
+		return this.withoutDelete.stream().findFirst();
+	}
+
+	/** The plain name stands for the table of the default schema. */
+	boolean canDeleteFrom(String name) {
+		return !this.withoutDelete.contains(name.equals(NAME) ? qualifiedName() : name);
 	}
 
 	/** Notes that the grant was revoked, or that the table of a tenant lacks it. */
 	void deleteDenied(String name) {
-		this.withoutDelete = name;
+		this.withoutDelete.add(name);
+	}
+
+	/** Notes that a denial may have been that of the {@code INSERT}. */
+	void insertDenied(String name) {
+		this.withoutDelete.remove(name);
 	}
 
 	void checkDeleteAgain() {
-		withoutDelete().ifPresent((name) -> checkReservations(name, Objects.requireNonNull(this.checks)));
+		for (String name : this.withoutDelete) {
+			PlatformTransactionManager manager = Objects.requireNonNull(this.checks);
+			if (name.equals(qualifiedName())) {
+				checkReservations(name, manager);
+			}
+			else if (!Tables.isReadable(this.jdbc, name) || check(name).canDelete(manager)) {
+				this.withoutDelete.remove(name);
+			}
+		}
 	}
 
 	/** Treats a {@code DELETE} that a policy has ignored like one that was denied. */
@@ -219,13 +238,7 @@ public final class InboxTable {
 	}
 
 	private boolean exists() {
-		try {
-			this.jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE 1 = 0");
-			return true;
-		}
-		catch (BadSqlGrammarException ex) {
-			return false;
-		}
+		return Tables.isReadable(this.jdbc, NAME);
 	}
 
 	private static boolean hasIndex(Connection connection) throws SQLException {

@@ -141,8 +141,8 @@ public final class JdbcInbox implements QueueInbox {
 	 */
 	boolean tryReserve(Set<String> ids, Consumer<Reservation> reservations) {
 		boolean wasResolving = this.resolvesTableName;
-		boolean canDelete = this.table.withoutDelete().isEmpty();
 		IdRows rows = rows();
+		boolean canDelete = this.table.canDeleteFrom(rows.table());
 		try {
 			if (canDelete) {
 				reservations.accept(this.table.reserve(rows, ids));
@@ -164,6 +164,7 @@ public final class JdbcInbox implements QueueInbox {
 				this.table.deleteDenied(rows.table());
 			}
 			else {
+				this.table.insertDenied(rows.table());
 				// A missing table or grant is no fault of the record.
 				throw new CannotCreateTransactionException(
 						"The handler has not run, because the inbox cannot use its table", ex);

@@ -27,31 +27,36 @@ record PostgresReservation(IdRows rows, long transaction) implements Reservation
 	/** The subquery hides the number of ids, so that the server keeps one plan. */
 	private static final String IDS = "(SELECT string_to_array(?, ','))::text[]";
 
-	private static final String INSERT = "WITH added AS (INSERT INTO {table} (id) SELECT unnest(" + IDS
-			+ ") RETURNING ctid) ";
+	private static final String INSERT_ONE = "INSERT INTO {table} (id) VALUES (?)";
 
-	private static final String RESERVE = INSERT
-			+ """
-					SELECT set_config('kafka_queue.rows', array_agg(ctid)::text, true),
-						set_config('kafka_queue.seqscan', current_setting('enable_seqscan'), true) FROM added;
-					SET LOCAL enable_seqscan = off;
-					WITH deleted AS (DELETE FROM {table} WHERE ctid = ANY ((SELECT current_setting('kafka_queue.rows')::tid[])::tid[])
-						AND id || '' = ANY ({ids}) RETURNING 1)
-					SELECT count(*), txid_current(), (pg_identify_object('pg_class'::regclass, to_regclass(?), 0)).identity,
-						set_config('enable_seqscan', current_setting('kafka_queue.seqscan'), true) FROM deleted"""
-				.replace("{ids}", IDS);
+	private static final String INSERT_MANY = "INSERT INTO {table} (id) SELECT unnest(" + IDS + ")";
 
-	private static final String STATUS = "SELECT txid_status(?)";
+	private static final String SCANS_OFF = "set_config('kafka_queue.scans', current_setting('enable_seqscan'), true), set_config('enable_seqscan', 'off', true)";
+
+	/** The transaction and the table's qualified name. It also restores the setting. */
+	private static final String RESULT = "txid_current(), (pg_identify_object('pg_class'::regclass, to_regclass(?), 0)).identity, "
+			+ "set_config('enable_seqscan', current_setting('kafka_queue.scans'), true)";
+
+	/** Most calls have one id, which is much cheaper without arrays. */
+	private static final String RESERVE_ONE = INSERT_ONE
+			+ " RETURNING set_config('kafka_queue.rows', ctid::text, true), " + SCANS_OFF
+			+ "; DELETE FROM {table} WHERE ctid = current_setting('kafka_queue.rows')::tid AND id || '' = ? RETURNING 1, "
+			+ RESULT;
+
+	private static final String RESERVE_MANY = "WITH added AS (" + INSERT_MANY + " RETURNING ctid) "
+			+ "SELECT set_config('kafka_queue.rows', array_agg(ctid)::text, true), " + SCANS_OFF + " FROM added; "
+			+ "WITH deleted AS (DELETE FROM {table} WHERE ctid = ANY ((SELECT current_setting('kafka_queue.rows')::tid[])::tid[]) "
+			+ "AND id || '' = ANY (" + IDS + ") RETURNING 1) SELECT count(*), " + RESULT + " FROM deleted";
 
 	/** Reserves ids, and throws a {@code DuplicateKeyException} if one exists. */
 	static PostgresReservation of(IdRows rows, Set<String> ids) {
-		return rows.execute(RESERVE.replace("{table}", rows.table()), (statement) -> {
+		String sql = (ids.size() == 1) ? RESERVE_ONE : RESERVE_MANY;
+		return rows.execute(sql.replace("{table}", rows.table()), (statement) -> {
 			statement.setString(1, listOf(ids));
 			statement.setString(2, listOf(ids));
 			statement.setString(3, rows.table());
 			statement.execute();
-			// Skip the results of INSERT and SET.
-			statement.getMoreResults();
+			// Skip the result of the INSERT.
 			statement.getMoreResults();
 			try (ResultSet result = statement.getResultSet()) {
 				InboxTable.requireDeleted(result.next() && result.getInt(1) == ids.size());
@@ -62,7 +67,8 @@ record PostgresReservation(IdRows rows, long transaction) implements Reservation
 
 	@Override
 	public void store(Set<String> ids) {
-		this.rows.execute(INSERT.replace("{table}", this.rows.table()) + STATUS, (statement) -> {
+		String sql = ((ids.size() == 1) ? INSERT_ONE : INSERT_MANY) + " RETURNING txid_status(?)";
+		this.rows.execute(sql.replace("{table}", this.rows.table()), (statement) -> {
 			HiddenRollback.check(statement.getConnection());
 			statement.setString(1, listOf(ids));
 			statement.setLong(2, this.transaction);
@@ -77,7 +83,8 @@ record PostgresReservation(IdRows rows, long transaction) implements Reservation
 
 	@Override
 	public boolean abandon() {
-		return "committed".equals(this.rows.jdbc().queryForObject(STATUS, String.class, this.transaction));
+		return "committed"
+			.equals(this.rows.jdbc().queryForObject("SELECT txid_status(?)", String.class, this.transaction));
 	}
 
 	private static String listOf(Set<String> ids) {

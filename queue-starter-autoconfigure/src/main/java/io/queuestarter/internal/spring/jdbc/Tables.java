@@ -69,7 +69,7 @@ public final class Tables {
 		return (schema != null) ? quote + schema.replace(quote, quote + quote) + quote + "." + table : table;
 	}
 
-	private static boolean isReadable(JdbcTemplate jdbc, String table) {
+	public static boolean isReadable(JdbcTemplate jdbc, String table) {
 		try {
 			jdbc.queryForList("SELECT id FROM " + table + " WHERE 1 = 0");
 			return true;

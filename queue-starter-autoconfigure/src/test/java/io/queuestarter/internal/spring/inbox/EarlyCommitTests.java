@@ -206,7 +206,11 @@ class EarlyCommitTests {
 			this.jdbc.execute("SET LOCAL search_path = nowhere");
 		});
 
-		assertThat(ids()).hasSize(1);
+		this.calls.deliverBatch(
+				(key) -> assertThat(this.jdbc.queryForObject("SHOW enable_seqscan", String.class)).isEqualTo("on"), "b",
+				"c");
+
+		assertThat(ids()).hasSize(3);
 	}
 
 	@ParameterizedTest

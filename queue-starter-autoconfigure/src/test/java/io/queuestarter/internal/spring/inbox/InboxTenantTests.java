@@ -8,6 +8,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.CannotCreateTransactionException;
 
 import io.queuestarter.delivery.RolledBackException;
 
@@ -46,6 +49,35 @@ class InboxTenantTests {
 		assertThat(inbox.tryReserve(Set.of("a"), made::add)).as("needs a new transaction").isFalse();
 		assertThat(inbox.tryReserve(Set.of("a"), made::add)).isTrue();
 		assertThat(made).hasSize(1);
+	}
+
+	@Test
+	void missingGrantOfOneTenantConcernsNoOther() {
+		this.database.jdbc.execute("""
+				CREATE TABLE tenant.kafka_queue_inbox (id CHAR(36) PRIMARY KEY); CREATE USER clerk PASSWORD '';
+				GRANT ALL ON kafka_queue_inbox TO clerk; GRANT SELECT ON tenant.kafka_queue_inbox TO clerk""");
+		DriverManagerDataSource limited = new DriverManagerDataSource(this.database.getUrl().split(";")[0], "clerk",
+				"");
+		JdbcTransactionManager manager = new JdbcTransactionManager(limited);
+		JdbcInbox inbox = new JdbcInbox(limited);
+		inbox.prepare(this.database::run, () -> manager);
+		InboxCalls clerk = new InboxCalls(inbox, manager);
+		limited.setSchema("TENANT");
+
+		assertThatExceptionOfType(CannotCreateTransactionException.class)
+			.isThrownBy(() -> clerk.deliverBatch(this.database::book, "a"));
+		assertThat(inbox.tableWithoutDelete()).isEmpty();
+
+		this.database.jdbc.execute("GRANT INSERT ON tenant.kafka_queue_inbox TO clerk");
+		clerk.deliverBatch(this.database::book, "a");
+		inbox.checkDeleteAgain();
+		assertThat(inbox.tableWithoutDelete()).get().asString().contains("TENANT");
+
+		limited.setSchema("PUBLIC");
+		clerk.deliver("b", (attempt) -> assertThat(inbox.find(Set.of(clerk.idOf("b")))).as("stored early").isEmpty());
+		this.database.jdbc.execute("DROP SCHEMA tenant CASCADE");
+		inbox.checkDeleteAgain();
+		assertThat(inbox.tableWithoutDelete()).isEmpty();
 	}
 
 	@ParameterizedTest
