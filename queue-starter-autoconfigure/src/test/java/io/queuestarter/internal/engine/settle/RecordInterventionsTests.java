@@ -221,7 +221,9 @@ class RecordInterventionsTests {
 
 		assertThat(this.lane.onlyCopy().failure().retry())
 			.isEqualTo(new RetryState(0, 1, 0, failedAt, failedAt + dueAfterMillis));
-		assertThat(delivery.waitsUntil()).isEqualTo(Delivery.NOT_KNOWN);
+		assertThat(Duration.ofNanos(delivery.waitsUntil() - this.lane.clock.nanoTime()))
+			.as("until it runs here, if the move fails")
+			.hasSeconds(5);
 	}
 
 	@Test
