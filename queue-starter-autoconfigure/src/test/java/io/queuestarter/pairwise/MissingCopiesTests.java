@@ -91,7 +91,7 @@ class MissingCopiesTests {
 	void deletedTopicIsReportedUntilItIsDismissed(boolean isRunning) {
 		if (isRunning) {
 			this.kafka.delete(SCHEDULE);
-			this.world.run(75_000);
+			this.world.run(30_000);
 		}
 		else {
 			restart(() -> this.kafka.delete(SCHEDULE));

@@ -59,7 +59,7 @@ public final class QueueControl implements QueueEvents {
 		this.readCommands = new RecurringTask(this::refreshCommands, queue::isClosed);
 
 		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
-		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics());
+		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics(), this.surveyTopics::wake);
 		this.placeSidePartitions = new RecurringTask(placement::refresh, queue::isClosed);
 		this.topicMonitor = new TopicMonitor(queue, catalog, this.commands, () -> {
 			// The placement does nothing before the first survey, so it can begin now.

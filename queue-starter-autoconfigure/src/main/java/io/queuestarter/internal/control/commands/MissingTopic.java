@@ -52,7 +52,7 @@ public record MissingTopic(String source, String topic, Instant since) {
 						+ "Those that had not finished do not run. If another cluster has them, copy them to this topic with their partitions, timestamps and headers. "
 						+ "Otherwise stop all instances, and reset the offsets of group '" + queue.group() + "' in '"
 						+ this.source + "' to before their originals, which also repeats finished records. "
-						+ "After that, or to accept the loss, end this finding:\n"
+						+ "The finding ends by itself only with copies from another cluster. Otherwise, or to accept the loss, end it:\n"
 						+ queue.cluster()
 							.scripts()
 							.deleteOffsets(CommandStore.groupOf(queue.group()), this.source, List.of(0)));

@@ -105,6 +105,11 @@ final class MissingCopies {
 		return !this.unstored.isEmpty();
 	}
 
+	/** Whether a topic in which copies should wait looked unused in the last check. */
+	boolean needsSecondLook() {
+		return this.seen.values().stream().anyMatch(Sighting::isUnused);
+	}
+
 	/**
 	 * Updates the marks, and stores and ends notes. Call it after the search for former
 	 * topics. Waits for the broker.

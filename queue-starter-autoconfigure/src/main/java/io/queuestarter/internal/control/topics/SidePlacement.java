@@ -63,7 +63,11 @@ public final class SidePlacement {
 	 */
 	private final Set<String> existed = new HashSet<>();
 
-	public SidePlacement(Queue queue, SideTopics topics) {
+	/** Runs when a topic with waiting records is found deleted. */
+	private final Runnable onLoss;
+
+	public SidePlacement(Queue queue, SideTopics topics, Runnable onLoss) {
+		this.onLoss = onLoss;
 		this.queue = queue;
 		this.topics = topics;
 	}
@@ -164,6 +168,7 @@ public final class SidePlacement {
 			LOGGER.error(
 					"Topic '{}' was deleted while records of queue '{}' waited in it; {} of this instance are lost",
 					topic.name(), this.queue.id(), lost);
+			this.onLoss.run();
 		}
 		if (this.queue.copyWriter().counts().moving() > 0) {
 			this.queue.topics()

@@ -142,7 +142,8 @@ public final class TopicMonitor {
 	}
 
 	private boolean isUrgent() {
-		return this.formerTopics.isDraining() || this.strandedCopies.isUrgent() || this.missingCopies.isUrgent();
+		return this.formerTopics.isDraining() || this.strandedCopies.isUrgent() || this.missingCopies.isUrgent()
+				|| this.missingCopies.needsSecondLook();
 	}
 
 	/**
