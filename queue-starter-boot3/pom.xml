@@ -161,11 +161,6 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
-					<groupId>org.springframework</groupId>
-					<artifactId>spring-orm</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
 					<groupId>org.springframework.boot</groupId>
 					<artifactId>spring-boot-starter-security</artifactId>
 					<scope>test</scope>

@@ -91,9 +91,6 @@ public enum PrivateField {
 	/** The {@code @Transactional} method that has called the running one. */
 	OUTER_TRANSACTION("transaction.interceptor.TransactionAspectSupport$TransactionInfo", "oldTransactionInfo"),
 
-	/** The entity manager of a transaction. Its getter throws if there is none. */
-	ENTITY_MANAGER("orm.jpa.EntityManagerHolder", "entityManager"),
-
 	/** The connection that a JDBC transaction commits. */
 	HELD_CONNECTION("jdbc.datasource.ConnectionHolder", "currentConnection"),
 

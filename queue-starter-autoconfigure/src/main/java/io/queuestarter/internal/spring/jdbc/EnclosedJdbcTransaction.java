@@ -4,7 +4,6 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -84,7 +83,7 @@ final class EnclosedJdbcTransaction implements TransactionSynchronization {
 			.filter((resource) -> resource instanceof ResourceHolderSupport holder
 					&& holder.isSynchronizedWithTransaction())
 			.filter((holder) -> ClassUtils.hasMethod(holder.getClass(), "getEntityManager"))
-			.flatMap((holder) -> Stream.ofNullable(PrivateField.ENTITY_MANAGER.of(holder)))
+			.map((holder) -> call(holder, "getEntityManager"))
 			.toList();
 		return !managers.isEmpty() && managers.stream()
 			.allMatch((manager) -> Boolean.TRUE.equals(call(call(manager, "getTransaction"), "isActive")));
