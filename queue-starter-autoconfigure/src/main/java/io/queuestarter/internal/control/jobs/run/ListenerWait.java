@@ -102,7 +102,7 @@ final class ListenerWait {
 		return this.obstacle;
 	}
 
-	/** Number of unfinished letters that the job was told not to wait for. */
+	/** Number of unfinished letters that the job does not wait for. */
 	long ignored() {
 		return this.ignored;
 	}
