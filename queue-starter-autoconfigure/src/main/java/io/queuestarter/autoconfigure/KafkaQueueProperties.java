@@ -23,6 +23,8 @@ import io.queuestarter.setting.QueueProperties;
  *
  * @param enabled Whether QueueListener methods run. With 'false', startup fails while any
  * such method remains.
+ * @param preset Set of better defaults for queues: '2027' or 'none'. Explicit settings
+ * override it, and it does not apply to adopted listeners.
  * @param adopt Ids of the KafkaListener methods that run as queues, or "*" for all that
  * can.
  * @param defaults Default settings of all queues. The annotation and
@@ -41,8 +43,8 @@ import io.queuestarter.setting.QueueProperties;
  * @param compatibility Choices where releases behave differently.
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
-public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @DefaultValue List<String> adopt,
-		@NestedConfigurationProperty @Nullable QueueProperties defaults,
+public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nullable String preset,
+		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
 		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,

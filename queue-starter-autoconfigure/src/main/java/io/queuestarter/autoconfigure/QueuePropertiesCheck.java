@@ -10,12 +10,14 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.autoconfigure.settings.UnknownQueues;
 import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 
 /**
- * Rejects settings of queues that do not exist, and queues that would never start.
+ * Rejects an unknown preset, settings of queues that do not exist, and queues that would
+ * never start.
  */
 final class QueuePropertiesCheck implements SmartInitializingSingleton {
 
@@ -40,6 +42,7 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		Preset.of(this.properties.preset(), this.environment);
 		requireListenerSupport();
 		this.beans.getBean(ListenerAdoption.class).refuseUnknownIds();
 		new UnknownQueues(this.properties, this.variables, this.environment).refuse(this.definitions.ids());

@@ -267,10 +267,12 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 *
 	 * @param maxAttempts Number of attempts before a record is dead-lettered. During an
 	 * outage, retries continue until 'give-up-after'.
-	 * @param initialInterval Maximum delay after the first attempt. The actual delay is
-	 * random, up to this value. With 0, retries have no delay.
+	 * @param initialInterval Maximum delay after the first attempt. With 0, retries have
+	 * no delay.
 	 * @param multiplier Factor by which the maximum delay grows with each attempt.
 	 * @param maxInterval Upper limit of the delay between attempts.
+	 * @param jitter Largest share by which a delay is shortened at random. With 0.3, a
+	 * delay is 70 to 100% of its maximum.
 	 * @param giveUpAfter Time after which a record is dead-lettered if its failures look
 	 * like an outage. Pauses of the queue do not count.
 	 * @param outageFor Exception classes that indicate an outage, in addition to the
@@ -290,6 +292,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 			@Setting(builtIn = "100ms", min = "0ms", max = "1d") Duration initialInterval,
 			@Setting(builtIn = "2.0", min = "1", max = "100") Double multiplier,
 			@Setting(builtIn = "5m", min = "0ms", max = "1d") Duration maxInterval,
+			@Setting(builtIn = "1.0", min = "0", max = "1") Double jitter,
 			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
 			@Setting(attribute = "outageFor") List<String> outageFor,
 			@Setting(attribute = "dlqFor") List<String> dlqFor,

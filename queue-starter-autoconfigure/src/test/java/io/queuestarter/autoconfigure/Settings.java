@@ -26,10 +26,12 @@ public final class Settings {
 	private Settings() {
 	}
 
-	/** Resolves keys such as {@code dispatch.max-in-flight}. */
+	/** Resolves keys such as {@code dispatch.max-in-flight}, and {@code preset}. */
 	public static QueueSettings of(Map<String, ?> keys, boolean takesBatch) {
 		MapConfigurationPropertySource source = new MapConfigurationPropertySource();
-		keys.forEach((key, value) -> source.put("kafka-queue.listeners." + ID + "." + key, value.toString()));
+		keys.forEach((key, value) -> source.put(
+				key.equals("preset") ? "kafka-queue.preset" : "kafka-queue.listeners." + ID + "." + key,
+				value.toString()));
 		KafkaQueueProperties properties = new Binder(source).bindOrCreate("kafka-queue", KafkaQueueProperties.class);
 		Method method = ReflectionUtils.findMethod(Handlers.class, "handle", takesBatch ? List.class : String.class);
 		return new QueueSettingsResolver(properties, new StandardEnvironment(), UnaryOperator.identity(), null,

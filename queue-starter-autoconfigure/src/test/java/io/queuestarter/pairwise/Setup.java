@@ -44,6 +44,10 @@ final class Setup {
 		return this;
 	}
 
+	Setup withPreset() {
+		return with("preset", 2027);
+	}
+
 	Setup withLanes() {
 		return with("lanes.header", "lane").with("lanes.named.test.values", "test");
 	}

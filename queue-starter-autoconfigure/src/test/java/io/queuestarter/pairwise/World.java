@@ -35,6 +35,7 @@ import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.settle.Backoff;
+import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 
@@ -151,7 +152,12 @@ final class World implements TimeSource {
 		LaneSettings lanes = settings.lanes();
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.served().forEach((name, lane) -> served.put(name, seeded(lane, random)));
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(4), random::nextDouble);
+		QueueProperties.Retry retry = settings.properties().retry();
+		// Delays are capped to keep lives short, but not those within the preset's
+		// attempts.
+		Duration longest = Duration.ofSeconds(settings.isDefault("retry.jitter") ? 4 : 6);
+		Backoff backoff = new Backoff(retry.initialInterval(), retry.multiplier(), longest, retry.jitter(),
+				random::nextDouble);
 		return settings
 			.with(settings.outage(),
 					new QueueSettings.Retry(settings.retry().rule(), backoff, settings.retry().sideTopic()))

@@ -124,7 +124,7 @@ final class AdoptedSettings {
 			this.lookup.derive("dlq.topic", "{topic}-queue-dlq");
 		}
 		for (String key : List.of("retry.max-attempts", "retry.give-up-after", "retry.outage-for", "retry.dlq-for",
-				"retry.initial-interval", "retry.multiplier", "retry.max-interval")) {
+				"retry.initial-interval", "retry.multiplier", "retry.max-interval", "retry.jitter")) {
 			if (followsErrorHandler() && this.lookup.isUnderId(key)) {
 				this.lookup.find(key);
 				throw this.lookup.superfluous(key, "the listener's error handler decides about failures",

@@ -26,11 +26,11 @@ import io.queuestarter.setting.QueueProperties;
 record LetterQueueSettings(Queue mainQueue) {
 
 	/**
-	 * The keys of {@code kafka-queue.defaults} that apply. The other defaults would
-	 * delay, reorder or limit the letters.
+	 * The keys of {@code kafka-queue.defaults} and of the preset that apply. The other
+	 * defaults would delay, reorder or limit the letters.
 	 */
 	private static final Pattern INHERITED_KEYS = Pattern.compile(
-			"(buffer|ledger|shutdown)\\..*|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|outage-for|crash-search)");
+			"(buffer|ledger|shutdown)\\..*|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|jitter|outage-for|crash-search)");
 
 	private static final int MAX_SLOTS = 16;
 

@@ -324,7 +324,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	private QueueSettings.Retry retry(SettingLookup lookup, Retry retry, String id) {
 		ExceptionTypes exceptions = new ExceptionResolver(lookup, this.classLoader).resolve(retry);
 		return new QueueSettings.Retry(new FailureRule(retry.maxAttempts(), retry.giveUpAfter(), exceptions),
-				new Backoff(retry.initialInterval(), retry.multiplier(), retry.maxInterval(),
+				new Backoff(retry.initialInterval(), retry.multiplier(), retry.maxInterval(), retry.jitter(),
 						() -> ThreadLocalRandom.current().nextDouble()),
 				sideTopic(lookup, retry.sideTopic(), id));
 	}

@@ -38,13 +38,13 @@ import io.queuestarter.setting.QueueProperties.Lane;
 /**
  * Looks up the settings of one queue or lane by key, and checks their limits. The first
  * value found applies: lane property, queue property, annotation, default property,
- * built-in default. The value is then cached, and its origin is recorded for error
- * messages and the endpoint.
+ * preset, built-in default. The value is then cached, and its origin is recorded for
+ * error messages and the endpoint.
  * <p>
  * Two kinds of queue have no {@code QueueListener} annotation: an adopted listener, which
  * is a {@code KafkaListener} method that runs as a queue, and the queue of a dead-letter
  * listener. For them, derived values replace the annotation, and only some default
- * properties apply.
+ * properties apply. The preset does not apply to an adopted listener.
  */
 final class SettingLookup {
 
@@ -68,6 +68,8 @@ final class SettingLookup {
 	private final String listenerKey;
 
 	private final KafkaQueueProperties properties;
+
+	private final Preset preset;
 
 	private final Environment environment;
 
@@ -96,6 +98,7 @@ final class SettingLookup {
 		this.definition = definition;
 		this.listenerKey = listenerKey;
 		this.properties = properties;
+		this.preset = Preset.of(properties.preset(), environment);
 		this.environment = environment;
 		this.expressionResolver = expressionResolver;
 	}
@@ -277,9 +280,11 @@ final class SettingLookup {
 
 	private @Nullable Object valueAt(Level level, SettingKey setting) {
 		LetterQueueSettings letters = letters();
-		if (letters != null && level.compareTo(Level.ANNOTATION) >= 0) {
-			return (level != Level.DEFAULTS) ? letters.valueOf(setting.name())
-					: LetterQueueSettings.inherits(setting.name()) ? setting.valueIn(this.properties.defaults()) : null;
+		if (letters != null && level == Level.ANNOTATION) {
+			return letters.valueOf(setting.name());
+		}
+		if (letters != null && level.compareTo(Level.DEFAULTS) >= 0 && !LetterQueueSettings.inherits(setting.name())) {
+			return null;
 		}
 		AdoptedSettings adopted = adopted();
 		return switch (level) {
@@ -288,6 +293,7 @@ final class SettingLookup {
 			case ANNOTATION -> (adopted != null) ? adopted.valueOf(setting.name()) : annotated(setting);
 			case DEFAULTS -> (adopted == null || AdoptedSettings.inherits(setting.name()))
 					? setting.valueIn(this.properties.defaults()) : null;
+			case PRESET -> (adopted == null) ? this.preset.defaultOf(setting) : null;
 		};
 	}
 
@@ -299,6 +305,7 @@ final class SettingLookup {
 					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
 							: describeAttribute(setting.definition().attribute());
 			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
+			case PRESET -> "preset " + this.preset.name();
 		};
 	}
 
@@ -430,7 +437,7 @@ final class SettingLookup {
 	/** Where a value is set, in the order of precedence. */
 	private enum Level {
 
-		LANE, QUEUE, ANNOTATION, DEFAULTS
+		LANE, QUEUE, ANNOTATION, DEFAULTS, PRESET
 
 	}
 

@@ -5,9 +5,10 @@ import java.util.function.DoubleSupplier;
 import java.util.function.IntFunction;
 
 /**
- * Exponential backoff with full jitter. The delay before attempt {@code n + 1} is random,
- * between zero and {@code initial * multiplier^(n - 1)}, capped at {@code max}. The
- * jitter spreads the retries of records that failed together. <em>Thread-safe.</em>
+ * Exponential backoff with jitter. The delay before attempt {@code n + 1} is at most
+ * {@code initial * multiplier^(n - 1)}, capped at {@code max}. The jitter shortens it at
+ * random, which spreads the retries of records that failed together.
+ * <em>Thread-safe.</em>
  * <p>
  * Source: M. Brooker, "Exponential Backoff And Jitter", AWS Architecture Blog, 2015.
  */
@@ -18,17 +19,23 @@ public final class Backoff {
 
 	private final DoubleSupplier random;
 
+	/** Creates a backoff with full jitter, so that a delay can be as short as zero. */
+	public Backoff(Duration initial, double multiplier, Duration max, DoubleSupplier random) {
+		this(initial, multiplier, max, 1, random);
+	}
+
 	/**
 	 * Creates a backoff.
 	 * @param initial maximum delay after the first attempt; zero retries immediately
 	 * @param multiplier factor from one attempt to the next, at least 1
 	 * @param max maximum delay after any attempt
+	 * @param jitter largest share by which a delay is shortened, from 0 to 1
 	 * @param random random numbers, uniform from 0 to 1
 	 */
-	public Backoff(Duration initial, double multiplier, Duration max, DoubleSupplier random) {
+	public Backoff(Duration initial, double multiplier, Duration max, double jitter, DoubleSupplier random) {
 		this((failed) -> Duration
 			.ofNanos((long) (Math.min((double) max.toNanos(), initial.toNanos() * Math.pow(multiplier, failed - 1))
-					* random.getAsDouble())),
+					* (1 - jitter + jitter * random.getAsDouble()))),
 				random);
 	}
 
