@@ -57,6 +57,7 @@ import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.internal.spring.compat.DeprecatedSettings;
 import io.queuestarter.internal.spring.compat.Deprecations;
 import io.queuestarter.internal.spring.letters.DeadLetterListeners;
+import io.queuestarter.internal.spring.listener.ApplicationReadiness;
 import io.queuestarter.internal.spring.listener.Expressions;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
@@ -192,6 +193,11 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean
+	ApplicationReadiness queueStarterReadiness(ApplicationContext context, Queues queues) {
+		return new ApplicationReadiness(context, queues);
+	}
+
+	@Bean
 	ListenerAdoption queueStarterAdoption(KafkaQueueProperties properties, Environment environment,
 			QueueDefinitions definitions, ApplicationContext context) {
 		return new ListenerAdoption(new AdoptedIds(properties.adopt(), KeyOrigins.of("kafka-queue.adopt", environment),
@@ -280,7 +286,7 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	StartupWarnings queueStarterStartupWarnings(QueueDefinitions definitions, KafkaQueueProperties properties,
 			ConfigurableEnvironment environment, ListableBeanFactory beans) {
-		return new StartupWarnings(definitions, properties.compatibility(), environment, beans);
+		return new StartupWarnings(definitions, properties, environment, beans);
 	}
 
 }

@@ -14,27 +14,28 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
+import org.springframework.util.StringUtils;
 
 import io.queuestarter.autoconfigure.settings.InvisibleCharacters;
 import io.queuestarter.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.autoconfigure.settings.MisplacedKeys;
+import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.internal.spring.push.PushHandler;
-import io.queuestarter.setting.Compatibility;
 
 /**
  * Warns at startup of configuration that queues ignore, or treat differently than users
  * may expect, such as {@code spring.kafka.listener.auto-startup}.
  *
  * @param definitions the queues of the application
- * @param compatibility explicit choices of the application, which silence the warnings
- * about them
+ * @param properties explicit choices of the application, which silence the warnings about
+ * them
  * @param environment its properties
  * @param beans its beans
  */
-record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility, ConfigurableEnvironment environment,
-		ListableBeanFactory beans) implements SmartInitializingSingleton {
+record StartupWarnings(QueueDefinitions definitions, KafkaQueueProperties properties,
+		ConfigurableEnvironment environment, ListableBeanFactory beans) implements SmartInitializingSingleton {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(StartupWarnings.class);
 
@@ -50,6 +51,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 			.filter((queue) -> queue.adopted() == null && queue.lettersOf() == null)
 			.toList();
 		if (!queues.isEmpty()) {
+			mentionPreset();
 			logPlainListenerSettings();
 			warnOfIgnoredAutoStartup(queues);
 			warnOfSendTransaction();
@@ -66,6 +68,15 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 			LOGGER.warn(
 					"{} is set too late, because Spring has already chosen its beans. Set it in a configuration file or an environment variable",
 					KeyOrigins.of(key, this.environment));
+		}
+	}
+
+	private void mentionPreset() {
+		if (!StringUtils.hasText(this.properties.preset())) {
+			LOGGER.info(
+					"Set kafka-queue.preset to {} for better defaults, such as ten seconds of retries before a dead letter; "
+							+ "'none' keeps the built-in defaults and hides this line",
+					Preset.LATEST.name());
 		}
 	}
 
@@ -94,7 +105,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 	}
 
 	private void warnOfSendTransaction() {
-		if (this.compatibility.sendTransaction() == null
+		if (this.properties.compatibility().sendTransaction() == null
 				&& this.beans.getBeanProvider(KafkaAwareTransactionManager.class).getIfUnique() != null) {
 			LOGGER
 				.warn("With transaction-id-prefix, all sends of a queue's handler are one transaction, also with allow-non-transactional. "

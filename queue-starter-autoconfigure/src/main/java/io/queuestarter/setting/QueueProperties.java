@@ -40,6 +40,7 @@ import io.queuestarter.context.Foreign;
  * @param ledger Tracking and committing of settled records.
  * @param dlq Dead-letter topic for failed records.
  * @param circuitBreaker Circuit breaker for the dependencies of handlers.
+ * @param startup Waiting for the application before the queue joins its group.
  * @param shutdown Draining before partitions are revoked or the queue stops.
  * @param reports Reports, through which each instance answers for the whole group.
  * @param lanes Lanes, which isolate traffic by a header.
@@ -54,7 +55,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 		FreshFirst freshFirst,
 		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,
 		@Setting(builtIn = "1h", min = "0ms", max = "1d") Duration maxTimeout, Retry retry, Ledger ledger, Dlq dlq,
-		CircuitBreaker circuitBreaker, Shutdown shutdown, Reporting reports, Lanes lanes, Zone zone,
+		CircuitBreaker circuitBreaker, Startup startup, Shutdown shutdown, Reporting reports, Lanes lanes, Zone zone,
 		@Nullable Push push) {
 
 	/**
@@ -355,6 +356,15 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 */
 	public record CircuitBreaker(@Nullable String keyHeader) {
 
+	}
+
+	/**
+	 * Waiting for the application before the queue joins its group.
+	 *
+	 * @param readyTimeout Maximum time that the queue waits at startup until the
+	 * application is ready, which is after its runners. With 0, there is no wait.
+	 */
+	public record Startup(@Setting(builtIn = "0s", min = "0ms", max = "1d") Duration readyTimeout) {
 	}
 
 	/**

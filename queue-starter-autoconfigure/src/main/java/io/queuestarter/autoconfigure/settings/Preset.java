@@ -31,7 +31,8 @@ public record Preset(String name, Map<String, String> rows) {
 			"defaults.retry.max-attempts", "10",
 			"defaults.retry.initial-interval", "200ms",
 			"defaults.retry.multiplier", "1.5",
-			"defaults.retry.jitter", "0.3"));
+			"defaults.retry.jitter", "0.3",
+			"defaults.startup.ready-timeout", "1m"));
 			// @formatter:on
 
 	private static final Preset NONE = new Preset("none", Map.of());

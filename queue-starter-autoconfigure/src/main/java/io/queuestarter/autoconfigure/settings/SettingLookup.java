@@ -293,7 +293,7 @@ final class SettingLookup {
 			case ANNOTATION -> (adopted != null) ? adopted.valueOf(setting.name()) : annotated(setting);
 			case DEFAULTS -> (adopted == null || AdoptedSettings.inherits(setting.name()))
 					? setting.valueIn(this.properties.defaults()) : null;
-			case PRESET -> (adopted == null) ? this.preset.defaultOf(setting) : null;
+			case PRESET -> (adopted != null) ? null : this.preset.defaultOf(setting);
 		};
 	}
 

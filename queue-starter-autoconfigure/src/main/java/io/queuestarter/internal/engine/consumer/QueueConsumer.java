@@ -235,8 +235,8 @@ public final class QueueConsumer {
 	}
 
 	/**
-	 * Delays joining the group, which is used while many push queues are still starting.
-	 * Call it before the consumer thread starts.
+	 * Delays joining the group, which is used while the application or many push queues
+	 * are still starting. Call it before the consumer thread starts.
 	 */
 	public void delayFirstPollWhile(BooleanSupplier condition) {
 		this.delaysFirstPoll = condition;

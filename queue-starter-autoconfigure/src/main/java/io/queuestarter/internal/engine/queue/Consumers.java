@@ -80,6 +80,9 @@ final class Consumers implements ConsumerHost {
 	/** Volatile; set before the container starts. */
 	private volatile boolean hasRebalanceListener;
 
+	/** Volatile; set before the container starts. */
+	private volatile BooleanSupplier awaitsApplication = () -> false;
+
 	/** Limits the log lines about records that are moved to unblock a partition. */
 	private final LogLimit moveLogLimit;
 
@@ -166,7 +169,8 @@ final class Consumers implements ConsumerHost {
 				this.lanes.intakeCounts(), this.time, signal::raise);
 		intake.markCopiesWith(sideTopics()::copyMarkOf);
 		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
-		added.delayFirstPollWhile(this.runtime.addConsumer(this.settings));
+		BooleanSupplier awaitsOtherQueues = this.runtime.addConsumer(this.settings);
+		added.delayFirstPollWhile(() -> awaitsApplication() || awaitsOtherQueues.getAsBoolean());
 		this.all.add(added);
 
 		return added;
@@ -180,6 +184,14 @@ final class Consumers implements ConsumerHost {
 		TopicRole role = this.topics.sideTopics().role(topic);
 		return role.withDelayAndRank(this.settings.properties().delay(),
 				this.settings.properties().priority().rankOf(role.source()));
+	}
+
+	void awaitApplicationWhile(BooleanSupplier condition) {
+		this.awaitsApplication = condition;
+	}
+
+	boolean awaitsApplication() {
+		return this.awaitsApplication.getAsBoolean();
 	}
 
 	StarvationGuard starvationGuard() {

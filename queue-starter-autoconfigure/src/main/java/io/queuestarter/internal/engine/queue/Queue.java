@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -138,7 +139,8 @@ public final class Queue {
 		this.topics.ensure(source, topic, kind, cluster());
 	}
 
-	private void wakeConsumers() {
+	/** Ends the current wait of each consumer thread. */
+	public void wakeConsumers() {
 		this.consumers.wakeAll();
 	}
 
@@ -175,6 +177,19 @@ public final class Queue {
 				}
 			});
 		}
+	}
+
+	/**
+	 * Keeps the queue out of its group while a condition holds. Call it before the
+	 * container starts.
+	 */
+	public void awaitApplicationWhile(BooleanSupplier condition) {
+		this.consumers.awaitApplicationWhile(condition);
+	}
+
+	/** Whether no handler may run yet, because the application is not ready. */
+	public boolean awaitsApplication() {
+		return this.consumers.awaitsApplication();
 	}
 
 	/** Whether the queue was ever started. */

@@ -5,7 +5,7 @@ package io.queuestarter.internal.engine.queue;
  */
 public enum QueueState {
 
-	/** Started, before the first poll. */
+	/** Started, before the first poll. The queue may wait for the application. */
 	STARTING,
 
 	/** Polls and processes records. */

@@ -2,7 +2,9 @@ package io.queuestarter.internal.spring.listener;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
@@ -47,11 +49,25 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 			if (!isRunning()) {
 				enforceProperties();
 				this.queue.lanes().heapShare().divideAmong(getConcurrency());
+				this.queue.awaitApplicationWhile(mustAwaitApplication());
 				this.queue.starting();
 			}
 			super.doStart();
 			return this;
 		});
+	}
+
+	/**
+	 * Only the automatic start waits. If the application starts a queue itself, it wants
+	 * the queue to run now.
+	 */
+	private BooleanSupplier mustAwaitApplication() {
+		ApplicationContext context = getApplicationContext();
+		if (context == null || !isAutoStartup() || this.queue.isStarted()) {
+			return () -> false;
+		}
+		ApplicationReadiness readiness = context.getBeanProvider(ApplicationReadiness.class).getIfAvailable();
+		return () -> readiness != null && readiness.holdsBack(this.queue);
 	}
 
 	@Override

@@ -179,6 +179,11 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		if (group.isComplete()) {
 			return Stream.empty();
 		}
+		if (!all.isEmpty() && all.stream().allMatch((status) -> status.state() == QueueState.STARTING)) {
+			return Stream.of(new Verdict(Level.UNKNOWN,
+					"The queue is starting on each instance that reports, and may wait until the application is ready.",
+					null));
+		}
 		int missing = group.unreported().size();
 		if (missing == 0) {
 			boolean isStopped = all.stream().allMatch((status) -> status.state() == QueueState.STOPPED);

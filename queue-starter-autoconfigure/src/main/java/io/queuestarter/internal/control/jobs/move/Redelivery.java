@@ -77,6 +77,9 @@ public final class Redelivery implements AutoCloseable {
 		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused) {
 			return "queue is " + state;
 		}
+		if (this.queue.awaitsApplication()) {
+			return "application is not ready";
+		}
 		if (!this.queue.pausesAndLimits().areKnown()) {
 			return "commands of operators are not read yet";
 		}
