@@ -33,6 +33,15 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 		return this.kind == Kind.SERVICE_BUSY || this.kind == Kind.RESOURCE_BUSY;
 	}
 
+	/**
+	 * Whether a client reports that its service gets too many calls, as with HTTP 429.
+	 * That lowers the limit as a refusal does. For the record, it counts as any other
+	 * outage.
+	 */
+	public boolean isThrottled() {
+		return this.kind == Kind.OUTAGE && ExceptionTypes.isThrottling(this.error);
+	}
+
 	/** What happened, for the log. */
 	public String describe() {
 		return switch (this.kind) {

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.failure;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -7,12 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.handler.Failures;
@@ -24,10 +23,16 @@ import io.queuestarter.internal.engine.handler.Failures;
  * The exception and its causes are checked against a table of types, and the closest
  * match in a class hierarchy wins. So an {@code IOException} is an outage, but its
  * subclass {@code FileNotFoundException} is not. Types are compared by name, so their
- * libraries are optional. <em>Immutable, thread-safe.</em>
+ * libraries are optional. Unless that finds an outage or a type that is never retried, it
+ * is an outage if the exception or a cause reports {@link Trouble} that passes.
+ * <em>Immutable, thread-safe.</em>
  */
 public final class ExceptionTypes {
 
+	/**
+	 * Add no type here. Each one outranks a wider type in {@code dlq-for}, and
+	 * applications rely on which do.
+	 */
 	private static final List<String> OUTAGES = List.of(
 	// @formatter:off
 		"java.io.IOException",
@@ -74,26 +79,9 @@ public final class ExceptionTypes {
 		"java.util.zip.ZipException");
 	// @formatter:on
 
-	/** Types that mean an outage only if their message matches. */
-	private static final Map<String, Pattern> OUTAGE_MESSAGES = Map.of("io.grpc.StatusException", grpc(),
-			"io.grpc.StatusRuntimeException", grpc(),
-			"org.springframework.web.reactive.function.client.WebClientResponseException",
-			Pattern.compile("(5\\d\\d|429)\\b"));
-
-	/**
-	 * SQL states: a connection exception, a server that shuts down, one that is out of
-	 * disk, memory or connections, and one that is read-only, as in a failover.
-	 */
-	private static final Pattern UNAVAILABLE_STATES = Pattern.compile("08.*|57P0.|53[123]00|25006");
-
-	/**
-	 * Hikari's message for a rollback on a broken connection. With JPA, it is the only
-	 * trace of the outage.
-	 */
-	private static final String EVICTED = "Connection is closed";
-
-	/** Error codes of a read-only MySQL or MariaDB. */
-	private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
+	/** Types of the table that mean an outage only if their status does. */
+	private static final Set<String> WITH_STATUS = Set.of("io.grpc.StatusException", "io.grpc.StatusRuntimeException",
+			"org.springframework.web.reactive.function.client.WebClientResponseException");
 
 	private final Map<String, DeadLetterReason> types = new HashMap<>();
 
@@ -174,13 +162,24 @@ public final class ExceptionTypes {
 		return minSteps;
 	}
 
-	private static Pattern grpc() {
-		return Pattern.compile("(UNAVAILABLE|RESOURCE_EXHAUSTED|DEADLINE_EXCEEDED)\\b");
-	}
-
 	/** Reason for the dead letter if the record keeps failing with this exception. */
 	DeadLetterReason reasonOf(Throwable error) {
-		return Objects.requireNonNullElse(closest(error), DeadLetterReason.RETRIES_EXHAUSTED);
+		DeadLetterReason byType = Objects.requireNonNullElse(closest(error), DeadLetterReason.RETRIES_EXHAUSTED);
+		return (byType == DeadLetterReason.RETRIES_EXHAUSTED && troubleAmongCauses(error).passes())
+				? DeadLetterReason.OUTAGE : byType;
+	}
+
+	/**
+	 * Whether the exception, a cause or a hidden error says that a service gets too many
+	 * calls.
+	 */
+	static boolean isThrottling(Throwable error) {
+		return Stream.concat(Stream.of(error), HiddenCauses.of(error))
+			.anyMatch((each) -> troubleAmongCauses(each) == Trouble.THROTTLED);
+	}
+
+	private static Trouble troubleAmongCauses(Throwable error) {
+		return Failures.chain(error).stream().map(Trouble::of).reduce(Trouble.UNKNOWN, Trouble::or);
 	}
 
 	/**
@@ -241,25 +240,23 @@ public final class ExceptionTypes {
 	}
 
 	/**
-	 * Whether the database is unavailable. Many drivers show that only by the SQL state
-	 * or the error code.
+	 * What one type in the hierarchy of an exception means, or null if it says nothing.
 	 */
-	private static boolean isUnavailable(SQLException error) {
-		String state = String.valueOf(error.getSQLState());
-		return UNAVAILABLE_STATES.matcher(state).matches()
-				|| (error.getSQLState() == null && EVICTED.equals(Errors.messageOf(error)))
-				|| (state.equals("HY000") && READ_ONLY_CODES.contains(error.getErrorCode()));
-	}
-
 	private @Nullable DeadLetterReason reasonOf(String type, Throwable error) {
 		DeadLetterReason reason = this.types.get(type);
-		if (reason == null && type.equals(SQLException.class.getName()) && isUnavailable((SQLException) error)) {
+		if (reason == null && type.equals(SQLException.class.getName()) && SqlStates.isUnavailable(error)) {
 			return DeadLetterReason.OUTAGE;
 		}
-		Pattern message = OUTAGE_MESSAGES.get(type);
-		return (reason == DeadLetterReason.OUTAGE && message != null
-				&& !message.matcher(String.valueOf(Errors.messageOf(error))).lookingAt())
-						? DeadLetterReason.RETRIES_EXHAUSTED : reason;
+		// Some clients throw an IOException for each status, even for 404.
+		boolean isAnyIo = type.equals(IOException.class.getName()) && !this.outageFor.contains(type);
+		if (reason != DeadLetterReason.OUTAGE || !(isAnyIo || WITH_STATUS.contains(type))) {
+			return reason;
+		}
+		return switch (Trouble.of(error)) {
+			case PASSING, THROTTLED -> reason;
+			case PERMANENT -> DeadLetterReason.RETRIES_EXHAUSTED;
+			case UNKNOWN -> isAnyIo ? reason : null;
+		};
 	}
 
 }

@@ -1,17 +1,14 @@
 package io.queuestarter.internal.engine.failure;
 
-import java.sql.SQLException;
 import java.util.stream.Stream;
-
-import org.jspecify.annotations.Nullable;
-import org.springframework.transaction.TransactionSystemException;
 
 import io.queuestarter.internal.engine.handler.Failures;
 
 /**
  * Finds the errors that libraries keep outside the chain of causes, because they may
- * reveal an outage. These are suppressed exceptions, the next {@code SQLException}, and
- * the error that a failed rollback has replaced.
+ * reveal an outage. These are suppressed exceptions, the next {@code SQLException}, the
+ * linked exception of JMS, the errors of single mails, and the error that a failed
+ * rollback has replaced.
  */
 final class HiddenCauses {
 
@@ -27,15 +24,16 @@ final class HiddenCauses {
 	static Stream<Throwable> of(Throwable error) {
 		return Failures.chain(error)
 			.stream()
-			.flatMap((cause) -> Stream.concat(Stream.ofNullable(replacedBy(cause)), Stream.of(cause.getSuppressed())))
+			.flatMap((cause) -> Stream.concat(keptBy(cause), Stream.of(cause.getSuppressed())))
 			.limit(MAX_ERRORS);
 	}
 
-	private static @Nullable Throwable replacedBy(Throwable error) {
-		if (error instanceof TransactionSystemException rollback) {
-			return rollback.getApplicationException();
-		}
-		return (error instanceof SQLException statement) ? statement.getNextException() : null;
+	private static Stream<Throwable> keptBy(Throwable error) {
+		return Accessors.readAll(error, "applicationexception", "nextexception", "linkedexception", "messageexceptions")
+			.stream()
+			.flatMap((kept) -> (kept instanceof Object[] several) ? Stream.of(several) : Stream.of(kept))
+			.filter(Throwable.class::isInstance)
+			.map(Throwable.class::cast);
 	}
 
 }

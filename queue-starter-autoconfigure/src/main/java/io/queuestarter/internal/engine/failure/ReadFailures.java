@@ -2,7 +2,6 @@ package io.queuestarter.internal.engine.failure;
 
 import java.io.EOFException;
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -11,8 +10,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Finds out why a record could not be deserialized, where the type of the exception does
@@ -62,14 +59,8 @@ final class ReadFailures {
 				|| error instanceof InvalidConfigurationException) {
 			return true;
 		}
-		// Reflection is used because Confluent's client is an optional dependency.
-		Method getter = error.getClass().getSimpleName().equals("RestClientException")
-				? ClassUtils.getMethodIfAvailable(error.getClass(), "getStatus") : null;
-		if (getter == null) {
-			return false;
-		}
-		ReflectionUtils.makeAccessible(getter);
-		return ReflectionUtils.invokeMethod(getter, error) instanceof Integer status
+		return error.getClass().getSimpleName().equals("RestClientException")
+				&& Accessors.read(error, "status") instanceof Integer status
 				&& (status >= 500 || REFUSALS.contains(status));
 	}
 
