@@ -153,13 +153,18 @@ public final class PartitionUnblocker {
 		if (shouldMove) {
 			move(range, candidates.stream().filter(isBlocking).toList(), isWindowFull, nowNanos);
 		}
-		if (shouldDrop && anyLaneRuns) {
-			Predicate<Delivery> isOfSlowLane = (delivery) -> this.surplus != null
-					&& this.surplus.isOfSlowLane(delivery, nowNanos);
-			for (Delivery delivery : candidates.stream()
-				.filter(isBlocking.or(this.refetchSelector::isFailedLetter)
-					.or(this.refetchSelector.surplus(range, candidates, isOfSlowLane)))
-				.toList()) {
+		if (shouldDrop) {
+			// Retries make room also in an outage pause, which a record behind them may
+			// end.
+			Predicate<Delivery> isDroppable = RefetchSelector::isWaitingRetry;
+			if (anyLaneRuns) {
+				Predicate<Delivery> isOfSlowLane = (delivery) -> this.surplus != null
+						&& this.surplus.isOfSlowLane(delivery, nowNanos);
+				isDroppable = isDroppable.or(isBlocking)
+					.or(this.refetchSelector::isFailedLetter)
+					.or(this.refetchSelector.surplus(range, candidates, isOfSlowLane));
+			}
+			for (Delivery delivery : candidates.stream().filter(isDroppable).toList()) {
 				this.droppedNanos = this.refetchSelector.drop(delivery) ? nowNanos : this.droppedNanos;
 			}
 		}

@@ -67,6 +67,20 @@ final class RefetchSelector {
 	}
 
 	/**
+	 * Whether a record of a side partition waits for a retry or is paused after a
+	 * failure. However short its delay is, it may keep failing for an hour. A record that
+	 * was just fetched for its retry does not count while it waits for a limit.
+	 */
+	static boolean isWaitingRetry(Delivery delivery) {
+		if (!PartitionUnblocker.isMoved(delivery.range()) || delivery.attempts() == 0) {
+			return false;
+		}
+		WaitReason reason = delivery.waitsFor();
+		return reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE
+				|| (delivery.state() == DeliveryState.WAITING && delivery.attempt() != null);
+	}
+
+	/**
 	 * Returns a test for the records that exceed the memory allowance of their lane and
 	 * tenant. In a side partition or an ordered queue, they would keep the records of
 	 * others from being read. The test counts the records that it sees, so that the first
@@ -107,11 +121,11 @@ final class RefetchSelector {
 
 	/** Drops the content of a record, and returns whether that was possible. */
 	boolean drop(Delivery delivery) {
-		if (isFailedLetter(delivery)) {
+		if (isFailedLetter(delivery) || isWaitingRetry(delivery)) {
 			delivery.forgetAttempt();
 		}
-		else if (this.dropsFailed && delivery.hasFailed()) {
-			// The letter is about to be retried, and may have just been fetched for
+		else if (delivery.isBegun()) {
+			// The record is about to be retried, and may have just been fetched for
 			// that.
 			return false;
 		}

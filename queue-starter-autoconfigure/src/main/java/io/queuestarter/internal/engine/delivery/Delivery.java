@@ -58,6 +58,9 @@ public final class Delivery extends DeliveryHistory {
 	/** Volatile; number of the attempt that {@link #forgetAttempt()} removed, or 0. */
 	private volatile int forgottenAttempt;
 
+	/** Volatile; the circuit of that attempt. */
+	private volatile @Nullable Circuit forgottenCircuit;
+
 	/** Volatile; whether there was an attempt that is no longer kept. */
 	private volatile boolean begun;
 
@@ -113,16 +116,33 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Keeps only the number of a parked record's last attempt. The attempt refers to the
-	 * content, which can be dropped afterwards. Consumer thread only.
+	 * Keeps only the number and circuit of a waiting record's last attempt. The attempt
+	 * refers to the content, which can be dropped afterwards. Consumer thread only.
 	 */
 	public void forgetAttempt() {
 		Attempt last = this.attempt;
-		if (last != null && this.state == DeliveryState.WAITING) {
+		// An attempt whose handler has not returned may be starting just now.
+		if (last != null && last.hasLeft() && isWaiting()) {
+			this.forgottenCircuit = last.circuit();
 			this.forgottenAttempt = last.attempt();
 			this.begun = true;
 			ATTEMPT.compareAndSet(this, last, null);
 		}
+	}
+
+	/**
+	 * The circuit of the last attempt, or null if there was none since the record was
+	 * polled.
+	 */
+	public @Nullable Circuit lastCircuit() {
+		Attempt last = this.attempt;
+		return (last != null) ? last.circuit() : this.forgottenCircuit;
+	}
+
+	/** A retry that was fetched again runs alone, and within the quota for retries. */
+	@Override
+	public @Nullable TaskQueue<Delivery> queue() {
+		return (this.forgottenAttempt > 0) ? range().queues().of(context(), true) : super.queue();
 	}
 
 	/** Lets a queued record wait until its content is fetched again. */
@@ -177,8 +197,12 @@ public final class Delivery extends DeliveryHistory {
 
 	@Override
 	boolean isWaitingWithoutAttempt() {
+		return isWaiting() && this.attempt == null;
+	}
+
+	private boolean isWaiting() {
 		Object current = this.state;
-		return (current == DeliveryState.QUEUED || current == DeliveryState.WAITING) && this.attempt == null;
+		return current == DeliveryState.QUEUED || current == DeliveryState.WAITING;
 	}
 
 	/** Whether the attempt's result is still undecided. */

@@ -46,7 +46,11 @@ final class RefetchQueue {
 	/** Records that were restored before they were wanted, and wait for their key. */
 	private final Fetched ahead = new Fetched();
 
-	RefetchQueue(PartitionRange range) {
+	/** Null unless the records are retries of a side partition. */
+	private final @Nullable RetryMemory retryMemory;
+
+	RefetchQueue(PartitionRange range, @Nullable RetryMemory retryMemory) {
+		this.retryMemory = retryMemory;
 		this.range = range;
 	}
 
@@ -106,7 +110,17 @@ final class RefetchQueue {
 	boolean canRestoreNext(MemoryAllowance allowance) {
 		Delivery first = this.wanted.peek();
 		return this.ready.isBelow(allowance) && !this.range.memory().bytes().isReserveSpent() && (first == null
-				|| this.range.window().mayFetch(first.offset(), this.ready.records.size() < MIN_RECORDS_PER_FETCH));
+				|| (this.range.window().mayFetch(first.offset(), this.ready.records.size() < MIN_RECORDS_PER_FETCH)
+						&& (this.retryMemory == null || this.retryMemory.allows(first))));
+	}
+
+	/**
+	 * Whether a pass through the log is still fetching wanted records. A pass is also
+	 * over if the commit metadata stops it, because an earlier record must then go first.
+	 */
+	boolean isInPass() {
+		Delivery first = firstWanted();
+		return first != null && this.range.window().mayFetch(first.offset(), true);
 	}
 
 	/**
@@ -124,7 +138,8 @@ final class RefetchQueue {
 			return true;
 		}
 		boolean isWanted = delivery == this.wanted.peek();
-		if (isWanted || (delivery.state() == DeliveryState.QUEUED && this.ahead.isBelow(allowance)
+		if (isWanted || (this.retryMemory == null && delivery.state() == DeliveryState.QUEUED
+				&& this.ahead.isBelow(allowance)
 				&& this.range.window().mayFetch(record.offset(), this.ahead.records.size() < MIN_RECORDS_PER_FETCH))) {
 			remove(delivery);
 			if (!isWanted) {
@@ -133,6 +148,9 @@ final class RefetchQueue {
 				delivery.noteWait(WaitReason.FETCH, Delivery.NOT_KNOWN);
 			}
 			delivery.restore(record);
+			if (this.retryMemory != null) {
+				this.retryMemory.restored(delivery);
+			}
 			(isWanted ? this.ready : this.ahead).add(delivery);
 			firstWanted();
 		}

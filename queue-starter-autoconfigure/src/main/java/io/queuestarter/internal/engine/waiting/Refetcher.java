@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,6 +14,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
@@ -20,8 +23,9 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * it from Kafka again when they are <em>wanted</em>, usually because they are about to
  * run. Dropped records stay unsettled, and keep their order.
  * <p>
- * Each combination of partition, lane and tenant has a {@link RefetchQueue}. These queues
- * take turns on one additional consumer. <em>Consumer thread only.</em>
+ * Each combination of partition, lane and tenant has a {@link RefetchQueue}. In a side
+ * partition, retries have separate queues, so that they delay no first attempt. All
+ * queues take turns on one additional consumer. <em>Consumer thread only.</em>
  */
 public final class Refetcher {
 
@@ -67,6 +71,8 @@ public final class Refetcher {
 
 	private final RefetchReader reader;
 
+	private final RetryMemory retryMemory;
+
 	/** The refetch queue whose turn is next comes first. */
 	private final Map<Key, RefetchQueue> queues = new LinkedHashMap<>();
 
@@ -92,6 +98,7 @@ public final class Refetcher {
 		this.allowance = new MemoryAllowance(Math.min(partitionBytes, Math.min(bufferBytes, heapBytes) / 2) / 4,
 				MAX_RECORDS_IN_MEMORY);
 		this.lossCounter = lossCounter;
+		this.retryMemory = new RetryMemory(time);
 		this.tidiedNanos = time.nanoTime();
 		this.retriedNanos = this.tidiedNanos;
 	}
@@ -113,7 +120,11 @@ public final class Refetcher {
 		if (this.size + QUEUE_COST_IN_RECORDS * this.queues.size() >= this.capacity || !delivery.drop()) {
 			return false;
 		}
-		this.queues.computeIfAbsent(Key.of(delivery), (key) -> new RefetchQueue(key.range())).add(delivery);
+		this.queues
+			.computeIfAbsent(Key.of(delivery),
+					(key) -> new RefetchQueue(key.range(),
+							(key.attempted() != Attempted.NEVER) ? this.retryMemory : null))
+			.add(delivery);
 		if (widensWindow) {
 			delivery.range().dropped().add(delivery.offset());
 		}
@@ -131,10 +142,19 @@ public final class Refetcher {
 
 	/**
 	 * Whether records of the same partition, lane and tenant are dropped, so that this
-	 * record will not run soon.
+	 * record will not run soon. A first attempt does not wait for retries.
 	 */
 	public boolean isBehindDropped(Delivery delivery) {
-		RefetchQueue queue = this.queues.isEmpty() ? null : this.queues.get(Key.of(delivery));
+		if (this.queues.isEmpty()) {
+			return false;
+		}
+		Key key = Key.of(delivery);
+		return hasDropped(key) || (key.attempted() == Attempted.BEFORE_MOVE
+				&& hasDropped(new Key(key.range(), key.lane(), key.tenant(), Attempted.HERE)));
+	}
+
+	private boolean hasDropped(Key key) {
+		RefetchQueue queue = this.queues.get(key);
 		return queue != null && queue.size() > 0;
 	}
 
@@ -149,8 +169,10 @@ public final class Refetcher {
 		}
 		if (nowNanos - this.retriedNanos >= RETRIES_NANOS) {
 			this.retriedNanos = nowNanos;
-			this.dueRetries.forEach(this::want);
-			this.dueRetries.clear();
+			wantDueRetries();
+		}
+		if (isTidyDue) {
+			this.retryMemory.forgetFreed();
 		}
 		if (this.queues.isEmpty()) {
 			return;
@@ -180,6 +202,29 @@ public final class Refetcher {
 			}
 			else {
 				want(next);
+			}
+		}
+	}
+
+	/**
+	 * Starts the next pass of each queue that has finished its last. The lowest offset
+	 * goes first, so retries that joined a running pass could keep it from ever reaching
+	 * its end.
+	 */
+	private void wantDueRetries() {
+		Set<Key> inPass = this.queues.entrySet()
+			.stream()
+			.filter((entry) -> entry.getValue().isInPass())
+			.map(Map.Entry::getKey)
+			.collect(Collectors.toSet());
+		List<Delivery> due = List.copyOf(this.dueRetries);
+		this.dueRetries.clear();
+		for (Delivery retry : due) {
+			if (retry.isDropped() && inPass.contains(Key.of(retry))) {
+				this.dueRetries.add(retry);
+			}
+			else {
+				want(retry);
 			}
 		}
 	}
@@ -246,10 +291,31 @@ public final class Refetcher {
 
 	}
 
-	private record Key(PartitionRange range, int lane, String tenant) {
+	/** Where a record of a side partition had its last attempt. */
+	private enum Attempted {
+
+		/** Also stands for all records of a source partition. */
+		NEVER,
+
+		/** The record may only have asked for a delay, so it does not wait for a pass. */
+		BEFORE_MOVE,
+
+		HERE;
+
+		static Attempted of(Delivery delivery) {
+			if (delivery.range().role().kind() == TopicRole.Kind.SOURCE || delivery.attempts() == 0) {
+				return NEVER;
+			}
+			return delivery.isBegun() ? HERE : BEFORE_MOVE;
+		}
+
+	}
+
+	private record Key(PartitionRange range, int lane, String tenant, Attempted attempted) {
 
 		static Key of(Delivery delivery) {
-			return new Key(delivery.range(), delivery.context().index(), delivery.waitingTenant());
+			return new Key(delivery.range(), delivery.context().index(), delivery.waitingTenant(),
+					Attempted.of(delivery));
 		}
 
 	}

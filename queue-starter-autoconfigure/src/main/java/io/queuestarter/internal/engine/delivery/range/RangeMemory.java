@@ -65,6 +65,12 @@ public final class RangeMemory {
 				&& sizeOf(record) > SMALL_BYTES;
 	}
 
+	/** Whether further bytes would leave both budgets below their limits. */
+	public boolean hasRoomFor(int bytes) {
+		return this.rangeBudget.held() + bytes < this.rangeBudget.limit()
+				&& this.queueBudget.held() + bytes < this.queueBudget.limit();
+	}
+
 	boolean isSpent() {
 		return this.rangeBudget.isSpent() || this.queueBudget.isSpent();
 	}
