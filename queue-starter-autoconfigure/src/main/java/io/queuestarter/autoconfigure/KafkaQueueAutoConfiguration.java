@@ -194,7 +194,12 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	ApplicationReadiness queueStarterReadiness(ApplicationContext context, Queues queues) {
-		return new ApplicationReadiness(context, queues);
+		return new ApplicationReadiness(queues, !ReadinessListener.isAnnouncedBy(context));
+	}
+
+	@Bean
+	ReadinessListener queueStarterReadinessListener(ApplicationContext context, ApplicationReadiness readiness) {
+		return new ReadinessListener(context, readiness);
 	}
 
 	@Bean

@@ -36,7 +36,6 @@ import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.SpringCaches;
 import io.queuestarter.testkit.Variant;
 
-import static io.queuestarter.testkit.QueueApp.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -65,7 +64,7 @@ class StartWhenReadyTests {
 			assertThat(GroupSummary.of(this.context.getBean(Reports.class).of(queue()), List.of()).verdict().text())
 				.contains("is starting");
 		}).prepare((created) -> created.registerBean(Letters.class)).start()) {
-			eventually().until(() -> this.billing.trips.size() == 2);
+			QueueApp.eventually().until(() -> this.billing.trips.size() == 2);
 			assertThat(app.log().textsFrom(Level.INFO)).singleElement().asString().startsWith("INFO");
 		}
 	}
@@ -101,7 +100,7 @@ class StartWhenReadyTests {
 	@Variant(of = "queueJoinsItsGroupAfterTheRunners")
 	void adoptedListenerRunsBesideTheRunners() {
 		Plain plain = new Plain();
-		withRunner(() -> eventually().until(() -> plain.hasRun))
+		withRunner(() -> QueueApp.eventually().until(() -> plain.hasRun))
 			.prepare((created) -> created.registerBean(Plain.class, () -> plain))
 			.with("kafka-queue.adopt", "plain")
 			.start()
@@ -172,7 +171,7 @@ class StartWhenReadyTests {
 	@Variant(of = "queueJoinsItsGroupAfterTheRunners")
 	void queueThatARunnerPausesStaysPaused() {
 		try (QueueApp app = withRunner(() -> container().pause()).start()) {
-			eventually().until(() -> !app.queue("billing").partitions().isEmpty());
+			QueueApp.eventually().until(() -> !app.queue("billing").partitions().isEmpty());
 			assertNothingRuns();
 			container().resume();
 			awaitRecord();
@@ -230,11 +229,11 @@ class StartWhenReadyTests {
 	}
 
 	private void assertNothingRuns() {
-		eventually().during(Duration.ofSeconds(2)).until(this.billing.trips::isEmpty);
+		QueueApp.eventually().during(Duration.ofSeconds(2)).until(this.billing.trips::isEmpty);
 	}
 
 	private void awaitRecord() {
-		eventually().until(() -> this.billing.trips.contains("first"));
+		QueueApp.eventually().until(() -> this.billing.trips.contains("first"));
 	}
 
 	private Queue queue() {

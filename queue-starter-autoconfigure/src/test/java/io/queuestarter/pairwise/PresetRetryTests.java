@@ -82,7 +82,7 @@ class PresetRetryTests {
 
 	private static World start(String kind) {
 		Setup setup = new Setup().withPreset();
-		World world = (switch (kind) {
+		Setup changed = switch (kind) {
 			case "batches" -> setup.withBatches(50);
 			case "ordered" -> setup.with("ordering", "key");
 			case "lanes" -> setup.withLanes();
@@ -92,7 +92,8 @@ class PresetRetryTests {
 			case "two instances" -> setup.on(2, 2);
 			case "few slots" -> setup.with("dispatch.max-in-flight", 9);
 			default -> setup;
-		}).start();
+		};
+		World world = changed.start();
 		world.isWatched = false;
 		world.run(5_000);
 		return world;

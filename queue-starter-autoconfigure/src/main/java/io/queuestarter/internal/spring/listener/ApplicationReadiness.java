@@ -7,10 +7,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.availability.AvailabilityChangeEvent;
-import org.springframework.boot.availability.ReadinessState;
-import org.springframework.context.ApplicationContext;
-import org.springframework.context.ApplicationListener;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.delivery.TimeSource;
@@ -21,19 +17,11 @@ import io.queuestarter.internal.engine.queue.Queue;
  * Keeps queues out of their groups until the application is ready, for at most
  * {@code startup.ready-timeout}. Their containers run meanwhile, so the application can
  * pause and stop them as usual, and other instances keep the partitions.
- * <p>
- * The application is ready when it first accepts traffic. Spring Boot announces that
- * after all runners and all listeners of {@code ApplicationReadyEvent} have returned.
  * <em>Thread-safe.</em>
  */
-public final class ApplicationReadiness implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
+public final class ApplicationReadiness {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ApplicationReadiness.class);
-
-	/** The bean that {@code SpringApplication} adds to each context that it runs. */
-	private static final String ARGUMENTS = "springApplicationArguments";
-
-	private final ApplicationContext context;
 
 	private final Queues queues;
 
@@ -49,11 +37,9 @@ public final class ApplicationReadiness implements ApplicationListener<Availabil
 	/** Volatile; never becomes false again. */
 	private volatile boolean isReady;
 
-	public ApplicationReadiness(ApplicationContext context, Queues queues) {
-		this.context = context;
+	public ApplicationReadiness(Queues queues, boolean isReady) {
 		this.queues = queues;
-		// Any other context calls no runners, and never announces that it is ready.
-		this.isReady = !context.containsLocalBean(ARGUMENTS);
+		this.isReady = isReady;
 	}
 
 	private static Long beginWait() {
@@ -62,10 +48,9 @@ public final class ApplicationReadiness implements ApplicationListener<Availabil
 		return TimeSource.SYSTEM.nanoTime();
 	}
 
-	@Override
-	public void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
-		boolean isOfChild = event.getSource() instanceof ApplicationContext source && !source.equals(this.context);
-		if (!this.isReady && !isOfChild && event.getState() == ReadinessState.ACCEPTING_TRAFFIC) {
+	/** Ends the wait of all queues, for good. */
+	public void ready() {
+		if (!this.isReady) {
 			this.isReady = true;
 			this.queues.all().forEach(Queue::wakeConsumers);
 		}

@@ -1,0 +1,42 @@
+package io.queuestarter.autoconfigure;
+
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+
+import io.queuestarter.internal.spring.listener.ApplicationReadiness;
+
+/**
+ * Ends the wait of the queues when the application first accepts traffic. Spring Boot
+ * announces that after all runners and all listeners of {@code ApplicationReadyEvent}
+ * have returned.
+ */
+final class ReadinessListener implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
+
+	private final ApplicationContext context;
+
+	private final ApplicationReadiness readiness;
+
+	ReadinessListener(ApplicationContext context, ApplicationReadiness readiness) {
+		this.context = context;
+		this.readiness = readiness;
+	}
+
+	/**
+	 * Whether a context will announce that it is ready. Only {@code SpringApplication}
+	 * does that, and it adds this bean.
+	 */
+	static boolean isAnnouncedBy(ApplicationContext context) {
+		return context.containsLocalBean("springApplicationArguments");
+	}
+
+	@Override
+	public void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
+		boolean isOfChild = event.getSource() instanceof ApplicationContext source && !source.equals(this.context);
+		if (!isOfChild && event.getState() == ReadinessState.ACCEPTING_TRAFFIC) {
+			this.readiness.ready();
+		}
+	}
+
+}
