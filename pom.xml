@@ -77,6 +77,16 @@
 		<uplot.version>1.6.30</uplot.version>
 		<xchart.version>3.8.8</xchart.version>
 
+		<!-- Only for the tests of the profile "clients" -->
+		<aws-java-sdk-core.version>1.12.797</aws-java-sdk-core.version>
+		<aws-sdk.version>2.59.7</aws-sdk.version>
+		<azure-core.version>1.58.1</azure-core.version>
+		<feign-core.version>13.17</feign-core.version>
+		<gax.version>2.91.0</gax.version>
+		<google-http-client.version>2.2.0</google-http-client.version>
+		<retrofit.version>3.0.0</retrofit.version>
+		<stripe-java.version>31.1.0</stripe-java.version>
+
 		<!-- Build tools; newer JDKs replace some of them, see the profiles -->
 		<checkstyle.version>12.3.1</checkstyle.version>
 		<forbiddenapis.version>3.11</forbiddenapis.version>

@@ -233,6 +233,16 @@
 		</resources>
 		<plugins>
 			<plugin>
+				<groupId>io.spring.javaformat</groupId>
+				<artifactId>spring-javaformat-maven-plugin</artifactId>
+				<configuration>
+					<testSourceDirectories>
+						<directory>${project.basedir}/src/test/java</directory>
+						<directory>${project.basedir}/src/test/clients</directory>
+					</testSourceDirectories>
+				</configuration>
+			</plugin>
+			<plugin>
 				<groupId>org.apache.maven.plugins</groupId>
 				<artifactId>maven-compiler-plugin</artifactId>
 				<configuration>
@@ -425,6 +435,11 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
+					<groupId>org.springframework</groupId>
+					<artifactId>spring-webflux</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
 					<groupId>org.springframework.boot</groupId>
 					<artifactId>spring-boot-webflux</artifactId>
 					<scope>test</scope>
@@ -489,6 +504,16 @@
 			<id>checks</id>
 			<build>
 				<plugins>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-checkstyle-plugin</artifactId>
+						<configuration>
+							<testSourceDirectories>
+								<directory>${project.basedir}/src/test/java</directory>
+								<directory>${project.basedir}/src/test/clients</directory>
+							</testSourceDirectories>
+						</configuration>
+					</plugin>
 					<!-- Compares what applications import with the latest release, once there is one -->
 					<plugin>
 						<groupId>com.github.siom79.japicmp</groupId>
@@ -608,6 +633,210 @@
 					<scope>test</scope>
 				</dependency>
 			</dependencies>
+		</profile>
+		<!-- The tests in src/test/clients, with large client libraries that no other test may see: .ci/full clients -->
+		<profile>
+			<id>clients</id>
+			<properties>
+				<test.excluded />
+				<test.jvms>1</test.jvms>
+			</properties>
+			<dependencies>
+				<dependency>
+					<groupId>co.elastic.clients</groupId>
+					<artifactId>elasticsearch-java</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.amazonaws</groupId>
+					<artifactId>aws-java-sdk-core</artifactId>
+					<version>${aws-java-sdk-core.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.azure</groupId>
+					<artifactId>azure-core</artifactId>
+					<version>${azure-core.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.couchbase.client</groupId>
+					<artifactId>java-client</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.google.api</groupId>
+					<artifactId>gax</artifactId>
+					<version>${gax.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.google.http-client</groupId>
+					<artifactId>google-http-client</artifactId>
+					<version>${google-http-client.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.squareup.retrofit2</groupId>
+					<artifactId>retrofit</artifactId>
+					<version>${retrofit.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.stripe</groupId>
+					<artifactId>stripe-java</artifactId>
+					<version>${stripe-java.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>io.github.openfeign</groupId>
+					<artifactId>feign-core</artifactId>
+					<version>${feign-core.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>io.lettuce</groupId>
+					<artifactId>lettuce-core</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>io.projectreactor.netty</groupId>
+					<artifactId>reactor-netty-http</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>io.r2dbc</groupId>
+					<artifactId>r2dbc-spi</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>io.rsocket</groupId>
+					<artifactId>rsocket-core</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>jakarta.jms</groupId>
+					<artifactId>jakarta.jms-api</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.apache.cassandra</groupId>
+					<artifactId>java-driver-core</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.apache.pulsar</groupId>
+					<artifactId>pulsar-client-api</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.eclipse.angus</groupId>
+					<artifactId>angus-mail</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.glassfish.jersey.core</groupId>
+					<artifactId>jersey-common</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.mongodb</groupId>
+					<artifactId>mongodb-driver-sync</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.neo4j.driver</groupId>
+					<artifactId>neo4j-java-driver</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.amqp</groupId>
+					<artifactId>spring-rabbit</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.data</groupId>
+					<artifactId>spring-data-mongodb</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.data</groupId>
+					<artifactId>spring-data-redis</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.graphql</groupId>
+					<artifactId>spring-graphql</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.ldap</groupId>
+					<artifactId>spring-ldap-core</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.ws</groupId>
+					<artifactId>spring-ws-core</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework</groupId>
+					<artifactId>spring-context-support</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>redis.clients</groupId>
+					<artifactId>jedis</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>software.amazon.awssdk</groupId>
+					<artifactId>dynamodb</artifactId>
+					<version>${aws-sdk.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>software.amazon.awssdk</groupId>
+					<artifactId>url-connection-client</artifactId>
+					<version>${aws-sdk.version}</version>
+					<scope>test</scope>
+				</dependency>
+			</dependencies>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-compiler-plugin</artifactId>
+						<executions>
+							<execution>
+								<id>clients</id>
+								<goals>
+									<goal>testCompile</goal>
+								</goals>
+								<configuration>
+									<proc>none</proc>
+									<compileSourceRoots>${project.basedir}/src/test/clients</compileSourceRoots>
+									<outputDirectory>${project.build.directory}/client-classes</outputDirectory>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-surefire-plugin</artifactId>
+						<configuration>
+							<testClassesDirectory>${project.build.directory}/client-classes</testClassesDirectory>
+							<additionalClasspathElements>${project.build.testOutputDirectory}</additionalClasspathElements>
+							<!-- The AWS SDK must use nothing of the host -->
+							<environmentVariables>
+								<AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+								<AWS_CONFIG_FILE>${project.build.directory}/none</AWS_CONFIG_FILE>
+								<AWS_SHARED_CREDENTIALS_FILE>${project.build.directory}/none</AWS_SHARED_CREDENTIALS_FILE>
+							</environmentVariables>
+						</configuration>
+					</plugin>
+				</plugins>
+			</build>
 		</profile>
 	</profiles>
 </project>

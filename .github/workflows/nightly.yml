@@ -26,6 +26,7 @@ jobs:
           - JAVA_HOME=$NEWEST_JDK .ci/run verify browser slow simulation
           - .ci/full checks
           - .ci/full variants
+          - .ci/full clients
           - .ci/full seeds
           - .ci/full long-models
           - .ci/full long-lincheck

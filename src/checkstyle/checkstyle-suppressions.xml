@@ -12,4 +12,6 @@
 	<suppress files="[\\/](src[\\/]test|sample-app|benchmarks)[\\/]" checks="JavadocMethod" />
 	<!-- Classes with static members only that a framework creates -->
 	<suppress files="(Application|ArchitectureTests)\.java$" checks="SpringHideUtilityClassConstructor" />
+	<!-- Their packages are described in the other source folders -->
+	<suppress files="[\\/]src[\\/]test[\\/]clients[\\/]" checks="JavadocPackage" />
 </suppressions>

@@ -59,16 +59,30 @@ public final class ServerProcess implements AutoCloseable {
 		return server.serve(List.of(find("pgbouncer"), settings.toString()));
 	}
 
-	/** The first folder is where {@code .ci/run} installs MySQL. */
+	public static ServerProcess redis() {
+		ServerProcess server = new ServerProcess();
+		return server.serve(List.of(find("redis-server"), "--bind", "127.0.0.1", "--port", String.valueOf(server.port),
+				"--dir", server.folder.toString(), "--save", ""));
+	}
+
+	/** The only member of the replica set "test", which is not yet initiated. */
+	public static ServerProcess mongoDb() {
+		ServerProcess server = new ServerProcess();
+		return server.serve(List.of(find("mongod"), "--bind_ip=127.0.0.1", "--port=" + server.port, "--nounixsocket",
+				"--dbpath=" + server.folder, "--replSet=test", "--wiredTigerCacheSizeGB=0.25"));
+	}
+
+	/** The first folders are where the scripts in {@code .ci} install servers. */
 	private static String find(String program) {
 		return Stream
-			.concat(Stream.of(System.getenv("HOME") + "/.cache/queue-starter/mysql/bin", "/usr/sbin"),
+			.concat(Stream.of(System.getenv("HOME") + "/.cache/queue-starter/mysql/bin",
+					System.getenv("HOME") + "/.cache/queue-starter/stores/bin", "/usr/sbin"),
 					Stream.of(System.getenv("PATH").split(File.pathSeparator)))
 			.map((folder) -> Path.of(folder, program))
 			.filter(Files::isExecutable)
 			.findFirst()
-			.orElseThrow(
-					() -> new IllegalStateException(program + " is not on the PATH; any stage of .ci/run installs it"))
+			.orElseThrow(() -> new IllegalStateException(program + " is not on the PATH; "
+					+ ".ci/full clients installs Redis and MongoDB, and any stage of .ci/run the others"))
 			.toString();
 	}
 
