@@ -20,7 +20,7 @@ outage:
   poison-every: 100
   before: 10s
   seconds: 60     # how long Visa is down
-  patience: 60s
+  patience: 3m    # a declined trip that has met the outage keeps its grown retry delays
 
 # --lanes
 lanes:

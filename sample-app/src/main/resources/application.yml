@@ -1,4 +1,5 @@
 kafka-queue:
+  preset: 2027
   # In H2, the tables of outbox and inbox are created for you. Another database needs them in its migrations
   outbox:
     enabled: true

@@ -38,8 +38,8 @@ const NOTES = {
     NATIVE: () => ['', 'Visa declines this trip each time. When its turn comes, all others wait for ten attempts. Then it is lost.', LISTENERS.NATIVE],
     PARALLEL: () => ['', 'Visa declines this trip each time. When its turn comes, its whole batch runs ten times, and other customers are charged again.',
       LISTENERS.PARALLEL],
-    QUEUE: () => ['', 'Visa declines this trip each time. After three attempts it moves to the dead-letter topic, and the others continue.',
-      `${SETTINGS}.retry.max-attempts: 3`]
+    QUEUE: () => ['', 'Visa declines this trip each time. After ten attempts it moves to the dead-letter topic, and the others continue.',
+      `${SETTINGS}.retry.max-attempts: 10`]
   },
   merge: {
     QUEUE: () => ['', 'Visa accepts the trip now. The merge ran the dead letter again, and it was charged.',

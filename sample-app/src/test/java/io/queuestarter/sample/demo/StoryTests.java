@@ -117,8 +117,8 @@ class StoryTests {
 	void poisonPillBecomesOneDeadLetterAndIsPassed() {
 		Story.Poison poison = ending().poison();
 
-		// More than its three attempts if no other Visa trip was charged in between
-		assertThat(poison.attempts()).isGreaterThanOrEqualTo(3);
+		// More than its ten attempts if no other Visa trip was charged in between
+		assertThat(poison.attempts()).isGreaterThanOrEqualTo(10);
 		assertThat(this.cluster.end("trips-queue-dlq")).isOne();
 		QueueSnapshot queue = this.queues.find("billing-queue").orElseThrow();
 		assertThat(queue.deadLettered()).isOne();
