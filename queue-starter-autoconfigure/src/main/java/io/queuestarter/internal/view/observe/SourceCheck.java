@@ -42,7 +42,8 @@ final class SourceCheck {
 		Map<String, List<Finding>> found = new HashMap<>();
 		Map<KafkaCluster, String> unreachable = new HashMap<>();
 		for (Queue queue : queues) {
-			if (queue.state() != QueueState.STOPPED && queue.state() != QueueState.FAILED) {
+			if (queue.state() != QueueState.STOPPED && queue.state() != QueueState.FAILED
+					&& !queue.awaitsApplication()) {
 				KafkaCluster cluster = queue.cluster();
 				String knownProblem = unreachable.get(cluster);
 				try {
