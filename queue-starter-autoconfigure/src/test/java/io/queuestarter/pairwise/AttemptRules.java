@@ -24,8 +24,6 @@ final class AttemptRules {
 
 	private final Set<Trip> timedOut = new HashSet<>();
 
-	private final KnownFaults knownFaults = new KnownFaults();
-
 	private final World world;
 
 	private final Rules rules;
@@ -51,7 +49,6 @@ final class AttemptRules {
 	}
 
 	void succeeded(Handler.Run run) {
-		this.knownFaults.succeeded(run, this.world.millis());
 		FailureRow row = rowOf(run);
 		// A call from before a pause does not end it.
 		if (run.started() >= row.since) {
@@ -77,10 +74,6 @@ final class AttemptRules {
 		}
 		String exemption = row.mayBePausedSince(run.started()) ? "outage pause" : (trip.causesToRepeat > 0)
 				? "second copy" : trip.isMerged ? "merged" : run.instance().member.isMember() ? null : "former owner";
-		if (kind != Kind.TIMEOUT && this.knownFaults.isSlowFailure(run, now)) {
-			exemption = (exemption != null) ? exemption : KnownFaults.SLOW_FAILURE;
-			this.rules.slots.failedSlowly(run);
-		}
 		// With more, they may count as an outage: failure-details.md, "A service hangs
 		// for some records".
 		if (kind == Kind.TIMEOUT && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {

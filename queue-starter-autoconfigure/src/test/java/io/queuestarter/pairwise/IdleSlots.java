@@ -95,10 +95,6 @@ final class IdleSlots {
 		}
 	}
 
-	void failedSlowly(Handler.Run run) {
-		useOf(run.instance(), run.trip()).failedSlowly = this.world.millis();
-	}
-
 	private LaneUse useOf(Instance instance, Trip trip) {
 		return this.lanes.computeIfAbsent(List.of(instance, trip.lane), (absent) -> new LaneUse());
 	}
@@ -291,10 +287,6 @@ final class IdleSlots {
 		if (this.world.millis() < use.timedOut + TIMEOUT_MILLIS) {
 			return "timeouts";
 		}
-		if (this.world.millis() < use.failedSlowly + TIMEOUT_MILLIS) {
-			return KnownFaults.SLOW_FAILURE;
-		}
-
 		// tuning.md, "Memory": records outside of window or buffer are not read yet.
 		return this.rules.isCramped() ? "small window" : null;
 	}
@@ -436,8 +428,6 @@ final class IdleSlots {
 		long busy;
 
 		long timedOut = Long.MIN_VALUE;
-
-		long failedSlowly = Long.MIN_VALUE;
 
 		/** Most records in flight since one began to wait; -1 while none waits. */
 		int mostInFlight = -1;

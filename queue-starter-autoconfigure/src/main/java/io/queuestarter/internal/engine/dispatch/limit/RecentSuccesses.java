@@ -49,6 +49,12 @@ final class RecentSuccesses {
 	 */
 	private volatile long quickestNanos;
 
+	/** Volatile; duration of the quickest remote call so far. */
+	private volatile long quickestRemoteNanos = Long.MAX_VALUE;
+
+	/** Volatile; duration of the quickest success so far that took a second or more. */
+	private volatile long quickestSlowNanos = Long.MAX_VALUE;
+
 	void add(long startedNanos, long nowNanos) {
 		long nanos = Math.max(1, nowNanos - startedNanos);
 		if (!isInstant(nanos)) {
@@ -76,6 +82,12 @@ final class RecentSuccesses {
 	 */
 	private void addRemoteCall(long nowNanos, long nanos) {
 		this.remoteCalls.increment();
+		if (nanos < this.quickestRemoteNanos) {
+			this.quickestRemoteNanos = nanos;
+		}
+		if (nanos >= LATE_NANOS && nanos < this.quickestSlowNanos) {
+			this.quickestSlowNanos = nanos;
+		}
 		Success newest = this.newestRemoteCall;
 		if (newest == null || (newest.startedNoLaterThan(nowNanos - nanos)
 				&& (nowNanos - newest.endNanos >= RESOLUTION_NANOS || nanos < newest.nanos - RESOLUTION_NANOS))) {
@@ -129,20 +141,25 @@ final class RecentSuccesses {
 	/**
 	 * Whether a failure came so late that it is taken for a timeout, whatever its
 	 * exception says. A handler may catch the timeout of its client, and throw another
-	 * exception. Three conditions must hold:
+	 * exception. Four conditions must hold:
 	 * <ul>
 	 * <li>The slowest remembered success took at least a second.</li>
-	 * <li>That success took over three times as long as the quickest success so far.</li>
+	 * <li>That success took over three times as long as the quickest remote call so
+	 * far.</li>
 	 * <li>The failed task took at least 90% as long as that slowest success.</li>
+	 * <li>It took over a tenth longer than some success of a second or more. Calls that
+	 * queue get slower step by step. If all slow calls take equally long, that is just
+	 * the time of their work, however quick other calls are.</li>
 	 * </ul>
 	 * <p>
-	 * For example, after successes of 0.5 s and 4 s, a failure after 3.6 s or more is
-	 * late.
+	 * For example, after successes of 0.5 s, 2 s and 4 s, a failure after 3.6 s or more
+	 * is late.
 	 */
 	boolean isLate(long startedNanos, long nowNanos) {
 		long slowNanos = slowestNanos(nowNanos);
-		return slowNanos >= LATE_NANOS && slowNanos > 3 * this.quickestNanos
-				&& nowNanos - startedNanos >= slowNanos / 10 * 9;
+		long nanos = nowNanos - startedNanos;
+		return slowNanos >= LATE_NANOS && slowNanos / 3 > this.quickestRemoteNanos && nanos >= slowNanos / 10 * 9
+				&& nanos / 11 * 10 > this.quickestSlowNanos;
 	}
 
 	/**

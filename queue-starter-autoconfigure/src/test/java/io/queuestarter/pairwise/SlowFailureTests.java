@@ -1,0 +1,74 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import io.queuestarter.testkit.Cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * An ordinary exception after a slow call counts as a timeout only if the durations of
+ * the successes show an overload.
+ */
+@ExtendWith(Quiet.class)
+@Tag("simulation")
+class SlowFailureTests {
+
+	/** The service takes about a second whatever its load is, and declines 40 records. */
+	@ParameterizedTest
+	@CsvSource({ "1, 0, 1000, 0", "1, 100, 1000, 0", "1, 300, 1000, 0", "1, 0, 1400, 100", "50, 0, 3000, 0",
+			"50, 100, 1000, 0" })
+	void quickSuccessesGiveSlowFailuresNoFurtherAttempts(int quickCalls, long quick, long failing, long spread) {
+		World world = new Setup().with("dispatch.max-in-flight", 20).start();
+		succeed(world, quickCalls, quick);
+		world.send(5, (trip, number) -> trip.millis = 1_000 + number * spread);
+		world.run(2_000);
+
+		List<Trip> poison = world.send(40, (trip, number) -> {
+			trip.millis = failing;
+			trip.isPoison = true;
+		});
+		world.finish(10 * Shop.MINUTE);
+
+		assertThat(poison.stream().mapToInt((trip) -> trip.starts.size()).sum()).isEqualTo(120);
+		assertThat(poison).allMatch((trip) -> trip.deadLettered - trip.sent < 8 * failing);
+	}
+
+	/** Calls took 100 ms before. The records arrive at once, or a little too quickly. */
+	@ParameterizedTest
+	@Cases(value = { "1, 3000, 1000", "1, 1600, 1000", "1, 500, 22" },
+			variants = { "1, 500, 1000", "1, 2000, 1000", "1, 2500, 1000", "1, 4000, 1000", "2, 500, 1000",
+					"4, 500, 1000", "2, 1600, 1000", "2, 500, 22", "1, 1600, 8", "1, 3000, 4" })
+	void hiddenTimeoutsOfAnOverloadCostNoRecord(int instances, long millis, int perSecond) {
+		World world = new Setup().on(instances, 4).start();
+		world.isWatched = false;
+		world.run(7_000);
+		succeed(world, 100, 100);
+		SmallService service = new SmallService(10, () -> millis);
+		service.clientTimeout = 5_000;
+		service.timeout = new IllegalStateException("Billing failed");
+
+		for (int second = 0; second < 120; second++) {
+			world.send((world.trips.size() < 2_000) ? perSecond : 0, (trip, number) -> trip.service = service);
+			world.run(1_000);
+		}
+
+		assertThat(world.trips.stream().filter((trip) -> trip.letter != null).count()).isZero();
+	}
+
+	private static void succeed(World world, int count, long millis) {
+		for (int call = 0; call < count; call++) {
+			world.send(1, (trip, number) -> {
+				trip.millis = millis;
+				trip.partition = world.trips.size() % world.kafka.partitions(World.TOPIC).size();
+			});
+			world.run(100);
+		}
+	}
+
+}
