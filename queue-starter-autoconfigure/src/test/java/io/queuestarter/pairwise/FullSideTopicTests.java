@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -61,6 +62,7 @@ class FullSideTopicTests {
 	}
 
 	@Test
+	@Variant(of = "scheduledRecordsRunOnTime")
 	void scheduledRecordsPassRecordsThatFailSlowly() {
 		start(new Setup());
 		List<Trip> scheduled = schedule(150_000);
@@ -73,6 +75,23 @@ class FullSideTopicTests {
 	}
 
 	@Test
+	void largeScheduledRecordsPassRecordsThatTimeOut() {
+		start(new Setup());
+		List<Trip> scheduled = this.world.send(10, (trip, number) -> {
+			trip.due = 120_000;
+			trip.bytes = LARGE;
+		});
+		sendFailing(40);
+		run(20);
+		this.world.hanging.add("visa");
+
+		run(105);
+
+		assertOnTime(scheduled);
+	}
+
+	@Test
+	@Variant(of = "scheduledRecordsRunOnTime")
 	void scheduledRecordsPassTheRetriesOfAPausedLane() {
 		start(new Setup().withLanes());
 		List<Trip> scheduled = schedule(60_000);
@@ -91,11 +110,25 @@ class FullSideTopicTests {
 	void scheduledRecordEndsAPauseOfTheWholeQueue() {
 		start(new Setup());
 		List<Trip> scheduled = schedule(90_000);
-		sendFailing(55, (trip) -> trip.key = null);
+		sendFailing(55);
 
 		this.world.run(95_000);
 
 		assertThat(scheduled).allMatch(Trip::isFinished);
+		recover();
+	}
+
+	@Test
+	void pauseHasATrialEachSecondAlthoughItsRecordsWereDropped() {
+		start(new Setup().with("retry.give-up-after", "30s"));
+		sendFailing(10, (trip) -> trip.bytes = SIDE_BYTES);
+		this.world.run(60_000);
+		assertThat(this.world.instances.get(0).queue.figures().isPausedByOutage()).isTrue();
+		int before = this.world.started.size();
+
+		this.world.run(30_000);
+
+		assertThat(this.world.started.size() - before).isBetween(15, 30);
 		recover();
 	}
 
@@ -123,9 +156,10 @@ class FullSideTopicTests {
 	}
 
 	@Test
+	@Variant(of = "scheduledRecordsRunOnTime")
 	void requestedDelayEndsOnTime() {
 		start(new Setup());
-		sendFailing(40, (trip) -> trip.key = null);
+		sendFailing(40);
 		run(20);
 		Trip delayed = this.world.send(1, (trip, number) -> trip.retryAfter = 70_000).get(0);
 
@@ -157,7 +191,13 @@ class FullSideTopicTests {
 		return this.world.send(10, (trip, number) -> trip.due = due);
 	}
 
-	/** Healthy records in between keep the whole queue from pausing. */
+	private List<Trip> sendFailing(int count) {
+		return sendFailing(count, (trip) -> trip.bytes = LARGE);
+	}
+
+	/**
+	 * Of over 60 records, each fifth is healthy, so that the whole queue does not pause.
+	 */
 	private List<Trip> sendFailing(int count, Consumer<Trip> change) {
 		return this.world.send(count, (trip, number) -> {
 			if (count > 60 && number % 5 == 0) {

@@ -16,6 +16,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
  * Frees the memory of waiting records that cannot move to another topic. It
@@ -195,15 +196,23 @@ public final class Refetcher {
 
 	private void noteWanted(PartitionRange range) {
 		for (Delivery next = range.refetchRequests().poll(); next != null; next = range.refetchRequests().poll()) {
-			// A retry is collected with others. A record for which an action waits, such
-			// as an operator's command, is fetched at once.
-			if (next.isDropped() && next.isBegun() && !next.hasRestoreAction()) {
+			if (next.isDropped() && isCollected(next)) {
 				this.dueRetries.add(next);
 			}
 			else {
 				want(next);
 			}
 		}
+	}
+
+	/**
+	 * Whether a record is a retry that is collected with others. The trial of an outage
+	 * pause is fetched at once, and so is a record for which an action waits, such as an
+	 * operator's command.
+	 */
+	private static boolean isCollected(Delivery delivery) {
+		Circuit circuit = delivery.lastCircuit();
+		return circuit != null && !circuit.isPaused() && !delivery.hasRestoreAction();
 	}
 
 	/**
@@ -294,7 +303,10 @@ public final class Refetcher {
 	/** Where a record of a side partition had its last attempt. */
 	private enum Attempted {
 
-		/** Also stands for all records of a source partition. */
+		/**
+		 * Also stands for all records of the common buffer, which holds the source
+		 * topics.
+		 */
 		NEVER,
 
 		/** The record may only have asked for a delay, so it does not wait for a pass. */
@@ -303,7 +315,7 @@ public final class Refetcher {
 		HERE;
 
 		static Attempted of(Delivery delivery) {
-			if (delivery.range().role().kind() == TopicRole.Kind.SOURCE || delivery.attempts() == 0) {
+			if (delivery.range().role().buffer() == TopicRole.Buffer.COMMON || delivery.attempts() == 0) {
 				return NEVER;
 			}
 			return delivery.isBegun() ? HERE : BEFORE_MOVE;
