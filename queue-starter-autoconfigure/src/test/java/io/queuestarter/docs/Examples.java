@@ -89,7 +89,7 @@ final class Examples {
 		}
 	}
 
-	static List<Example> compile(Path folder) throws IOException {
+	static List<Example> all() throws IOException {
 		List<Example> examples = new ArrayList<>();
 		for (Path page : pages()) {
 			Matcher block = BLOCK.matcher(Files.readString(page));
@@ -100,6 +100,14 @@ final class Examples {
 				}
 			}
 		}
+		return examples;
+	}
+
+	static List<Example> compile(Path folder) throws IOException {
+		return compile(all(), folder);
+	}
+
+	static List<Example> compile(List<Example> examples, Path folder) {
 		DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
 		ToolProvider.getSystemJavaCompiler()
 			.getTask(null, null, problems,

@@ -21,6 +21,11 @@ import io.queuestarter.internal.engine.queue.Queue;
  */
 final class PartitionCheck {
 
+	private static final String ORDERED_STOP = ". The partition has stopped for all keys, because its window or buffer is full, "
+			+ "and an ordered queue cannot move failed records out of the way. It continues when they succeed or are dead-lettered. "
+			+ "To keep one provider from stopping the others, give each its own queue and group: "
+			+ "https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/ordering-and-batches.md#one-queue-for-each-provider";
+
 	private PartitionCheck() {
 	}
 
@@ -28,7 +33,7 @@ final class PartitionCheck {
 		List<Finding> findings = new ArrayList<>();
 		Instant now = queue.time().now();
 		for (PartitionView view : queue.partitions()) {
-			examine(view, settings, now, findings);
+			examine(view, queue.settings().properties().isOrdered(), settings, now, findings);
 			OpenRecord head = view.head();
 			if (head != null && head.waitsFor() == WaitReason.UNREADABLE) {
 				findings.add(finding(Kind.STATE_UNREADABLE, view, head.offset(), view.unmovedSince(),
@@ -52,7 +57,8 @@ final class PartitionCheck {
 	 * retention threatens the old records that {@code fresh-first} has jumped over, that
 	 * replaces the warning about the head.
 	 */
-	static void examine(PartitionView view, DoctorSettings settings, Instant now, List<Finding> findings) {
+	static void examine(PartitionView view, boolean isOrdered, DoctorSettings settings, Instant now,
+			List<Finding> findings) {
 		OpenRecord head = view.head();
 		Duration retention = view.log().retention();
 		Instant threatened = view.old().threatenedSince();
@@ -74,8 +80,14 @@ final class PartitionCheck {
 		}
 		if (!view.waitsFor().isIntended() && view.unmovedSince().plus(settings.watermarkStuck()).isBefore(now)) {
 			findings.add(finding(Kind.WATERMARK_STUCK, view, view.watermark(), view.unmovedSince(),
-					"watermark does not move; " + cause(view)));
+					"watermark does not move; " + cause(view)
+							+ ((isOrdered && isStoppedByFailure(view)) ? ORDERED_STOP : "")));
 		}
+	}
+
+	private static boolean isStoppedByFailure(PartitionView view) {
+		OpenRecord head = view.head();
+		return view.paused() && head != null && (head.error() != null || head.waitsFor() == WaitReason.OUTAGE);
 	}
 
 	/**

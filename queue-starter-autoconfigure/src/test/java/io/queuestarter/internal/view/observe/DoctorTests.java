@@ -109,7 +109,7 @@ class DoctorTests {
 						Duration.ofSeconds(1), "IN_FLIGHT", null, null, 2, "IOException", null, null, List::of),
 				null, null, false, Instant.EPOCH, Backlog.NONE, 0);
 		List<Finding> findings = new ArrayList<>();
-		PartitionCheck.examine(view, SETTINGS, NOW, findings);
+		PartitionCheck.examine(view, false, SETTINGS, NOW, findings);
 		return findings;
 	}
 

@@ -1,0 +1,158 @@
+package io.queuestarter.docs;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.docs.Examples.Example;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Splits an ordered queue as the guide says, with the code that it prints. Then Visa is
+ * down for more records than a window holds.
+ */
+@Tag("slow")
+class QueuePerProviderTests implements Shop.Provider {
+
+	private static final int BEFORE = 100;
+
+	private static final int RECORDS = 40_000;
+
+	private static final int ACCOUNTS = 20;
+
+	private final String topic = Broker.newTopic("providers", 1);
+
+	private final Map<String, List<Integer>> charged = new ConcurrentHashMap<>();
+
+	private volatile boolean isVisaDown;
+
+	@TempDir
+	Path folder;
+
+	@Test
+	void otherProvidersPassTheWindowAndEachRecordRunsOnceInOrder() throws IOException {
+		String recipe = Examples.all()
+			.stream()
+			.map(Example::code)
+			.filter((code) -> code.contains("onlyVisa"))
+			.findFirst()
+			.orElseThrow();
+		String visaGroup = this.topic + "-visa";
+		send(0, BEFORE);
+		try (QueueApp app = start("single", """
+				@QueueListener(id = "billing", topics = "trips", groupId = "billing-svc", ordering = "key")
+				void charge(Trip trip) { this.provider.charge(trip); }
+				""")) {
+			awaitCommit(this.topic, BEFORE);
+		}
+		TopicPartition partition = new TopicPartition(this.topic, 0);
+		Broker.await(Broker.admin()
+			.alterConsumerGroupOffsets(visaGroup, Map.of(partition, new OffsetAndMetadata(Broker.end(partition))))
+			.all());
+		this.isVisaDown = true;
+		send(BEFORE, RECORDS);
+
+		try (QueueApp app = start("split", recipe)) {
+			awaitCommit(this.topic, RECORDS);
+			QueueApp.eventually()
+				.until(() -> app.queue("billing-visa")
+					.partitions()
+					.stream()
+					.anyMatch((view) -> view.paused() && view.fill() > 0.9 && view.next() < RECORDS));
+			assertThat(Broker.committedOffset(visaGroup, this.topic, 0)).isEqualTo(BEFORE);
+			this.isVisaDown = false;
+			awaitCommit(visaGroup, RECORDS);
+		}
+
+		assertThat(this.charged).isEqualTo(
+				IntStream.range(0, RECORDS).boxed().collect(Collectors.groupingBy(QueuePerProviderTests::account)));
+		assertThat(Broker.records(this.topic + "-dlq")).isEmpty();
+	}
+
+	/** Only the names of topic and groups change, because tests share the broker. */
+	private QueueApp start(String name, String code) throws IOException {
+		Examples.compile(
+				List.of(new Example(name, code.replace("trips", this.topic).replace("billing-svc", this.topic))),
+				this.folder);
+		ClassLoader loader = new URLClassLoader(new URL[] { this.folder.toUri().toURL() }, getClass().getClassLoader());
+		BeanPostProcessor setProvider = new BeanPostProcessor() {
+			@Override
+			public Object postProcessBeforeInitialization(Object bean, String beanName) {
+				if (bean instanceof Shop shop) {
+					shop.provider = QueuePerProviderTests.this;
+				}
+				return bean;
+			}
+		};
+		return QueueApp
+			.of(ClassUtils.resolveClassName("examples." + name + ".Example", loader),
+					GuideExamplesTests.Surroundings.class)
+			.prepare((context) -> {
+				context.setClassLoader(loader);
+				context.getBeanFactory().addBeanPostProcessor(setProvider);
+			})
+			.start();
+	}
+
+	/** Account 0 is with Visa, 1 has no header, and 2 has a header without a value. */
+	private void send(int from, int to) {
+		Broker.sendAll(IntStream.range(from, to).mapToObj((number) -> {
+			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, Broker.bytes(account(number)),
+					Broker.bytes("{\"card\":\"%s\",\"cents\":%d}".formatted(account(number), number)));
+			int account = number % ACCOUNTS;
+			if (account != 1) {
+				record.headers()
+					.add("provider", (account != 2) ? Broker.bytes((account == 0) ? "visa" : "amex") : null);
+			}
+			return record;
+		}));
+	}
+
+	private static String account(int number) {
+		return "account" + number % ACCOUNTS;
+	}
+
+	private void awaitCommit(String group, long offset) {
+		QueueApp.eventually()
+			.atMost(Duration.ofMinutes(3))
+			.until(() -> Broker.committedOffset(group, this.topic, 0) == offset);
+	}
+
+	@Override
+	public void charge(Shop.Trip trip) {
+		if (this.isVisaDown && trip.card().equals(account(0))) {
+			throw new UncheckedIOException(new ConnectException("Connection refused"));
+		}
+		this.charged.computeIfAbsent(trip.card(), (card) -> Collections.synchronizedList(new ArrayList<>()))
+			.add(trip.cents());
+	}
+
+	@Override
+	public boolean isClosed() {
+		return false;
+	}
+
+}
