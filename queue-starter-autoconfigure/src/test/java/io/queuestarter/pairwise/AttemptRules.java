@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import io.queuestarter.setting.QueueProperties;
 
@@ -30,7 +31,7 @@ final class AttemptRules {
 
 	private final Map<Trip, Failures> failures = new HashMap<>();
 
-	/** By instance, lane and circuit key. */
+	/** By instance, lane, and circuit key or tenant. */
 	private final Map<List<Object>, FailureRow> rows = new HashMap<>();
 
 	AttemptRules(World world, Rules rules) {
@@ -49,11 +50,8 @@ final class AttemptRules {
 	}
 
 	void succeeded(Handler.Run run) {
-		FailureRow row = rowOf(run);
 		// A call from before a pause does not end it.
-		if (run.started() >= row.since) {
-			row.clear(this.world.millis());
-		}
+		rowsOf(run).filter((row) -> run.started() >= row.since).forEach((row) -> row.clear(this.world.millis()));
 	}
 
 	/** An attempt has failed, and the queue can tell that it was this record. */
@@ -66,13 +64,12 @@ final class AttemptRules {
 		if (kind == Kind.TIMEOUT) {
 			this.timedOut.add(trip);
 		}
-		FailureRow row = rowOf(run);
-		row.add(trip, kind, now, retry.giveUpAfter().toMillis());
+		addToRows(run, kind);
 		// failure-details.md: attempts are counted in memory, and not during a pause.
-		if (known.rebalances != this.world.kafka.rebalances || row.mayBePausedSince(known.countedSince)) {
+		if (known.rebalances != this.world.kafka.rebalances || mayBePausedSince(run, known.countedSince)) {
 			known.restart(this.world.kafka.rebalances, now);
 		}
-		String exemption = row.mayBePausedSince(run.started()) ? "outage pause" : (trip.causesToRepeat > 0)
+		String exemption = mayBePausedSince(run, run.started()) ? "outage pause" : (trip.causesToRepeat > 0)
 				? "second copy" : trip.isMerged ? "merged" : run.instance().member.isMember() ? null : "former owner";
 		// With more, they may count as an outage: failure-details.md, "A service hangs
 		// for some records".
@@ -99,7 +96,7 @@ final class AttemptRules {
 
 	/** A batch has timed out. That counts for no record, but may start a pause. */
 	void failedTogether(Handler.Run run) {
-		rowOf(run).add(run.trip(), Kind.TIMEOUT, this.world.millis(), retry(run.trip()).giveUpAfter().toMillis());
+		addToRows(run, Kind.TIMEOUT);
 	}
 
 	/**
@@ -108,7 +105,7 @@ final class AttemptRules {
 	 */
 	void refused(Handler.Run run) {
 		this.failures.computeIfAbsent(run.trip(), (absent) -> new Failures(this.world.millis()));
-		rowOf(run).add(run.trip(), Kind.OUTAGE, this.world.millis(), retry(run.trip()).giveUpAfter().toMillis());
+		addToRows(run, Kind.OUTAGE);
 	}
 
 	void deadLettered(Trip trip, String reason) {
@@ -141,10 +138,25 @@ final class AttemptRules {
 		return this.rules.lane(trip).properties().retry();
 	}
 
-	private FailureRow rowOf(Handler.Run run) {
+	private void addToRows(Handler.Run run, Kind kind) {
+		long giveUpMillis = retry(run.trip()).giveUpAfter().toMillis();
+		rowsOf(run).forEach((row) -> row.add(run.trip(), kind, this.world.millis(), giveUpMillis));
+	}
+
+	private boolean mayBePausedSince(Handler.Run run, long millis) {
+		return rowsOf(run).anyMatch((row) -> row.mayBePausedSince(millis));
+	}
+
+	/**
+	 * A tenant can pause alone or with its lane: failure-details.md, "Circuit breakers".
+	 */
+	private Stream<FailureRow> rowsOf(Handler.Run run) {
 		Trip trip = run.trip();
-		String circuit = (this.world.settings.outage().keyHeader() != null) ? trip.tenant : "";
-		return this.rows.computeIfAbsent(List.of(run.instance(), trip.lane, circuit), (absent) -> new FailureRow());
+		Stream<String> circuits = (this.world.settings.outage().keyHeader() != null) ? Stream.of(trip.tenant)
+				: (this.world.settings.properties().sharingHeader() != null) ? Stream.of("", trip.tenant)
+						: Stream.of("");
+		return circuits.map((circuit) -> this.rows.computeIfAbsent(List.of(run.instance(), trip.lane, circuit),
+				(absent) -> new FailureRow()));
 	}
 
 	enum Kind {

@@ -225,10 +225,13 @@ final class IdleSlots {
 			.filter((trip) -> trip.isFinished() && trip.causesToRepeat > 0);
 	}
 
-	/** Without circuit keys, an outage pauses all records: failures.md, "Pauses". */
+	/**
+	 * Without circuit keys or tenants, an outage may pause all records: failures.md,
+	 * "Pauses".
+	 */
 	private boolean isServiceDown(Trip trip) {
 		return this.world.down.contains(trip.tenant)
-				|| (this.world.settings.outage().keyHeader() == null && !this.world.down.isEmpty());
+				|| (this.world.settings.properties().sharingHeader() == null && !this.world.down.isEmpty());
 	}
 
 	private boolean isTenantAtItsLimit(Trip trip, Map<List<Object>, Long> slots) {

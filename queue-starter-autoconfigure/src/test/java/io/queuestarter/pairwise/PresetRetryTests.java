@@ -55,7 +55,7 @@ class PresetRetryTests {
 
 	@ParameterizedTest
 	@CsvSource({ "plain,0,1", "plain,2000,1", "tenants,0,1", "tenants,0,5", "tenants,2000,5", "tenants,0,1000",
-			"circuit keys,0,5", "batches,0,1", "batches,500,1", "two instances,0,1", "two instances,2000,1",
+			"circuit keys,0,50", "batches,0,1", "batches,500,1", "two instances,0,1", "two instances,2000,1",
 			"ordered,0,1", "few slots,50,1", "few slots,200,1" })
 	void brokenHandlerPausesTheQueueBeforeTheFirstDeadLetter(String kind, int millis, int tenants) {
 		World world = start(kind);

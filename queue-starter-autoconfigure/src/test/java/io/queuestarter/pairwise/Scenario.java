@@ -155,6 +155,7 @@ final class Scenario {
 			fallBehind();
 		}
 		sometime(Feature.PARTIAL_HANGS, this::hang);
+		sometime(Feature.PROVIDER_DOWN, this::failProvider);
 		sometime(Feature.KILLS, () -> kill(oneOf(2, 3, 4, 8), oneOf(1_500, 3_000)));
 		sometime(Feature.CUT_OFF, this::cutOff);
 		sometime(Feature.DEPLOYMENT, this::deploy);
@@ -346,7 +347,29 @@ final class Scenario {
 		step("the service of a is down for %d ms".formatted(millis), (world) -> {
 			world.down.add("a");
 			world.later(millis, () -> {
-				world.down.clear();
+				world.down.remove("a");
+				world.rules.disturbed(0);
+			});
+		});
+	}
+
+	/**
+	 * One partition gets enough records of provider e for a pause, mixed with healthy
+	 * ones or ahead of them.
+	 */
+	private void failProvider() {
+		long millis = oneOf(5_000, 25_000);
+		boolean isMixed = happens(50);
+		step("the service of e is down for %d ms".formatted(millis), (world) -> {
+			world.down.add("e");
+			world.send(90, (trip, number) -> {
+				boolean isHealthy = isMixed ? number % 3 == 0 : number >= 60;
+				trip.partition = 0;
+				trip.tenant = isHealthy ? "b" : "e";
+				trip.millis = isHealthy ? 100 : 0;
+			});
+			world.plan(millis, () -> {
+				world.down.remove("e");
 				world.rules.disturbed(0);
 			});
 		});

@@ -139,7 +139,7 @@ public final class PartitionUnblocker {
 		if ((!shouldMove && !shouldDrop) || range.queues().isPaused()) {
 			return;
 		}
-		boolean anyLaneRuns = !this.lanes.stream().allMatch((watch) -> watch.lane().isPaused());
+		boolean anyLaneRuns = this.lanes.stream().anyMatch((watch) -> watch.lane().canUseMoreRecords());
 		List<Delivery> candidates = new ArrayList<>();
 		range.ledger().forEachOutstanding((delivery) -> {
 			// A record that is suspected of a crash must stay, because its copy would
@@ -194,14 +194,15 @@ public final class PartitionUnblocker {
 	 * <li>A running record blocks a nearly full window once half of its timeout is over.
 	 * A record in a batch does not, because another record may be the slow one.</li>
 	 * <li>A parked record with a due time blocks if that is a second or more away, unless
-	 * it waits for another zone to process it.</li>
+	 * it waits for another zone to process it. After an outage, it blocks a nearly full
+	 * window however soon it is due, because it will probably fail again.</li>
 	 * <li>A parked record without a due time, as in a pause, blocks if it has failed or
 	 * any lane can run.</li>
 	 * <li>A record that waits for a slot blocks if it has failed, or if its lane makes no
 	 * progress and is one of several that are not all paused.</li>
 	 * </ul>
-	 * @param anyLaneRuns whether any lane is not paused, so that reading further is of
-	 * use
+	 * @param anyLaneRuns whether any lane can start unread records, so that reading
+	 * further is of use
 	 */
 	private boolean isBlocking(Delivery delivery, boolean isWindowFull, boolean anyLaneRuns, long nowNanos) {
 		if (delivery.isWithFormerOwner()) {
@@ -214,12 +215,23 @@ public final class PartitionUnblocker {
 		return switch (delivery.state()) {
 			case IN_FLIGHT ->
 				isWindowFull && attempt != null && !attempt.isInSharedCall() && attempt.isHalfOver(nowNanos);
-			case WAITING -> (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
-					: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;
+			case WAITING ->
+				(isWindowFull && mayMoveAfterOutage(delivery)) || waitsLong(delivery, anyLaneRuns, nowNanos);
 			case QUEUED -> delivery.hasFailed()
 					|| (this.lanes.size() > 1 && anyLaneRuns && this.lanes.get(delivery.context().index()).isStalled());
 			default -> false;
 		};
+	}
+
+	private static boolean waitsLong(Delivery delivery, boolean anyLaneRuns, long nowNanos) {
+		return (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
+				: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;
+	}
+
+	/** Whether a record has met an outage, and can wait in the side topic instead. */
+	private boolean mayMoveAfterOutage(Delivery delivery) {
+		return delivery.hasFailed() && delivery.failedAttempts().hasOutage() && !this.isOrdered
+				&& !isMoved(delivery.range()) && lane(delivery).routes().sideTopics().areConfigured();
 	}
 
 	/** Where a blocking record goes, or null if it must stay in its topic. */
@@ -235,7 +247,7 @@ public final class PartitionUnblocker {
 		// decides about failures.
 		if (!routes.sideTopics().areConfigured()) {
 			boolean mayDeadLetter = !lane.settler().listenerDecisions().decidesFailures() && attempt != null
-					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
+					&& !attempt.outagePause().isPaused() && !lane.dispatcher().isPaused()
 					&& !(delivery.hasFailed() && delivery.failedAttempts().isOnlyRefused());
 			return (isSource && mayDeadLetter) ? routes.deadLetter(delivery) : null;
 		}

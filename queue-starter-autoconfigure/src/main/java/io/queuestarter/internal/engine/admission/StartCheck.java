@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.StartCondition;
@@ -64,18 +63,9 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);
-		if (!this.parkedRecords.admitOrPark(delivery, circuit)) {
-			return null;
-		}
-		// In an outage pause, one record a second may test the service. The first
-		// attempts of a dead-letter listener run, too.
-		if ((circuit.permitsFirstAttempts() && !delivery.isBegun()) || circuit.tryAcquire()) {
-			return circuit;
-		}
-		if (delivery.park(DeliveryState.QUEUED, WaitReason.OUTAGE, Delivery.NOT_KNOWN)) {
-			this.parkedRecords.holdDuringOutage(delivery, circuit);
-		}
-		return null;
+		boolean starts = this.parkedRecords.admitOrPark(delivery, circuit)
+				&& this.parkedRecords.inOutage().admitOrPark(delivery, circuit.pauseOf(delivery.tenantOrNull()));
+		return starts ? circuit : null;
 	}
 
 	/**

@@ -83,6 +83,13 @@ public abstract class DeliveryHistory extends PolledRecord {
 	}
 
 	/**
+	 * Whether an attempt has failed, or was cancelled for a move, here or before a move.
+	 */
+	public boolean hasEverFailed() {
+		return hasFailed() || history().attempts() > 0;
+	}
+
+	/**
 	 * Returns the failed attempts of the record, and creates that object on first use.
 	 * Only the thread that decides the result of an attempt may call this.
 	 */

@@ -33,6 +33,11 @@ public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutC
 		/** Its records are in an outage pause. */
 		PAUSED,
 
+		/**
+		 * Enough records have failed for a pause, but calls that still run may succeed.
+		 */
+		MAY_PAUSE,
+
 		/** The attempt began before the last outage pause ended. */
 		WAS_PAUSED,
 

@@ -48,7 +48,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		}
 		// A scope below the lane means refusals that have lasted long enough to count as
 		// an outage. They still lower the limit.
-		boolean lowersLimit = evidence.scope() != Scope.LANE
+		boolean lowersLimit = failure.isThrottled() || evidence.scope() != Scope.LANE
 				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK);
 		if (history.isInFailedBatch()) {
 			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit,
@@ -71,7 +71,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 
 	private static Count countOf(Kind kind, State state) {
 		return switch (state) {
-			case PAUSED, WAS_PAUSED, OVERLOADED -> Count.NOT_COUNTED;
+			case PAUSED, MAY_PAUSE, WAS_PAUSED, OVERLOADED -> Count.NOT_COUNTED;
 			case HANGS_FOR_SOME -> Count.AS_OUTAGE;
 			case WELL -> (kind == Kind.OUTAGE) ? Count.AS_OUTAGE : Count.AS_FAULT;
 		};
@@ -86,7 +86,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		return switch (kind) {
 			case REJECTED -> "the handler has rejected it";
 			case UNREADABLE -> "it cannot be read";
-			case NOT_RETRYABLE -> (state != State.PAUSED) ? "its exception is not retried" : null;
+			case NOT_RETRYABLE ->
+				(state != State.PAUSED && state != State.MAY_PAUSE) ? "its exception is not retried" : null;
 			default -> null;
 		};
 	}
@@ -103,6 +104,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	private static String reasonToRetry(Count count, State state) {
 		return switch (state) {
 			case PAUSED, WAS_PAUSED -> "not counted: it ran during an outage pause";
+			case MAY_PAUSE -> "not counted: the other records fail, too";
 			case OVERLOADED -> "not counted: the service is overloaded";
 			case HANGS_FOR_SOME -> "counted as an outage: many records time out";
 			case WELL -> (count == Count.AS_OUTAGE) ? "counted as an outage" : "counted towards retry.max-attempts";

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -41,11 +42,13 @@ public final class Circuits {
 	private static final Logger LOGGER = LoggerFactory.getLogger(Circuits.class);
 
 	/**
-	 * Limits memory. Further keys replace idle ones, or share one circuit breaker.
+	 * Limits the memory for the breakers of keys, and for those of tenants. Further keys
+	 * replace idle ones, or share one circuit breaker.
 	 */
-	private static final int MAX_KEYS = 100;
+	static final int MAX_BREAKERS = 100;
 
-	private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
+	/** A key or tenant without an attempt for this time may lose its breaker. */
+	static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
 	private static final String OTHERS = "others";
 
@@ -81,9 +84,7 @@ public final class Circuits {
 
 	private final LogLimit keyFaultLogLimit;
 
-	private final LogLimit outcomeFaultLogLimit;
-
-	private final LogLimit pauseLogLimit;
+	private final PauseContext context;
 
 	/** Set once, before the first record. */
 	private volatile Runnable listener = () -> {
@@ -102,8 +103,8 @@ public final class Circuits {
 		this.time = time;
 		this.laneTime = new Stopwatch(false, time.nanoTime(), 0);
 		this.keyFaultLogLimit = new LogLimit(time::nanoTime);
-		this.outcomeFaultLogLimit = new LogLimit(time::nanoTime);
-		this.pauseLogLimit = new LogLimit(time::nanoTime);
+		this.context = new PauseContext(settings, time, new LogLimit(time::nanoTime), new LogLimit(time::nanoTime),
+				this::changed, () -> this.laneTime, new AtomicInteger());
 		this.common = create(null);
 	}
 
@@ -113,8 +114,14 @@ public final class Circuits {
 
 	private Circuit create(@Nullable String key) {
 		String name = (key != null) ? this.settings.name() + "." + key : this.settings.name();
-		return new Circuit(breaker(name), key, this.settings, this.time, this.pauseLogLimit, this.outcomeFaultLogLimit,
-				this::changed, () -> this.laneTime);
+		return new Circuit(breaker(name), key, this.context, this::hasNoKeys);
+	}
+
+	/**
+	 * A {@code QueueCircuitKey} bean serves all queues, and may give no keys to this one.
+	 */
+	private boolean hasNoKeys() {
+		return this.settings.keyHeader() == null && this.keyed.isEmpty();
 	}
 
 	private CircuitBreaker breaker(String name) {
@@ -183,7 +190,7 @@ public final class Circuits {
 		}
 		catch (Throwable ex) {
 			// User code; Kotlin code may also throw checked exceptions.
-			Circuit.rethrowIfFatal(ex);
+			OutagePause.rethrowIfFatal(ex);
 			this.keyFaultLogLimit.warn(LOGGER, "No circuit breaker key for {}-{}@{}, using circuit breaker '{}': {}",
 					record.topic(), record.partition(), record.offset(), this.settings.name(), Errors.describe(ex));
 			return this.common;
@@ -195,15 +202,15 @@ public final class Circuits {
 		if (circuit != null) {
 			return circuit;
 		}
-		if (this.keyed.size() >= MAX_KEYS) {
+		if (this.keyed.size() >= MAX_BREAKERS) {
 			evictIdle();
 		}
-		return this.keyed.computeIfAbsent((this.keyed.size() < MAX_KEYS) ? name : OTHERS, this::create);
+		return this.keyed.computeIfAbsent((this.keyed.size() < MAX_BREAKERS) ? name : OTHERS, this::create);
 	}
 
 	private void evictIdle() {
 		this.keyed.values().removeIf((circuit) -> {
-			boolean idle = circuit.isIdle(IDLE_NANOS);
+			boolean idle = !circuit.isPaused() && circuit.pauseOfAll().idleNanos(this.time.nanoTime()) >= IDLE_NANOS;
 			if (idle && this.created.remove(circuit.state().name())) {
 				this.registry.remove(circuit.state().name());
 			}
@@ -223,15 +230,42 @@ public final class Circuits {
 	/**
 	 * Whether records that are not read yet are paused, too.
 	 * @return {@code false} if there are circuit keys, because an unread record may have
-	 * a new key; and for a dead-letter listener, whose first attempts run during a pause
+	 * a new key; likewise if only a few tenants have failed; and for a dead-letter
+	 * listener, whose first attempts run during a pause
 	 */
 	public boolean isPausedForAll() {
-		return this.key == null && !this.common.permitsFirstAttempts() && this.common.isPaused();
+		OutagePause pause = this.common.pauseOfAll();
+		return this.key == null && pause.isPaused() && !pause.permitsFirstAttempts() && !pause.maySpareTenants();
 	}
 
-	/** Current states, for endpoints and meters. */
+	/** Whether a tenant is in an outage pause of its own. */
+	public boolean isPaused(String tenant) {
+		return this.common.pausesOfTenants().isPaused(tenant);
+	}
+
+	/**
+	 * Forgets the breakers of idle tenants. Call it regularly. While the whole lane is
+	 * paused, no tenant counts as idle.
+	 */
+	public void forgetIdleTenants() {
+		long now = this.time.nanoTime();
+		if (this.common.withoutPauses(null, IDLE_NANOS, now) >= IDLE_NANOS) {
+			this.common.pausesOfTenants().forgetIdle(now);
+		}
+	}
+
+	/**
+	 * Current states, for endpoints and meters. A tenant is listed while it pauses alone.
+	 */
 	public List<CircuitState> states() {
-		return Stream.concat(Stream.of(this.common), this.keyed.values().stream()).map(Circuit::state).toList();
+		return Stream
+			.concat(all().map(Circuit::state),
+					this.common.isPaused() ? Stream.empty() : this.common.pausesOfTenants().states())
+			.toList();
+	}
+
+	private Stream<Circuit> all() {
+		return Stream.concat(Stream.of(this.common), this.keyed.values().stream());
 	}
 
 	/**
@@ -240,8 +274,7 @@ public final class Circuits {
 	 * @param used names of the breakers that other queues use
 	 */
 	public void release(Set<String> used) {
-		states().stream()
-			.map(CircuitState::name)
+		all().map((circuit) -> circuit.state().name())
 			.filter((name) -> !used.contains(name))
 			.filter((name) -> this.created.contains(name) || this.registry.find(name)
 				.filter((breaker) -> DEFAULT.equals(breaker.getCircuitBreakerConfig()))
@@ -254,8 +287,7 @@ public final class Circuits {
 	 * out while others succeed.
 	 */
 	public Stream<Instant> partialOutages() {
-		return Stream.concat(Stream.of(this.common), this.keyed.values().stream())
-			.flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage().since()));
+		return all().flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage().since()));
 	}
 
 }

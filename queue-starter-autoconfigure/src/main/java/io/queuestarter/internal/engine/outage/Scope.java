@@ -16,6 +16,12 @@ public enum Scope {
 	TENANT,
 
 	/** The records with the failed record's circuit key. */
-	CIRCUIT_KEY
+	CIRCUIT_KEY;
+
+	/**
+	 * If so many tenants or keys of a scope fail without a success in between, they are
+	 * assumed to share a service.
+	 */
+	public static final int MANY_PARTS = 10;
 
 }

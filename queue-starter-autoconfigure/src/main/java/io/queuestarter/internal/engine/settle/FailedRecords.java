@@ -10,6 +10,7 @@ import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.FailedAttempts;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
@@ -57,7 +58,7 @@ record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterve
 		// In an outage pause, an unreadable record has not tested the service, so
 		// another record does.
 		if (failure.kind() == Kind.UNREADABLE) {
-			this.parkedRecords.dispatchNextTrial(attempt.circuit());
+			this.parkedRecords.inOutage().dispatchNextTrial(attempt.outagePause());
 		}
 	}
 
@@ -89,11 +90,20 @@ record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterve
 			return SHORTEST_AFTER_REFUSAL
 				.plus(this.backoff.jitter(Math.min(refusedNanos, LONGEST_FOR_RESOURCE.toNanos())));
 		}
-		Duration usual = (asked != null) ? asked
-				: this.backoff.after(attempt.attempt() - attempt.delivery().history().attempts());
+		Duration usual = (asked != null) ? asked : this.backoff.after(failuresOf(attempt));
 		RequestState request = attempt.request();
 		Duration ofEndpoint = (request != null) ? request.delay() : null;
 		return within(usual, (ofEndpoint != null) ? withinBusyLimits(ofEndpoint) : Duration.ZERO, LONGEST_DELAY);
+	}
+
+	/**
+	 * The failures by which the delay grows. Those that were counted before a move are
+	 * included, or each move would bring a new burst of quick retries.
+	 */
+	private static int failuresOf(Attempt attempt) {
+		FailedAttempts counted = attempt.delivery().failedAttempts();
+		return Math.max(attempt.attempt() - attempt.delivery().history().attempts(),
+				counted.faults() + counted.outages());
 	}
 
 	private static Duration withinBusyLimits(Duration asked) {
@@ -111,12 +121,12 @@ record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterve
 	void retryAfter(Duration delay, Attempt attempt, AttemptFailure failure, String description) {
 		Delivery delivery = attempt.delivery();
 		WaitReason reason = (failure.kind() == Kind.DELAYED) ? WaitReason.RETRY_AFTER
-				: attempt.circuit().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
+				: attempt.outagePause().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
 		if (delivery.park(DeliveryState.DECIDING, reason,
 				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
 			this.outcomes.retried();
 			if (reason == WaitReason.OUTAGE) {
-				this.parkedRecords.holdDuringOutage(delivery, attempt.circuit());
+				this.parkedRecords.inOutage().hold(delivery, attempt.outagePause());
 			}
 			else {
 				this.parkedRecords.schedule(delivery, delay);

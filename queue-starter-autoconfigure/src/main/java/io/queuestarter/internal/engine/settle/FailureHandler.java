@@ -66,8 +66,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	private RecordHistory historyOf(Attempt attempt, boolean isOfBatch, long nowNanos) {
 		FailedAttempts failures = attempt.delivery().failedAttempts();
 		long beforeMove = isOfBatch ? 0 : failingNanosBeforeMove(attempt, nowNanos);
-		long failing = failures.isEmpty() ? beforeMove
-				: attempt.circuit().workingNanos(nowNanos) - failures.firstNanos();
+		long failing = failures.isEmpty() ? beforeMove : attempt.workingNanos(nowNanos) - failures.firstNanos();
 		return new RecordHistory(failures.faults(), failures.outages(), Duration.ofNanos(failing),
 				Duration.ofNanos(failures.nanosSinceFirstRefusal(nowNanos)),
 				attempt.delivery().range().role().isMerge(), isOfBatch);
@@ -79,7 +78,9 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		long age = delivery.failedAttempts()
 			.storedAgeMillis(this.time.brokerNow().toEpochMilli(), delivery.timestamp());
 		return (delivery.history().attempts() > 0)
-				? attempt.circuit().withoutPauses(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), nowNanos) : 0;
+				? attempt.circuit()
+					.withoutPauses(delivery.tenantOrNull(), TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), nowNanos)
+				: 0;
 	}
 
 	private void handle(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
@@ -98,7 +99,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			lowerLimit(attempt, failure, evidence, nowNanos);
 		}
 		if (decision.action() == Action.PAUSE) {
-			attempt.circuit().pause(failure.error());
+			attempt.circuit().pauseOfAll().pause(failure.error());
 		}
 		if (!failure.isRefusal()) {
 			this.refusals.ended(attempt, false);
@@ -126,7 +127,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		// The failure of a whole batch is not added, because another record may have
 		// caused it.
 		if (failure.isRefusal() || !history.isInFailedBatch()) {
-			failures.add(failure.error(), attempt.circuit().workingNanos(nowNanos) - history.failingFor().toNanos());
+			failures.add(failure.error(), attempt.workingNanos(nowNanos) - history.failingFor().toNanos());
 		}
 		if (decision.count() == Count.NO_ATTEMPT) {
 			failures.excludeLastAttempt();
@@ -146,7 +147,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	private void lowerLimit(Attempt attempt, AttemptFailure failure, Evidence evidence, long nowNanos) {
 		// A scope below the lane means refusals that have lasted long enough to count as
 		// an outage. Any other reason to lower a limit is a timeout.
-		if (failure.isRefusal() || evidence.scope() != Scope.LANE) {
+		if (failure.isRefusal() || failure.isThrottled() || evidence.scope() != Scope.LANE) {
 			this.refusals.lowerLimit(attempt, evidence.scope(), failure.kind() == Kind.RESOURCE_BUSY, nowNanos);
 		}
 		else {

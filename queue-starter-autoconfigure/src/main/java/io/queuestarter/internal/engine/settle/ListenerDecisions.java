@@ -204,7 +204,7 @@ public final class ListenerDecisions {
 	/** Adds a failure to the record's history, and returns its text for the log. */
 	private static String recordFailure(Attempt attempt, Throwable cause) {
 		attempt.delivery().failedAttempts().decided(null);
-		attempt.delivery().failedAttempts().add(cause, attempt.circuit().workingNanos(attempt.startedNanos()));
+		attempt.delivery().failedAttempts().add(cause, attempt.workingNanos(attempt.startedNanos()));
 		return "failed with " + attempt.delivery().lastError();
 	}
 

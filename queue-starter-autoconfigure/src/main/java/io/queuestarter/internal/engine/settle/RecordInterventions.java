@@ -161,7 +161,7 @@ public final class RecordInterventions {
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
 		Instant now = this.time.brokerNow();
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
-		long working = last.circuit().workingNanos(this.time.nanoTime());
+		long working = last.workingNanos(this.time.nanoTime());
 		return new Failure(failure.reason(), last.attempt(), failure.error(),
 				delivery.failedAttempts().toRetryState(now.toEpochMilli(), working, due));
 	}
@@ -223,7 +223,7 @@ public final class RecordInterventions {
 	 */
 	public int deadLetterPaused(boolean dryRun) {
 		int count = 0;
-		for (Delivery delivery : this.parkedRecords.pausedByOutage()) {
+		for (Delivery delivery : this.parkedRecords.inOutage().snapshot()) {
 			Destination destination = this.routes.deadLetter(delivery);
 			if (destination != null
 					&& (dryRun || deadLetter(delivery, destination, "Dead-lettered by an operator during a pause"))) {

@@ -27,12 +27,6 @@ import io.queuestarter.internal.engine.waiting.CallerLimits;
  */
 final class Refusals {
 
-	/**
-	 * If so many tenants or keys of a scope are refused without a success in between,
-	 * they are assumed to share a service.
-	 */
-	private static final int MANY_PARTS = 10;
-
 	/** Limits memory. The refusals of further tenants count for their wider scope. */
 	private static final int MAX_CALLERS = 1_000;
 
@@ -76,7 +70,7 @@ final class Refusals {
 		}
 		Set<Caller> parts = this.refusedParts.computeIfAbsent(caller.wider(), (wider) -> ConcurrentHashMap.newKeySet());
 		parts.add(caller);
-		return parts.size() < MANY_PARTS;
+		return parts.size() < Scope.MANY_PARTS;
 	}
 
 	/**

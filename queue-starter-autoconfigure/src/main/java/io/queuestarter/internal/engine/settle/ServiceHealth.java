@@ -19,9 +19,12 @@ import io.queuestarter.internal.engine.failure.Evidence;
 import io.queuestarter.internal.engine.failure.Evidence.State;
 import io.queuestarter.internal.engine.failure.RecordHistory;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.outage.FailedCall;
+import io.queuestarter.internal.engine.outage.OutagePause;
 import io.queuestarter.internal.engine.outage.PartialOutage;
 import io.queuestarter.internal.engine.outage.Scope;
 import io.queuestarter.internal.engine.outage.TimeoutShare;
+import io.queuestarter.internal.engine.outage.Traffic;
 
 /**
  * Tracks the health of the services that the handler of a lane calls. It passes the
@@ -61,7 +64,7 @@ final class ServiceHealth {
 	void succeeded(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
 		this.concurrencyLimit.succeeded(attempt.startedNanos(), nowNanos);
-		attempt.circuit().succeeded(attempt.startedNanos(), nowNanos);
+		attempt.circuit().succeeded(delivery.tenantOrNull(), attempt.startedNanos(), nowNanos);
 		this.refusals.ended(attempt, true);
 		if (delivery.hasFailed() && delivery.failedAttempts().hasTimedOut()) {
 			PartialOutage outage = attempt.circuit().partialOutage();
@@ -111,20 +114,24 @@ final class ServiceHealth {
 		if (history.isMerged() || history.isInFailedBatch()) {
 			return new Evidence(ofLane, Scope.LANE, cause, Duration.ZERO, 0);
 		}
-		// After ten minutes, refusals count as an outage, but still concern only their
+		// Throttling, and refusals after ten minutes, count as an outage, but still
+		// concern only their
 		// tenant or circuit key.
-		Scope scope = (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong())
-				? this.refusals.note(attempt, nowNanos) : Scope.LANE;
+		Scope scope = (failure.isThrottled()
+				|| (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong()))
+						? this.refusals.note(attempt, nowNanos) : Scope.LANE;
 		Circuit circuit = attempt.circuit();
 		noteInBreaker(attempt, failure, nowNanos);
 		if (failure.kind() == Kind.UNREADABLE) {
 			circuit.partialOutage().notCalled(attempt.delivery().tenantOrNull());
 		}
 		boolean hangsForSome = failure.kind() == Kind.TIMEOUT && noteInTimeoutShares(attempt, nowNanos);
-		long downNanos = (failure.kind() == Kind.OUTAGE && circuit.canPause())
-				? circuit.withoutSuccess().failed(idOf(attempt), circuit.workingNanos(nowNanos)) : 0;
-		int hangingKeys = (failure.kind() == Kind.TIMEOUT && circuit.canPause()) ? noteUnanswered(attempt, nowNanos)
-				: 0;
+		OutagePause ofAll = circuit.pauseOfAll();
+		// A tenant that pauses alone is no sign that all records fail.
+		boolean mayPauseAll = ofAll.canPause() && !attempt.outagePause().isPaused();
+		long downNanos = (failure.kind() == Kind.OUTAGE && mayPauseAll)
+				? ofAll.withoutSuccess().failed(idOf(attempt), circuit.workingNanos(null, nowNanos)) : 0;
+		int hangingKeys = (failure.kind() == Kind.TIMEOUT && mayPauseAll) ? noteUnanswered(attempt, nowNanos) : 0;
 		// The pause is read last, because another record may start a pause meanwhile,
 		// which clears the counts above.
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
@@ -139,21 +146,25 @@ final class ServiceHealth {
 	 */
 	void deadLettered(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.kind() == Kind.OUTAGE) {
-			attempt.circuit().withoutSuccess().forget(idOf(attempt));
+			attempt.circuit().pauseOfAll().withoutSuccess().forget(idOf(attempt));
 		}
 		else if (failure.kind() == Kind.TIMEOUT) {
-			attempt.circuit().withoutSuccess().addUnanswered(-1);
+			attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(-1);
 			this.hangingOrderKeys.deadLettered(orderKey(attempt), nowNanos);
 		}
 	}
 
 	/** Returns {@code otherwise}, unless the attempt overlaps an outage pause. */
 	private static State withPause(Attempt attempt, State otherwise, long nowNanos) {
-		if (attempt.circuit().isPaused()) {
+		boolean isImminent = attempt.outagePause().isImminent();
+		if (attempt.outagePause().isPaused()) {
 			return State.PAUSED;
 		}
-		return (attempt.circuit().nanosSinceLastPause(nowNanos) < nowNanos - attempt.startedNanos()) ? State.WAS_PAUSED
-				: otherwise;
+		if (isImminent) {
+			return State.MAY_PAUSE;
+		}
+		return (attempt.circuit().nanosSinceLastPause(attempt.delivery().tenantOrNull(), nowNanos) < nowNanos
+				- attempt.startedNanos()) ? State.WAS_PAUSED : otherwise;
 	}
 
 	/**
@@ -176,8 +187,9 @@ final class ServiceHealth {
 		Scope scope = this.refusals.note(attempt, nowNanos);
 		boolean mayPause = scope != Scope.TENANT
 				&& (failure.kind() == Kind.SERVICE_BUSY || this.refusals.runsAlone(attempt, scope));
-		if (mayPause && !attempt.delivery().hasFailed()) {
-			attempt.circuit().failed(attempt.startedNanos(), nowNanos, failure.error(), true);
+		if (mayPause) {
+			attempt.circuit()
+				.failed(callOf(attempt, failure, !attempt.delivery().hasFailed(), nowNanos), trafficOf(attempt));
 		}
 		return scope;
 	}
@@ -186,16 +198,32 @@ final class ServiceHealth {
 	 * Reports a failure to the circuit breaker. Each record counts once, and the timeouts
 	 * of one tenant must not pause the other tenants.
 	 */
-	private static void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
-		boolean isFirst = !attempt.delivery().failedAttempts().isCounted()
-				&& attempt.delivery().history().attempts() == 0;
-		boolean isOfOneTenant = failure.isAnyTimeout()
-				&& attempt.circuit().partialOutage().sparesOtherTenants(attempt.startedNanos(), nowNanos);
-		if (isFirst && !failure.isChosenByHandler() && failure.kind() != Kind.UNREADABLE && !isOfOneTenant) {
-			attempt.circuit()
-				.failed(attempt.startedNanos(), nowNanos, failure.error(),
-						failure.kind() == Kind.OUTAGE || failure.kind() == Kind.TIMEOUT);
+	private void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
+		if (failure.isChosenByHandler() || failure.kind() == Kind.UNREADABLE) {
+			return;
 		}
+		// Refusals that have lasted for ten minutes count anew, as an outage.
+		Delivery delivery = attempt.delivery();
+		boolean isFirst = !delivery.hasEverFailed()
+				|| (delivery.failedAttempts().isOnlyRefused() && delivery.history().attempts() == 0);
+		FailedCall call = callOf(attempt, failure, isFirst, nowNanos);
+		Circuit circuit = attempt.circuit();
+		if (failure.isAnyTimeout() && circuit.partialOutage().sparesOtherTenants(attempt.startedNanos(), nowNanos)) {
+			circuit.failedForTenant(call, trafficOf(attempt));
+		}
+		else {
+			circuit.failed(call, trafficOf(attempt));
+		}
+	}
+
+	private static FailedCall callOf(Attempt attempt, AttemptFailure failure, boolean isFirst, long nowNanos) {
+		boolean isOutage = failure.isRefusal() || failure.kind() == Kind.OUTAGE || failure.kind() == Kind.TIMEOUT;
+		return new FailedCall(attempt.startedNanos(), nowNanos, failure.error(), isOutage, isFirst,
+				attempt.delivery().tenantOrNull());
+	}
+
+	private Traffic trafficOf(Attempt attempt) {
+		return new DispatchedTraffic(this.dispatcher, attempt.circuit());
 	}
 
 	/**
@@ -207,7 +235,7 @@ final class ServiceHealth {
 	 */
 	private int noteUnanswered(Attempt attempt, long nowNanos) {
 		boolean isNew = attempt.attempt() == 1 && !this.concurrencyLimit.isOvertaken(attempt.startedNanos(), nowNanos);
-		int unanswered = attempt.circuit().withoutSuccess().addUnanswered(isNew ? 1 : 0);
+		int unanswered = attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(isNew ? 1 : 0);
 		return (this.dispatcher.waitingForKey() > 0) ? unanswered : 0;
 	}
 
@@ -219,7 +247,7 @@ final class ServiceHealth {
 		Delivery delivery = attempt.delivery();
 		Circuit circuit = attempt.circuit();
 		long took = nowNanos - attempt.startedNanos();
-		long working = circuit.workingNanos(nowNanos);
+		long working = circuit.workingNanos(null, nowNanos);
 		PartialOutage outage = circuit.partialOutage();
 		String tenant = delivery.tenantOrNull();
 		FailedAttempts failures = delivery.failedAttempts();

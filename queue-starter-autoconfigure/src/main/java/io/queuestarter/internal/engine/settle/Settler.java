@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.outage.OutagePause;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
@@ -121,9 +122,11 @@ public final class Settler implements AttemptResultListener {
 			this.applier.conclude(attempt, () -> {
 				this.outcomes.acknowledged(attempt, kind);
 				long now = this.time.nanoTime();
+				OutagePause pause = attempt.outagePause();
 				this.health.succeeded(attempt, now);
 				this.slowRecords.succeeded(now - attempt.startedNanos());
 				attempt.concluded(AttemptOutcome.ACKED, null);
+				this.parkedRecords.inOutage().dispatchIfEnded(pause);
 			});
 		}
 		else if (attempt.isCutOff()) {
@@ -148,7 +151,7 @@ public final class Settler implements AttemptResultListener {
 				this.outcomes.acknowledged(attempt, RecordEvent.Kind.FILTERED);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 				this.health.filtered(attempt);
-				this.parkedRecords.dispatchNextTrial(attempt.circuit());
+				this.parkedRecords.inOutage().dispatchNextTrial(attempt.outagePause());
 			});
 		}
 	}

@@ -19,6 +19,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.dispatch.limit.RefusalLimit;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.outage.OutagePause;
 
 /**
  * Limits the records in flight of a {@link Caller} after its service has refused records
@@ -81,7 +82,8 @@ public final class CallerLimits {
 	 * only, or two records could each hold the slot that the other needs.
 	 */
 	boolean tryAdmit(Delivery delivery, Circuit circuit, RetrySlots otherwise) {
-		if (this.limits.isEmpty() || circuit.isPaused() || delivery.range().suspects().exist()) {
+		if (this.limits.isEmpty() || circuit.pauseOf(delivery.tenantOrNull()).isPaused()
+				|| delivery.range().suspects().exist()) {
 			return otherwise.tryAdmit(delivery, circuit);
 		}
 		return this.lock.get(() -> applyGroupLimit(delivery, circuit))
@@ -154,7 +156,7 @@ public final class CallerLimits {
 		// Between two trials, a caller normally has no slot. In an outage pause it must
 		// keep one, because StartCheck sees a record only once it has a slot. Only then
 		// can the record test the service, or be parked for the pause.
-		boolean mayWait = !refused.circuit().isPaused();
+		boolean mayWait = !refused.outagePause().isPaused();
 		change(caller, (limit) -> {
 			int used = Math.min(limit.refusalLimit.tasks(), Math.max(RefusalLimit.MIN_ASSUMED_IN_FLIGHT, inFlight));
 			limit.refusalLimit.refused(isByResource, used, inFlight, nowNanos);
@@ -165,7 +167,7 @@ public final class CallerLimits {
 			if (refused.delivery().range().suspects().exist()) {
 				limit.lastSuspectNanos = nowNanos;
 			}
-			boolean isInCrashSearch = nowNanos - limit.lastSuspectNanos < Circuit.TRIAL_INTERVAL_NANOS;
+			boolean isInCrashSearch = nowNanos - limit.lastSuspectNanos < OutagePause.TRIAL_INTERVAL_NANOS;
 			limit.awaitsTrial = mayWait && !isInCrashSearch && limit.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS;
 		});
 	}
@@ -192,7 +194,7 @@ public final class CallerLimits {
 			boolean isPaused = each.caller.isPaused();
 			change(each.caller, (limit) -> {
 				limit.group.forgetEnded();
-				limit.awaitsTrial &= nowNanos - limit.lastRefusalNanos < Circuit.TRIAL_INTERVAL_NANOS;
+				limit.awaitsTrial &= nowNanos - limit.lastRefusalNanos < OutagePause.TRIAL_INTERVAL_NANOS;
 				if (isPaused || nowNanos - limit.lastRefusalNanos >= EXPIRY_NANOS) {
 					this.limits.remove(limit.caller);
 					this.oldestFirst.remove(limit);
@@ -275,7 +277,7 @@ public final class CallerLimits {
 
 		Limit(Caller caller, long nowNanos) {
 			this.caller = caller;
-			this.lastSuspectNanos = nowNanos - Circuit.TRIAL_INTERVAL_NANOS;
+			this.lastSuspectNanos = nowNanos - OutagePause.TRIAL_INTERVAL_NANOS;
 			this.refusalLimit = new RefusalLimit(Integer.MAX_VALUE, nowNanos);
 		}
 

@@ -1,22 +1,17 @@
 package io.queuestarter.internal.engine.waiting;
 
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntSupplier;
-import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +29,7 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * neither a thread nor a slot. A record may wait for a retry delay, a due time, the end
  * of a pause, or the limit of a busy service. Afterwards it is queued for a slot again.
  * Retries have a task queue of their own, which takes turns with the partitions.
- * <p>
- * During an outage pause, single records are dispatched as <em>trials</em>, to find out
- * whether the service is back. <em>Thread-safe.</em>
+ * <em>Thread-safe.</em>
  */
 public final class ParkedRecords {
 
@@ -56,20 +49,11 @@ public final class ParkedRecords {
 
 	private final TimeSource time;
 
-	private final IntSupplier slots;
-
 	private final RetrySlots retrySlots;
 
 	private final CallerLimits callerLimits;
 
-	/**
-	 * Records in an outage pause, by circuit: failed records first, then those not yet
-	 * attempted.
-	 */
-	private final Map<Circuit, Deque<Delivery>> pausedByOutage = new ConcurrentSkipListMap<>(Circuit.OLDEST_FIRST);
-
-	/** Records that were dispatched as trials, and may still wait for a slot. */
-	private final Map<Delivery, Circuit> trials = new ConcurrentHashMap<>();
+	private final OutageRecords inOutage;
 
 	/** Records that wait because an operator has paused their partition. */
 	private final Map<TopicPartition, Deque<Delivery>> pausedByOperator = new ConcurrentHashMap<>();
@@ -83,8 +67,8 @@ public final class ParkedRecords {
 		this.dueTimes = new DueTimeQueue(timer, time, time::now, this::dispatch);
 		this.retryTimes = new DueTimeQueue(timer, time, time::brokerNow, this::dispatch);
 		this.time = time;
-		this.slots = dispatcher::limit;
-		this.retrySlots = new RetrySlots(this.slots, this::dispatch);
+		this.inOutage = new OutageRecords(dispatcher::limit, this::dispatch);
+		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch);
 		this.callerLimits = new CallerLimits(dispatcher, this::dispatch);
 	}
 
@@ -168,17 +152,9 @@ public final class ParkedRecords {
 		}
 	}
 
-	/**
-	 * Holds a record in state {@code WAITING} until the outage pause of its circuit ends.
-	 */
-	public synchronized void holdDuringOutage(Delivery delivery, Circuit circuit) {
-		Deque<Delivery> others = this.pausedByOutage.computeIfAbsent(circuit, (key) -> new ConcurrentLinkedDeque<>());
-		if (delivery.hasFailed()) {
-			others.addFirst(delivery);
-		}
-		else {
-			others.addLast(delivery);
-		}
+	/** The records that wait for the end of an outage pause. */
+	public OutageRecords inOutage() {
+		return this.inOutage;
 	}
 
 	/**
@@ -194,84 +170,7 @@ public final class ParkedRecords {
 				dispatch(records.remove());
 			}
 		});
-		this.pausedByOutage.forEach((circuit, records) -> {
-			records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
-			boolean hasEnded = !circuit.isPaused();
-			wake(records, circuit, hasEnded);
-			if (hasEnded) {
-				forgetIfEmpty(circuit, records);
-			}
-		});
-		this.trials.entrySet().removeIf((trial) -> !isOpenTrial(trial));
-	}
-
-	/**
-	 * Removes the entry of a circuit, because its circuit key may never be used again.
-	 */
-	private synchronized void forgetIfEmpty(Circuit circuit, Deque<Delivery> records) {
-		if (records.isEmpty()) {
-			this.pausedByOutage.remove(circuit);
-		}
-	}
-
-	private static boolean isOpenTrial(Map.Entry<Delivery, Circuit> trial) {
-		DeliveryState state = trial.getKey().state();
-		return (state == DeliveryState.QUEUED || state == DeliveryState.IN_FLIGHT) && trial.getValue().isPaused();
-	}
-
-	/**
-	 * Dispatches all records, or else one trial. A record of a paused partition cannot
-	 * serve as the trial, so the next record follows it.
-	 */
-	private void wake(Deque<Delivery> records, Circuit circuit, boolean all) {
-		boolean more = all || !doTrialsFillAllSlots(circuit);
-		while (more) {
-			Delivery next = all ? records.pollFirst() : pollTrial(records);
-			more = next != null && (!dispatch(next) || all);
-			if (next != null && !all) {
-				this.trials.put(next, circuit);
-			}
-		}
-	}
-
-	/**
-	 * Whether the trials of a circuit already need all slots. A further trial would then
-	 * take the next free slot. A new record of a low priority would never get a slot,
-	 * although it might end the pause.
-	 */
-	private boolean doTrialsFillAllSlots(Circuit circuit) {
-		return this.trials.entrySet()
-			.stream()
-			.filter((trial) -> trial.getValue() == circuit)
-			.map(Map.Entry::getKey)
-			.filter((trial) -> trial.state() == DeliveryState.IN_FLIGHT || trial.waitsFor() == WaitReason.SLOT)
-			.count() >= this.slots.getAsInt();
-	}
-
-	/**
-	 * Takes the record for a trial, usually the newest. If its content was dropped from
-	 * memory, the oldest dropped record is taken instead, because only that is sure to be
-	 * fetched while the commit metadata is full.
-	 */
-	private static @Nullable Delivery pollTrial(Deque<Delivery> records) {
-		Delivery newest = records.peekLast();
-		Delivery oldest = (newest != null && newest.isDropped()) ? records.stream()
-			.filter(Delivery::isDropped)
-			.min(Comparator.comparingLong(Delivery::offset))
-			.orElse(null) : null;
-		return (oldest != null && records.remove(oldest)) ? oldest : records.pollLast();
-	}
-
-	/**
-	 * Dispatches another trial, because the last trial did not reach the service. Does
-	 * nothing unless the circuit is paused.
-	 */
-	public void dispatchNextTrial(Circuit circuit) {
-		Deque<Delivery> records = this.pausedByOutage.get(circuit);
-		if (records != null && circuit.isPaused()) {
-			circuit.repeatTrial();
-			wake(records, circuit, false);
-		}
+		this.inOutage.dispatchReady();
 	}
 
 	/**
@@ -294,31 +193,11 @@ public final class ParkedRecords {
 		return !isPaused && !isPaused(delivery.source());
 	}
 
-	/**
-	 * A snapshot of the records that wait for the end of an outage pause, including the
-	 * trials.
-	 */
-	public List<Delivery> pausedByOutage() {
-		Stream<Delivery> held = this.pausedByOutage.entrySet()
-			.stream()
-			.filter((pause) -> pause.getKey().isPaused())
-			.flatMap((pause) -> pause.getValue().stream());
-		Stream<Delivery> tried = this.trials.entrySet()
-			.stream()
-			.filter(ParkedRecords::isOpenTrial)
-			.map(Map.Entry::getKey)
-			.filter((trial) -> trial.waitsFor() != WaitReason.PAUSE)
-			.sorted(Comparator.comparing(Delivery::toString));
-		return Stream.concat(held, tried).distinct().toList();
-	}
-
 	/** Number of parked records, without those that wait for their scheduled time. */
 	public int waiting() {
 		return this.inRetryDelay.get() + this.dueTimes.unscheduled() + this.retryTimes.unscheduled()
-				+ this.retrySlots.waiting() + this.callerLimits.waiting()
-				+ Stream.concat(this.pausedByOutage.values().stream(), this.pausedByOperator.values().stream())
-					.mapToInt(Deque::size)
-					.sum();
+				+ this.retrySlots.waiting() + this.callerLimits.waiting() + this.inOutage.waiting()
+				+ this.pausedByOperator.values().stream().mapToInt(Deque::size).sum();
 	}
 
 	/** One retry delay. Ends once, by the timer or by a cancellation. */

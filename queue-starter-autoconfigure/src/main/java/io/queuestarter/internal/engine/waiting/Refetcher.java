@@ -212,7 +212,7 @@ public final class Refetcher {
 	 */
 	private static boolean isCollected(Delivery delivery) {
 		Circuit circuit = delivery.lastCircuit();
-		return circuit != null && !circuit.isPaused() && !delivery.hasRestoreAction();
+		return circuit != null && !circuit.pauseOf(delivery.tenantOrNull()).isPaused() && !delivery.hasRestoreAction();
 	}
 
 	/**

@@ -25,6 +25,7 @@ import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.mock;
 
 @ExtendWith(OutputCaptureExtension.class)
 class CircuitsTests {
@@ -32,6 +33,8 @@ class CircuitsTests {
 	private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
 	private static final IllegalStateException DOWN = new IllegalStateException("down");
+
+	private final Traffic traffic = mock();
 
 	private final ManualClock clock = new ManualClock();
 
@@ -42,7 +45,7 @@ class CircuitsTests {
 		Circuit circuit = circuits(null).of(null);
 
 		fail(circuit, 49, true);
-		circuit.succeeded(now(), now());
+		circuit.succeeded(null, now(), now());
 		fail(circuit, 49, true);
 		assertThat(circuit.isPaused()).isFalse();
 		fail(circuit, 1, true);
@@ -58,7 +61,7 @@ class CircuitsTests {
 		Circuit circuit = circuits(null).of(null);
 
 		fail(circuit, 199, false);
-		circuit.succeeded(now(), now());
+		circuit.succeeded(null, now(), now());
 		fail(circuit, 199, false);
 		assertThat(circuit.isPaused()).isFalse();
 		fail(circuit, 1, false);
@@ -72,20 +75,20 @@ class CircuitsTests {
 		long before = now();
 		fail(circuit, 50, true);
 
-		assertThat(circuit.tryAcquire()).isFalse();
+		assertThat(circuit.pauseOfAll().tryAcquire()).isFalse();
 		this.clock.advance(Duration.ofSeconds(1));
-		assertThat(circuit.tryAcquire()).isTrue();
-		assertThat(circuit.tryAcquire()).isFalse();
+		assertThat(circuit.pauseOfAll().tryAcquire()).isTrue();
+		assertThat(circuit.pauseOfAll().tryAcquire()).isFalse();
 		long hanging = now();
 		this.clock.advance(Duration.ofSeconds(1));
-		assertThat(circuit.tryAcquire()).as("although the first has not ended").isTrue();
-		circuit.succeeded(before - 1, now());
+		assertThat(circuit.pauseOfAll().tryAcquire()).as("although the first has not ended").isTrue();
+		circuit.succeeded(null, before - 1, now());
 		assertThat(circuit.isPaused()).as("it began before the pause").isTrue();
 
-		circuit.succeeded(hanging, now());
+		circuit.succeeded(null, hanging, now());
 
 		assertThat(circuit.isPaused()).isFalse();
-		assertThat(circuit.tryAcquire()).isTrue();
+		assertThat(circuit.pauseOfAll().tryAcquire()).isTrue();
 		assertThat(circuit.state()).isEqualTo(new CircuitState("orders", false, null, null));
 		assertThat(output).contains("Queue 'orders' resumed after a pause of 2 s");
 	}
@@ -95,16 +98,16 @@ class CircuitsTests {
 		Circuit circuit = circuits(null).of(null);
 		CircuitBreaker breaker = this.registry.circuitBreaker("orders");
 		this.clock.advance(Duration.ofSeconds(1));
-		long before = circuit.workingNanos(now());
+		long before = circuit.workingNanos(null, now());
 		breaker.transitionToOpenState();
 		assertThat(circuit.isPaused()).isTrue();
 		this.clock.advance(Duration.ofHours(1));
-		assertThat(circuit.workingNanos(now())).isEqualTo(before);
+		assertThat(circuit.workingNanos(null, now())).isEqualTo(before);
 		breaker.transitionToClosedState();
 		assertThat(circuit.isPaused()).isFalse();
 		this.clock.advance(Duration.ofSeconds(2));
 
-		assertThat(circuit.workingNanos(now()) - before).isEqualTo(2 * SECOND);
+		assertThat(circuit.workingNanos(null, now()) - before).isEqualTo(2 * SECOND);
 	}
 
 	@Test
@@ -113,8 +116,8 @@ class CircuitsTests {
 		this.registry.circuitBreaker("orders").transitionToForcedOpenState();
 		this.clock.advance(Duration.ofSeconds(5));
 
-		assertThat(circuit.tryAcquire()).isFalse();
-		circuit.succeeded(now(), now());
+		assertThat(circuit.pauseOfAll().tryAcquire()).isFalse();
+		circuit.succeeded(null, now(), now());
 
 		assertThat(circuit.isPaused()).isTrue();
 	}
@@ -135,8 +138,8 @@ class CircuitsTests {
 				CircuitBreakerConfig.custom().minimumNumberOfCalls(4).failureRateThreshold(50).build());
 		Circuit circuit = circuits(null).of(null);
 
-		circuit.succeeded(now(), now());
-		circuit.succeeded(now(), now());
+		circuit.succeeded(null, now(), now());
+		circuit.succeeded(null, now(), now());
 		fail(circuit, 2, true);
 
 		assertThat(circuit.isPaused()).isTrue();
@@ -156,8 +159,8 @@ class CircuitsTests {
 		Circuits circuits = circuits("provider");
 		this.registry.circuitBreaker("orders.visa").transitionToOpenState();
 
-		assertThat(circuits.of(record("visa")).tryAcquire()).isFalse();
-		assertThat(circuits.of(record("mastercard")).tryAcquire()).isTrue();
+		assertThat(circuits.of(record("visa")).pauseOfAll().tryAcquire()).isFalse();
+		assertThat(circuits.of(record("mastercard")).pauseOfAll().tryAcquire()).isTrue();
 		assertThat(circuits.of(record("visa"))).isSameAs(circuits.of(record("visa")));
 		assertThat(circuits.of(record(null))).isSameAs(circuits.of(null));
 		assertThat(circuits.isPaused()).as("intake goes on").isFalse();
@@ -211,7 +214,9 @@ class CircuitsTests {
 			throw new IllegalStateException("no breaker");
 		});
 
-		assertThat(circuits.of(record("visa"))).isNotNull().extracting(Circuit::tryAcquire).isEqualTo(true);
+		assertThat(circuits.of(record("visa"))).isNotNull()
+			.extracting((circuit) -> circuit.pauseOfAll().tryAcquire())
+			.isEqualTo(true);
 	}
 
 	@Test
@@ -223,9 +228,9 @@ class CircuitsTests {
 			});
 		Circuit circuit = circuits(null).of(null);
 
-		circuit.succeeded(SECOND, 2 * SECOND);
+		circuit.succeeded(null, SECOND, 2 * SECOND);
 		for (int failure = 0; failure < 9; failure++) {
-			circuit.failed(SECOND, 2 * SECOND, DOWN, true);
+			circuit.failed(new FailedCall(SECOND, 2 * SECOND, DOWN, true, true, null), this.traffic);
 		}
 
 		assertThat(circuit.isPaused()).isTrue();
@@ -245,11 +250,12 @@ class CircuitsTests {
 			}
 		});
 		Circuit circuit = circuits(null).of(null);
-		Thread hanging = new Thread(() -> circuit.failed(SECOND, 2 * SECOND, DOWN, true));
+		Thread hanging = new Thread(
+				() -> circuit.failed(new FailedCall(SECOND, 2 * SECOND, DOWN, true, true, null), this.traffic));
 		hanging.start();
 		assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
 
-		Thread other = new Thread(() -> circuit.succeeded(3 * SECOND, 4 * SECOND));
+		Thread other = new Thread(() -> circuit.succeeded(null, 3 * SECOND, 4 * SECOND));
 		other.start();
 		other.join(30_000);
 		boolean heldUp = other.isAlive();
@@ -294,7 +300,7 @@ class CircuitsTests {
 
 	private void fail(Circuit circuit, int times, boolean isOutage) {
 		for (int i = 0; i < times; i++) {
-			circuit.failed(now(), now(), DOWN, isOutage);
+			circuit.failed(new FailedCall(now(), now(), DOWN, isOutage, true, null), this.traffic);
 		}
 	}
 

@@ -97,7 +97,7 @@ class OutagePauseTests {
 	@Test
 	void lastAttemptThatFailsInAPauseIsRepeatedAfterIt() {
 		Delivery delivery = this.lane.submitCopy(2, 0, Duration.ZERO);
-		this.lane.circuit().pause(DOWN);
+		this.lane.circuit().pauseOfAll().pause(DOWN);
 
 		delivery.attempt().failed(new IllegalStateException());
 
@@ -110,7 +110,7 @@ class OutagePauseTests {
 	@Test
 	void attemptThatBeganBeforeTheEndOfAPauseIsNotCounted() {
 		Delivery delivery = this.lane.submitCopy(2, 0, Duration.ZERO);
-		this.lane.circuit().pause(DOWN);
+		this.lane.circuit().pauseOfAll().pause(DOWN);
 		endPause();
 
 		this.lane.failAndRetry(delivery.attempt(), new IllegalStateException()).failed(new IllegalStateException());
@@ -121,7 +121,7 @@ class OutagePauseTests {
 	@Test
 	void delayOfTheHandlerOutlastsAPause() {
 		Attempt attempt = this.lane.start();
-		this.lane.circuit().pause(DOWN);
+		this.lane.circuit().pauseOfAll().pause(DOWN);
 
 		attempt.retryAfter(Duration.ofMinutes(1));
 		endPause();
@@ -132,7 +132,7 @@ class OutagePauseTests {
 	@ParameterizedTest
 	@CsvSource({ "filtered, IN_FLIGHT", "unreadable, IN_FLIGHT", "rejected, WAITING" })
 	void trialThatCallsNoServiceIsFollowedByAnotherAtOnce(String result, DeliveryState ofOther) {
-		this.lane.circuit().pause(DOWN);
+		this.lane.circuit().pauseOfAll().pause(DOWN);
 		Delivery other = this.lane.submit();
 		Attempt trial = startTrial();
 

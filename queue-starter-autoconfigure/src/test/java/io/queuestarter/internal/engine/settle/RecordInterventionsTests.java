@@ -176,7 +176,7 @@ class RecordInterventionsTests {
 	@Test
 	void givingUpDeadLettersOnlyThePausedRecords() {
 		this.lane.start("key", "running");
-		this.lane.circuit().pause(new IOException());
+		this.lane.circuit().pauseOfAll().pause(new IOException());
 		List<Delivery> paused = List.of(this.lane.submit("key", "a"), this.lane.submit("key", "b"));
 
 		assertThat(interventions().deadLetterPaused(true)).isEqualTo(2);
@@ -188,7 +188,7 @@ class RecordInterventionsTests {
 	@Test
 	void givingUpWithoutADeadLetterTopicKeepsTheRecords() {
 		this.lane = new ManualLane(250, Option.NO_DEAD_LETTERS);
-		this.lane.circuit().pause(new IOException());
+		this.lane.circuit().pauseOfAll().pause(new IOException());
 		Delivery delivery = this.lane.submit();
 
 		assertThat(interventions().deadLetterPaused(false)).isZero();

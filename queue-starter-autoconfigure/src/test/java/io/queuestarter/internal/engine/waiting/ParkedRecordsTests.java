@@ -126,7 +126,8 @@ class ParkedRecordsTests {
 	void trialDuringAnOutageIsOfAPartitionThatIsNotPaused() {
 		CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
 		breakers.circuitBreaker("down").transitionToOpenState();
-		Circuit circuit = new Circuits(new OutageSettings("down", null), breakers, null, new ManualClock()).of(null);
+		ManualClock clock = new ManualClock();
+		Circuit circuit = new Circuits(new OutageSettings("down", null), breakers, null, clock).of(null);
 		PartitionRange paused = Records.range(this.dispatcher);
 		paused.queues().pause(true);
 		hold(this.delivery, circuit);
@@ -134,10 +135,11 @@ class ParkedRecordsTests {
 			hold(paused.admit(Records.record(Records.partition(1), offset, 10), RecordContext.DEFAULT, 0), circuit);
 		}
 
+		assertThat(circuit.isPaused()).isTrue();
+		clock.advance(Duration.ofSeconds(1));
 		this.parkedRecords.dispatchReady();
-
 		assertThat(this.delivery.state()).isEqualTo(DeliveryState.QUEUED);
-		assertThat(this.parkedRecords.pausedByOutage()).as("what give-up takes").containsExactly(this.delivery);
+		assertThat(this.parkedRecords.inOutage().snapshot()).as("what give-up takes").containsExactly(this.delivery);
 	}
 
 	@Test
@@ -148,12 +150,12 @@ class ParkedRecordsTests {
 
 		this.parkedRecords.dispatchReady();
 
-		assertThat(this.parkedRecords).extracting("pausedByOutage").isEqualTo(Map.of());
+		assertThat(this.parkedRecords).extracting("inOutage.held").isEqualTo(Map.of());
 	}
 
 	private void hold(Delivery held, Circuit circuit) {
 		held.move(DeliveryState.QUEUED, DeliveryState.WAITING);
-		this.parkedRecords.holdDuringOutage(held, circuit);
+		this.parkedRecords.inOutage().hold(held, circuit.pauseOfAll());
 	}
 
 	private void assertNothingWaits() {

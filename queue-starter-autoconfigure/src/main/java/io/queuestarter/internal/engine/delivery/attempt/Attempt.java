@@ -14,6 +14,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.outage.OutagePause;
 
 /**
  * One attempt to process a record. It holds a slot, and is the handler's
@@ -245,6 +246,16 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Circuit that counts the attempt's outcome. */
 	public Circuit circuit() {
 		return this.circuit;
+	}
+
+	/** The outage pause that decides about its record, whether or not it is in effect. */
+	public OutagePause outagePause() {
+		return this.circuit.pauseOf(delivery().tenantOrNull());
+	}
+
+	/** The time on a clock that stops while its record is paused. */
+	public long workingNanos(long nowNanos) {
+		return this.circuit.workingNanos(delivery().tenantOrNull(), nowNanos);
 	}
 
 	/** Number of the slot that the attempt occupies. */

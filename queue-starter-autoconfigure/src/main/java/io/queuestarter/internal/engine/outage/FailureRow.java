@@ -1,0 +1,163 @@
+package io.queuestarter.internal.engine.outage;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records that have failed since the last success, and whether they are enough for a
+ * pause. <em>Thread-safe.</em>
+ * <p>
+ * A refused connection fails long before a healthy call ends. So 50 records can fail in a
+ * row although every second record succeeds. Therefore each call that is still running
+ * makes the row 50 records longer, if it started before the middle of the row: beside two
+ * such calls, a pause takes 150 outages. Later calls do not count, because some always
+ * run, even if all fail. Until the row is that long, the outages that would open the
+ * circuit breaker are <em>withheld</em> from it.
+ */
+final class FailureRow {
+
+	/** Failed records that start a pause, whatever the exception. */
+	private static final int MAX_FAILURES = 200;
+
+	private static final int FAILURES_PER_RUNNING_CALL = 50;
+
+	/** Outages in a row at which the breaker opens. */
+	private final int maxOutages;
+
+	/** See {@link PauseContext#faultsInARow()}. */
+	private final AtomicInteger faultsOfLane;
+
+	/** Volatile, so that a success needs no lock. */
+	private volatile boolean isEmpty = true;
+
+	@GuardedBy("this")
+	private int failures;
+
+	@GuardedBy("this")
+	private int outages;
+
+	@GuardedBy("this")
+	private int withheld;
+
+	@GuardedBy("this")
+	private long firstStartNanos;
+
+	@GuardedBy("this")
+	private long lastStartNanos;
+
+	/** The tenants that have failed or had a trial; at most {@link Scope#MANY_PARTS}. */
+	@GuardedBy("this")
+	private final Set<String> tenants = new HashSet<>();
+
+	FailureRow(CircuitBreakerConfig config, AtomicInteger faultsOfLane) {
+		this.faultsOfLane = faultsOfLane;
+		this.maxOutages = (config.getSlidingWindowType() == SlidingWindowType.COUNT_BASED)
+				? Math.min(config.getMinimumNumberOfCalls(), config.getSlidingWindowSize())
+				: config.getMinimumNumberOfCalls();
+	}
+
+	/**
+	 * Adds a record, and returns the number of outages to report to the breaker: 0 or 1.
+	 */
+	synchronized int add(FailedCall call) {
+		if (this.isEmpty) {
+			this.isEmpty = false;
+			this.firstStartNanos = call.startedNanos();
+			this.lastStartNanos = call.startedNanos();
+		}
+		this.lastStartNanos += Math.max(0, call.startedNanos() - this.lastStartNanos);
+		this.failures++;
+		addTenant(call.tenant());
+		if (!call.isOutage()) {
+			this.faultsOfLane.incrementAndGet();
+			return 0;
+		}
+		if (++this.outages < this.maxOutages) {
+			return 1;
+		}
+		this.withheld++;
+		return 0;
+	}
+
+	/** Returns whether the tenant was added. An empty row takes none. */
+	synchronized boolean addTenant(@Nullable String tenant) {
+		return tenant != null && !this.isEmpty && this.tenants.size() < Scope.MANY_PARTS && this.tenants.add(tenant);
+	}
+
+	/** Whether the row would start a pause if nothing else ran. */
+	synchronized boolean isLongEnough() {
+		return this.withheld > 0 || showsBrokenHandler(0);
+	}
+
+	/** Halfway between the starts of its first and last call. */
+	synchronized long middleNanos() {
+		return this.firstStartNanos + (this.lastStartNanos - this.firstStartNanos) / 2;
+	}
+
+	/** Whether so many records have failed that their exceptions do not matter. */
+	synchronized boolean showsBrokenHandler(int runningCalls) {
+		boolean hasFaults = this.failures > this.outages;
+		return Math.max(this.failures, hasFaults ? this.faultsOfLane.get() : 0) >= MAX_FAILURES
+				+ FAILURES_PER_RUNNING_CALL * runningCalls;
+	}
+
+	/**
+	 * Returns the number of withheld outages once they outweigh the running calls, or
+	 * else 0.
+	 */
+	synchronized int takeWithheld(int runningCalls) {
+		int taken = (this.outages >= this.maxOutages + FAILURES_PER_RUNNING_CALL * runningCalls) ? this.withheld : 0;
+		this.withheld -= taken;
+		return taken;
+	}
+
+	/** Whether the row was enough for a pause, and a call has started since its first. */
+	synchronized boolean hasOutvoted(long startedNanos) {
+		return (this.outages >= this.maxOutages || showsBrokenHandler(0)) && startedNanos - this.firstStartNanos > 0;
+	}
+
+	/**
+	 * Whether the records have tenants, but too few to assume that all share one service.
+	 */
+	synchronized boolean isOfFewTenants() {
+		return !this.tenants.isEmpty() && this.tenants.size() < Scope.MANY_PARTS;
+	}
+
+	/**
+	 * Whether only a few tenants have failed, and one of the others is not among them.
+	 */
+	boolean spares(Supplier<List<String>> otherTenants) {
+		return isOfFewTenants() && !hasAll(otherTenants.get());
+	}
+
+	private synchronized boolean hasAll(List<String> names) {
+		return this.tenants.containsAll(names);
+	}
+
+	/** Starts over, after a success. */
+	void end() {
+		if (this.faultsOfLane.get() != 0) {
+			this.faultsOfLane.set(0);
+		}
+		if (!this.isEmpty) {
+			clear();
+		}
+	}
+
+	private synchronized void clear() {
+		this.isEmpty = true;
+		this.failures = 0;
+		this.outages = 0;
+		this.withheld = 0;
+		this.tenants.clear();
+	}
+
+}

@@ -1,0 +1,439 @@
+package io.queuestarter.internal.engine.outage;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.lock.BriefLock;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * The outage pause of a {@link Circuit} or of one tenant. It wraps a Resilience4j circuit
+ * breaker, and holds records back while that is open. <em>Thread-safe.</em>
+ * <p>
+ * A pause starts when the circuit breaker opens, when 200 records in a row fail, or when
+ * another detector calls {@link #pause}. During a pause, one attempt per second is
+ * permitted as a <em>trial</em>. The first success of an attempt that began during the
+ * pause, or among the failures that caused it, ends it. If an operator has forced the
+ * breaker open, there are no trials, and no success ends the pause.
+ */
+/*
+ * The circuit breaker holds the state, because applications configure it and operators
+ * can read and change it. This class polls the state instead of listening for events.
+ * With a listener, the breaker would create an event for every outcome.
+ */
+public final class OutagePause {
+
+	/** Orders instances by their creation. */
+	public static final Comparator<OutagePause> OLDEST_FIRST = Comparator.comparingLong((pause) -> pause.number);
+
+	private static final AtomicLong CREATED = new AtomicLong();
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Circuit.class);
+
+	/** Time between two attempts during a pause. */
+	public static final long TRIAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** A shorter pause has ended with its first trial, so the service was not down. */
+	private static final long LASTING_NANOS = 2 * TRIAL_INTERVAL_NANOS;
+
+	/**
+	 * A trial may start this late without delaying the next, which would otherwise miss
+	 * its periodic check.
+	 */
+	private static final long TRIAL_SLACK_NANOS = TRIAL_INTERVAL_NANOS / 10;
+
+	/** A pause that begins within this time after the last one has <em>recurred</em>. */
+	private static final long RECURRENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+	private final long number = CREATED.incrementAndGet();
+
+	private final CircuitBreaker breaker;
+
+	/** The tenant whose records it holds back, or null for all records of a circuit. */
+	private final @Nullable String tenant;
+
+	private final PauseContext context;
+
+	private final TimeSource time;
+
+	private final FailureRow row;
+
+	private final TimeWithoutSuccess withoutSuccess = new TimeWithoutSuccess();
+
+	/** Volatile; exception of the last failed record. */
+	private volatile @Nullable Throwable lastError;
+
+	/**
+	 * Time of the last attempt permitted during a pause, or of the start of the pause.
+	 */
+	private final AtomicLong lastTrial = new AtomicLong();
+
+	/** Volatile; time of the last outcome. */
+	private volatile long lastUsed;
+
+	/**
+	 * A clock that stops during wider pauses: an operator's, or that of a tenant's
+	 * circuit.
+	 */
+	private final LongUnaryOperator widerClock;
+
+	private final ReentrantLock stateLock = new ReentrantLock();
+
+	/** Volatile; written under {@code stateLock}. */
+	private volatile ObservedState observed;
+
+	/**
+	 * Reports outcomes to the breaker one at a time, because threads that contend for the
+	 * breaker's own lock are parked. A thread that does not get this lock quickly
+	 * continues without it, because the owner may be running user code.
+	 */
+	private final BriefLock breakerLock = new BriefLock();
+
+	OutagePause(CircuitBreaker breaker, PauseContext context) {
+		this(breaker, null, context, (nanos) -> context.laneTime().get().at(nanos), context.time().nanoTime());
+	}
+
+	private OutagePause(CircuitBreaker breaker, @Nullable String tenant, PauseContext context,
+			LongUnaryOperator widerClock, long sinceNanos) {
+		this.breaker = breaker;
+		this.tenant = tenant;
+		this.context = context;
+		this.time = context.time();
+		this.row = new FailureRow(breaker.getCircuitBreakerConfig(), context.faultsInARow());
+		this.lastUsed = this.time.nanoTime();
+		this.widerClock = widerClock;
+		this.observed = new ObservedState(new Stopwatch(false, 0, 0), sinceNanos, 0,
+				new CircuitState(breaker.getName(), false, null, null));
+	}
+
+	/**
+	 * Creates the pause of a tenant, whose breaker is configured like this one. That
+	 * breaker is in no registry, because the application would get meters for each
+	 * tenant.
+	 */
+	OutagePause forTenant(String name) {
+		String breakerName = this.breaker.getName() + "." + (name.isEmpty() ? "(no tenant)" : Text.printable(name));
+		return new OutagePause(CircuitBreaker.of(breakerName, this.breaker.getCircuitBreakerConfig()), name,
+				this.context, this::workingNanos, this.observed.sinceNanos);
+	}
+
+	/** Time since an attempt has ended or a trial has started. */
+	long idleNanos(long nowNanos) {
+		return nowNanos - this.lastUsed;
+	}
+
+	boolean hasEverPaused() {
+		return this.observed.pausesInARow > 0;
+	}
+
+	/**
+	 * Whether the current or last pause began soon after another had ended. The service
+	 * is then probably down for some records only.
+	 */
+	public boolean hasRecurred() {
+		return this.observed.pausesInARow > 1;
+	}
+
+	/**
+	 * Whether records without an attempt run in spite of a pause.
+	 * @return {@code true} for a dead-letter listener, unless an operator has forced the
+	 * circuit breaker open
+	 */
+	public boolean permitsFirstAttempts() {
+		return this.context.settings().readsLetters() && !isForced();
+	}
+
+	private boolean isForced() {
+		return this.breaker.getState() == State.FORCED_OPEN;
+	}
+
+	/** Whether so few tenants have failed that a further tenant may well succeed. */
+	boolean maySpareTenants() {
+		return this.row.isOfFewTenants() && !isForced();
+	}
+
+	/**
+	 * Requests a trial out of turn. If only a few tenants have caused the pause, each
+	 * other tenant gets one.
+	 */
+	public boolean tryFirstTrialOf(@Nullable String otherTenant) {
+		return otherTenant != null && maySpareTenants() && this.row.addTenant(otherTenant);
+	}
+
+	/** Whether a trial may start now. */
+	public boolean isTrialDue() {
+		return this.time.nanoTime() - this.lastTrial.get() >= TRIAL_INTERVAL_NANOS && !isForced();
+	}
+
+	/** Whether a trial has been due for a whole interval. */
+	public boolean isTrialOverdue() {
+		return this.time.nanoTime() - this.lastTrial.get() >= 2 * TRIAL_INTERVAL_NANOS;
+	}
+
+	/**
+	 * Requests permission for one attempt.
+	 * @return {@code false} if the record must wait
+	 */
+	public boolean tryAcquire() {
+		if (!isPaused()) {
+			return true;
+		}
+		long last = this.lastTrial.get();
+		if (!isTrialDue()) {
+			return false;
+		}
+		long now = this.time.nanoTime();
+		long next = now - Math.min(TRIAL_SLACK_NANOS, now - last - TRIAL_INTERVAL_NANOS);
+		if (!this.lastTrial.compareAndSet(last, next)) {
+			return false;
+		}
+		this.lastUsed = now;
+		long since = this.observed.sinceNanos;
+		// Only the first trial after two seconds of the pause calls the listener.
+		if (last - since < LASTING_NANOS && next - since >= LASTING_NANOS) {
+			this.context.onChange().accept(true);
+		}
+		return true;
+	}
+
+	/** Reports a successful attempt. */
+	void succeeded(long startedNanos, long nowNanos) {
+		this.lastUsed = nowNanos;
+		this.withoutSuccess.reset();
+		if (!isPaused()) {
+			if (this.lastError != null) {
+				this.lastError = null;
+			}
+			// The row ends afterwards, or another thread could report its next failure to
+			// a breaker that lacks only one.
+			callBreaker(() -> this.breaker.onSuccess(nowNanos - startedNanos, TimeUnit.NANOSECONDS));
+			this.row.end();
+			return;
+		}
+		ObservedState current = this.observed;
+		boolean isRecent = startedNanos - current.sinceNanos >= 0 || this.row.hasOutvoted(startedNanos);
+		if (current.state.paused() && isRecent && !isForced()) {
+			end();
+		}
+	}
+
+	/** Ends a pause. */
+	void end() {
+		callBreaker(this.breaker::transitionToClosedState);
+		isPaused();
+	}
+
+	/**
+	 * Reports a failed attempt, which may start a pause.
+	 * @param otherTenants the tenants that may still be healthy. They prevent a pause
+	 * unless they have failed, too, or many tenants have.
+	 */
+	void failed(FailedCall call, Traffic traffic, Supplier<List<String>> otherTenants) {
+		this.lastUsed = call.endedNanos();
+		if (isPaused()) {
+			this.row.addTenant(call.tenant());
+			return;
+		}
+		if (call.isFirst()) {
+			this.lastError = call.error();
+			callBreaker(() -> reportOutages(this.row.add(call), call));
+		}
+		if (this.row.isLongEnough() && !(call.isOutage() && this.row.spares(otherTenants))) {
+			int running = canPause() ? traffic.runningSince(this.row.middleNanos(), this.tenant) : 0;
+			if (this.row.showsBrokenHandler(running)) {
+				pause(call.error());
+			}
+			else if (call.isOutage()) {
+				callBreaker(() -> reportOutages(this.row.takeWithheld(running), call));
+			}
+		}
+		isPaused();
+	}
+
+	private void reportOutages(int count, FailedCall call) {
+		for (int reported = 0; reported < count && !isPaused(); reported++) {
+			this.breaker.onError(call.endedNanos() - call.startedNanos(), TimeUnit.NANOSECONDS, call.error());
+		}
+	}
+
+	/**
+	 * Whether enough records have failed for a pause, whatever their exceptions are, but
+	 * other calls may yet succeed.
+	 */
+	public boolean isImminent() {
+		return this.row.showsBrokenHandler(0) && canPause();
+	}
+
+	/** The failures since the last success or pause. */
+	public TimeWithoutSuccess withoutSuccess() {
+		return this.withoutSuccess;
+	}
+
+	/** Returns false during a pause, and if the circuit breaker is disabled. */
+	public boolean canPause() {
+		return this.breaker.getState() == State.CLOSED;
+	}
+
+	/** Starts a pause. Operators see the exception as its reason. */
+	public void pause(Throwable error) {
+		this.lastError = error;
+		if (canPause()) {
+			callBreaker(this.breaker::transitionToOpenState);
+		}
+		isPaused();
+	}
+
+	/**
+	 * Permits the next trial at once, because the last trial did not reach the service.
+	 */
+	public void repeatTrial() {
+		this.lastTrial.set(this.time.nanoTime() - TRIAL_INTERVAL_NANOS);
+	}
+
+	/**
+	 * Calls the circuit breaker. Exceptions of its predicates and event consumers, which
+	 * are user code, are only logged.
+	 */
+	private void callBreaker(Runnable outcome) {
+		boolean isLocked = false;
+		try {
+			isLocked = this.breakerLock.tryBriefly();
+			outcome.run();
+		}
+		catch (Throwable ex) {
+			rethrowIfFatal(ex);
+			this.context.faultLogLimit()
+				.warn(LOGGER, "Circuit breaker '{}' failed to record an outcome; the attempt is not counted: {}",
+						this.breaker.getName(), Errors.describe(ex));
+		}
+		finally {
+			if (isLocked) {
+				this.breakerLock.unlock();
+			}
+		}
+	}
+
+	/** Errors such as OutOfMemoryError must stop the queue. */
+	static void rethrowIfFatal(Throwable error) {
+		if (error instanceof VirtualMachineError fatal && !(error instanceof StackOverflowError)) {
+			throw fatal;
+		}
+	}
+
+	/**
+	 * Whether an outage pause is in effect. It also records and logs a change of the
+	 * breaker's state, which is why some callers ignore the result.
+	 */
+	public boolean isPaused() {
+		boolean paused = switch (this.breaker.getState()) {
+			case OPEN, HALF_OPEN, FORCED_OPEN -> true;
+			default -> false;
+		};
+		if (paused != this.observed.state.paused()) {
+			changed(paused);
+		}
+		return paused;
+	}
+
+	private void changed(boolean paused) {
+		long now = this.time.nanoTime();
+		Throwable error = this.lastError;
+		CircuitState next = new CircuitState(this.breaker.getName(), paused, paused ? this.time.now() : null,
+				(paused && error != null) ? Errors.describe(error) : null);
+		ObservedState before;
+		this.stateLock.lock();
+		try {
+			before = this.observed;
+			if (paused == before.state.paused()) {
+				// Another thread has already recorded the change.
+				return;
+			}
+			this.lastTrial.set(now);
+			this.withoutSuccess.reset();
+			this.observed = before.next(next, now, this.widerClock.applyAsLong(now));
+			// During the pause, the row shows which tenants have failed.
+			if (!paused) {
+				this.row.end();
+			}
+		}
+		finally {
+			this.stateLock.unlock();
+		}
+		if (!paused && now - before.sinceNanos >= LASTING_NANOS) {
+			this.context.onChange().accept(false);
+		}
+		if (paused) {
+			this.context.pauseLogLimit()
+				.warn(LOGGER,
+						"{} paused{}; one record per second is tried, and the {} resumes after the first success. "
+								+ "If the records themselves are bad, {}",
+						subject(), (next.reason() != null) ? " after repeated failures, last: " + next.reason() : "",
+						(this.tenant != null) ? "tenant" : "queue",
+						this.context.settings().writesLetters()
+								? "dead-letter them with endpoint queuedlq, action give-up"
+								: "correct the method, or use endpoint queues, action skip");
+		}
+		else {
+			LOGGER.info("{} resumed after a pause of {} s", subject(),
+					TimeUnit.NANOSECONDS.toSeconds(now - before.sinceNanos));
+		}
+	}
+
+	private String subject() {
+		return ((this.tenant != null) ? "Tenant '" : "Queue '") + this.breaker.getName() + "'";
+	}
+
+	/**
+	 * A clock that stops during outage pauses and operators' pauses, so that they do not
+	 * count as time in which a record fails.
+	 * @return nanoseconds since an arbitrary origin
+	 */
+	long workingNanos(long nowNanos) {
+		return this.observed.working.at(this.widerClock.applyAsLong(nowNanos));
+	}
+
+	/**
+	 * Nanoseconds since the last outage pause ended, or since the circuit was created; 0
+	 * during a pause.
+	 */
+	long nanosSinceLastPause(long nowNanos) {
+		ObservedState current = this.observed;
+		return current.state.paused() ? 0 : nowNanos - current.sinceNanos;
+	}
+
+	/** Current state, for endpoints and meters. */
+	public CircuitState state() {
+		isPaused();
+		return this.observed.state.in(this.breaker.getState().name());
+	}
+
+	/**
+	 * Last known state, its start, and the lane's time without outage pauses.
+	 *
+	 * @param pausesInARow the current or last pause, and those from which it has recurred
+	 */
+	private record ObservedState(Stopwatch working, long sinceNanos, int pausesInARow, CircuitState state) {
+
+		ObservedState next(CircuitState next, long nowNanos, long widerNanos) {
+			int earlier = (nowNanos - this.sinceNanos < RECURRENCE_NANOS) ? this.pausesInARow : 0;
+			return new ObservedState(this.working.stopped(next.paused(), widerNanos), nowNanos,
+					next.paused() ? earlier + 1 : this.pausesInARow, next);
+		}
+
+	}
+
+}

@@ -1,0 +1,176 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.outage.OutagePause;
+
+/**
+ * Holds the records of a lane that wait for the end of an outage pause. It dispatches
+ * single records as <em>trials</em>, to find out whether the service is back.
+ * <em>Thread-safe.</em>
+ */
+public final class OutageRecords {
+
+	private final IntSupplier slots;
+
+	/** Queues a record, and returns false if its partition is paused. */
+	private final Predicate<Delivery> dispatch;
+
+	private final Map<OutagePause, TrialOrder> held = new ConcurrentSkipListMap<>(OutagePause.OLDEST_FIRST);
+
+	/**
+	 * Records that were dispatched as trials, and may still wait for a slot or their
+	 * content.
+	 */
+	private final Map<Delivery, OutagePause> trials = new ConcurrentHashMap<>();
+
+	OutageRecords(IntSupplier slots, Predicate<Delivery> dispatch) {
+		this.slots = slots;
+		this.dispatch = dispatch;
+	}
+
+	/** Returns whether a record that has a slot may start. Otherwise it is parked. */
+	public boolean admitOrPark(Delivery delivery, OutagePause pause) {
+		if (!pause.isPaused() || (pause.permitsFirstAttempts() && !delivery.isBegun())
+				|| pause.tryFirstTrialOf(delivery.tenantOrNull())
+				|| (mayBeTrial(delivery, pause) && pause.tryAcquire())) {
+			return true;
+		}
+		if (delivery.park(DeliveryState.QUEUED, WaitReason.OUTAGE, Delivery.NOT_KNOWN)) {
+			hold(delivery, pause);
+		}
+		return false;
+	}
+
+	/**
+	 * A trial is kept for the chosen record, unless that is late or there is none.
+	 * Otherwise a stream of failing records would take all trials.
+	 */
+	private boolean mayBeTrial(Delivery delivery, OutagePause pause) {
+		return this.trials.containsKey(delivery) || pause.isTrialOverdue();
+	}
+
+	/** Holds a record in state {@code WAITING} until a pause ends. */
+	public synchronized void hold(Delivery delivery, OutagePause pause) {
+		this.held.computeIfAbsent(pause, (same) -> new TrialOrder()).add(delivery);
+	}
+
+	/** Dispatches the records whose pause has ended, and the trials that are due. */
+	void dispatchReady() {
+		this.trials.entrySet().removeIf((trial) -> !isOpenTrial(trial));
+		this.held.forEach((pause, records) -> {
+			records.forgetEnded();
+			dispatchIfEnded(pause);
+			if (pause.isPaused() && pause.isTrialDue() && !doTrialsFillAllSlots(pause)) {
+				dispatchTrial(records.removeTrial(), pause, records);
+			}
+		});
+	}
+
+	/**
+	 * Dispatches the records of a pause that has ended. If they waited for the next
+	 * check, they would seem to block their partition, and be moved.
+	 */
+	public void dispatchIfEnded(OutagePause pause) {
+		if (this.held.containsKey(pause) && !pause.isPaused()) {
+			removeAll(pause).forEach(this.dispatch::test);
+		}
+	}
+
+	private synchronized List<Delivery> removeAll(OutagePause pause) {
+		TrialOrder records = this.held.remove(pause);
+		return (records != null) ? records.removeAll(pause.hasRecurred()) : List.of();
+	}
+
+	/**
+	 * Whether a pause has only records that have failed already, so that its trials need
+	 * others.
+	 */
+	public boolean hasOnlyFailed(OutagePause pause) {
+		TrialOrder records = this.held.get(pause);
+		return records != null && records.hasOnlyFailed();
+	}
+
+	private static boolean isOpenTrial(Map.Entry<Delivery, OutagePause> trial) {
+		DeliveryState state = trial.getKey().state();
+		return (state == DeliveryState.QUEUED || state == DeliveryState.IN_FLIGHT
+				|| (state == DeliveryState.WAITING && trial.getKey().waitedFor(WaitReason.FETCH)))
+				&& trial.getValue().isPaused();
+	}
+
+	/**
+	 * A record of a paused partition cannot serve as the trial, so the next record
+	 * follows it.
+	 */
+	private void dispatchTrial(@Nullable Delivery chosen, OutagePause pause, TrialOrder records) {
+		Delivery next = chosen;
+		while (next != null && !dispatchAsTrial(next, pause)) {
+			next = records.removeSubstitute();
+		}
+	}
+
+	private boolean dispatchAsTrial(Delivery delivery, OutagePause pause) {
+		this.trials.put(delivery, pause);
+		return this.dispatch.test(delivery);
+	}
+
+	/**
+	 * Whether the trials of a pause already need all slots. A further trial would then
+	 * take the next free slot. A new record of a low priority would never get a slot,
+	 * although it might end the pause.
+	 */
+	private boolean doTrialsFillAllSlots(OutagePause pause) {
+		return this.trials.entrySet()
+			.stream()
+			.filter((trial) -> trial.getValue() == pause)
+			.map(Map.Entry::getKey)
+			.filter((trial) -> trial.state() == DeliveryState.IN_FLIGHT || trial.waitsFor() == WaitReason.SLOT)
+			.count() >= this.slots.getAsInt();
+	}
+
+	/**
+	 * Dispatches another trial, because the last trial did not reach the service. Does
+	 * nothing unless the pause is in effect.
+	 */
+	public void dispatchNextTrial(OutagePause pause) {
+		TrialOrder records = this.held.get(pause);
+		if (records != null && pause.isPaused()) {
+			pause.repeatTrial();
+			if (!doTrialsFillAllSlots(pause)) {
+				dispatchTrial(records.removeSubstitute(), pause, records);
+			}
+		}
+	}
+
+	/** The records that wait for the end of a pause, including the trials. */
+	public List<Delivery> snapshot() {
+		Stream<Delivery> waiting = this.held.entrySet()
+			.stream()
+			.filter((pause) -> pause.getKey().isPaused())
+			.flatMap((pause) -> pause.getValue().all().stream());
+		Stream<Delivery> tried = this.trials.entrySet()
+			.stream()
+			.filter(OutageRecords::isOpenTrial)
+			.map(Map.Entry::getKey)
+			.filter((trial) -> trial.waitsFor() != WaitReason.PAUSE)
+			.sorted(Comparator.comparing(Delivery::toString));
+		return Stream.concat(waiting, tried).distinct().toList();
+	}
+
+	int waiting() {
+		return this.held.values().stream().mapToInt(TrialOrder::size).sum();
+	}
+
+}

@@ -1,0 +1,135 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+
+/**
+ * The records that one outage pause holds, and the order in which they are tried. The
+ * service may be down for only some of them, so each trial should differ from the
+ * failures so far. <em>Thread-safe.</em>
+ * <ol>
+ * <li>Tenants take turns.</li>
+ * <li>Records that have not failed go first.</li>
+ * <li>Every second trial is the newest of those. The others are spread over all of them,
+ * because neighbours often call the same service.</li>
+ * </ol>
+ */
+final class TrialOrder {
+
+	/**
+	 * The fractions of its multiples lie evenly between 0 and 1, however many are taken.
+	 */
+	private static final double GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
+
+	/** The record that failed last comes first, and the newest untried record last. */
+	@GuardedBy("this")
+	private final Deque<Delivery> records = new ArrayDeque<>();
+
+	/** The tenants that have failed or had their turn. */
+	@GuardedBy("this")
+	private final Set<@Nullable String> triedTenants = new HashSet<>();
+
+	@GuardedBy("this")
+	private int trials;
+
+	synchronized void add(Delivery delivery) {
+		if (delivery.hasEverFailed()) {
+			this.records.addFirst(delivery);
+			this.triedTenants.add(delivery.tenantOrNull());
+		}
+		else {
+			this.records.addLast(delivery);
+		}
+	}
+
+	/** Forgets the records that were moved or released while they waited. */
+	synchronized void forgetEnded() {
+		this.records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
+	}
+
+	/** Takes the record for the next trial, or returns null if there is none. */
+	synchronized @Nullable Delivery removeTrial() {
+		if (this.records.isEmpty()) {
+			return null;
+		}
+		Set<@Nullable String> tried = this.triedTenants;
+		List<Delivery> candidates = this.records.stream()
+			.filter((each) -> !tried.contains(each.tenantOrNull()))
+			.toList();
+		if (candidates.isEmpty()) {
+			tried.clear();
+			candidates = all();
+		}
+		Delivery trial = choose(candidates, this.trials++);
+		tried.add(trial.tenantOrNull());
+		this.records.removeLastOccurrence(trial);
+		return trial;
+	}
+
+	/**
+	 * If the content of the chosen record was dropped from memory, the oldest dropped
+	 * record is taken instead, because only that is sure to be fetched while the commit
+	 * metadata is full.
+	 */
+	private static Delivery choose(List<Delivery> candidates, int number) {
+		long untried = candidates.stream().filter((each) -> !each.hasEverFailed()).count();
+		int newer = (number % 2 == 0) ? 0 : (int) (spread(number / 2 + 1) * untried);
+		Delivery chosen = candidates.get(candidates.size() - 1 - newer);
+		return chosen.isDropped() ? candidates.stream()
+			.filter(Delivery::isDropped)
+			.min(Comparator.comparingLong(Delivery::offset))
+			.orElse(chosen) : chosen;
+	}
+
+	private static double spread(int number) {
+		return (number * GOLDEN_RATIO) % 1;
+	}
+
+	/**
+	 * Takes the newest record instead of a trial that could not test the service.
+	 * Thousands of those may follow each other, so this method does not search.
+	 */
+	synchronized @Nullable Delivery removeSubstitute() {
+		Delivery newest = this.records.peekLast();
+		return (newest != null && newest.isDropped()) ? removeTrial() : this.records.pollLast();
+	}
+
+	/**
+	 * Takes all records, because the pause has ended.
+	 * @param mixes whether to separate neighbours, which would fail in a row and start
+	 * the next pause before the healthy records behind them have run
+	 */
+	synchronized List<Delivery> removeAll(boolean mixes) {
+		List<Delivery> all = all();
+		this.records.clear();
+		return mixes ? IntStream.range(0, all.size())
+			.boxed()
+			.sorted(Comparator.comparingDouble(TrialOrder::spread))
+			.map(all::get)
+			.toList() : all;
+	}
+
+	synchronized boolean hasOnlyFailed() {
+		return !this.records.isEmpty() && this.records.getLast().hasEverFailed();
+	}
+
+	synchronized List<Delivery> all() {
+		return List.copyOf(this.records);
+	}
+
+	synchronized int size() {
+		return this.records.size();
+	}
+
+}
