@@ -16,9 +16,12 @@ import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
  * @param error the handler's exception, or the queue's for a timeout
  * @param delay the delay that the handler has asked for, or {@code null}
  * @param isAnyTimeout whether the attempt or one of the handler's own clients timed out
+ * @param isThrottled whether a client reports that its service gets too many calls, as
+ * with HTTP 429. That lowers the limit as a refusal does. For the record, it counts as
+ * any other outage.
  */
 public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error, @Nullable Duration delay,
-		boolean isAnyTimeout) {
+		boolean isAnyTimeout, boolean isThrottled) {
 
 	/**
 	 * Whether the handler has rejected the record or asked for a delay, so that no
@@ -31,15 +34,6 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 	/** Whether a service or resource had no capacity for the record. */
 	public boolean isRefusal() {
 		return this.kind == Kind.SERVICE_BUSY || this.kind == Kind.RESOURCE_BUSY;
-	}
-
-	/**
-	 * Whether a client reports that its service gets too many calls, as with HTTP 429.
-	 * That lowers the limit as a refusal does. For the record, it counts as any other
-	 * outage.
-	 */
-	public boolean isThrottled() {
-		return this.kind == Kind.OUTAGE && ExceptionTypes.isThrottling(this.error);
 	}
 
 	/** What happened, for the log. */

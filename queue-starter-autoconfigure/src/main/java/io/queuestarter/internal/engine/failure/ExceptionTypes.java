@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.failure;
 
-import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -247,15 +246,13 @@ public final class ExceptionTypes {
 		if (reason == null && type.equals(SQLException.class.getName()) && SqlStates.isUnavailable(error)) {
 			return DeadLetterReason.OUTAGE;
 		}
-		// Some clients throw an IOException for each status, even for 404.
-		boolean isAnyIo = type.equals(IOException.class.getName()) && !this.outageFor.contains(type);
-		if (reason != DeadLetterReason.OUTAGE || !(isAnyIo || WITH_STATUS.contains(type))) {
+		if (reason != DeadLetterReason.OUTAGE || !WITH_STATUS.contains(type)) {
 			return reason;
 		}
 		return switch (Trouble.of(error)) {
 			case PASSING, THROTTLED -> reason;
 			case PERMANENT -> DeadLetterReason.RETRIES_EXHAUSTED;
-			case UNKNOWN -> isAnyIo ? reason : null;
+			case UNKNOWN -> null;
 		};
 	}
 

@@ -120,7 +120,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 
 	private static AttemptFailure failure(Kind kind, DeadLetterReason reason, Throwable error,
 			@Nullable Duration delay) {
-		return new AttemptFailure(kind, reason, error, delay, Timeouts.isAmongCauses(error));
+		return new AttemptFailure(kind, reason, error, delay, Timeouts.isAmongCauses(error),
+				kind == Kind.OUTAGE && ExceptionTypes.isThrottling(error));
 	}
 
 	/** Reason for the dead letter if the record keeps failing with this exception. */

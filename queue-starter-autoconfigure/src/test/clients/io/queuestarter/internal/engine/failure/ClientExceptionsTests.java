@@ -59,6 +59,12 @@ class ClientExceptionsTests {
 			com.azure.core.http.HttpResponse ofAzure = mock();
 			given(ofAzure.getStatusCode()).willReturn(status);
 
+			// Google's client throws an IOException, which is always an outage.
+			assertAll(meaning.or(Trouble.PASSING),
+					catchThrowable(() -> new NetHttpTransport().createRequestFactory()
+						.buildGetRequest(new GenericUrl(server))
+						.execute()));
+
 			assertAll(meaning,
 					catchThrowable(() -> RestClient.create().get().uri(server).retrieve().toBodilessEntity()),
 					catchThrowable(() -> WebClient.create().get().uri(server).retrieve().toBodilessEntity().block()),
@@ -67,9 +73,6 @@ class ClientExceptionsTests {
 					catchThrowable(() -> new WebServiceTemplate().sendSourceAndReceiveToResult(server.toString(),
 							new StringSource("<a/>"), new StringResult())),
 					catchThrowable(() -> Feign.builder().target(Api.class, server.toString()).call()),
-					catchThrowable(() -> new NetHttpTransport().createRequestFactory()
-						.buildGetRequest(new GenericUrl(server))
-						.execute()),
 					catchThrowable(() -> Clients.dynamoDb(scene, server, false).accept(1)), ofAwsSdk1(status, "Other"),
 					new com.azure.core.exception.HttpResponseException("", ofAzure),
 					new com.stripe.exception.ApiException("", "", "", status, null),

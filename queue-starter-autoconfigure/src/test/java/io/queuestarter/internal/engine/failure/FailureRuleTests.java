@@ -106,7 +106,8 @@ class FailureRuleTests {
 	}
 
 	private static Decision decide(Kind kind, RecordHistory history, Evidence evidence) {
-		return RULE.decide(new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false),
+		return RULE.decide(
+				new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
 				history, evidence);
 	}
 

@@ -36,7 +36,7 @@ class TroubleTests {
 				new Flagged(503, false), new Flagged(400, true), new SmtpFailure(451),
 				new WithCode("TransientTransactionError"), new SQLException("deadlock", "40P01"),
 				new SQLException("not serializable", "40001"), new SQLException("lock wait", "HY000", 1205),
-				new OfIo(403), new Broken(), new RedisFailure("READONLY You can't write against a read only replica."),
+				new OfIo(404), new Broken(), new RedisFailure("READONLY You can't write against a read only replica."),
 				Status.ABORTED.asException(), Status.UNKNOWN.withCause(new ConnectException()).asRuntimeException(),
 				new WithStatus(200).initCause(new ConnectException()),
 				new Flagged(0, false).initCause(new WithStatus(503)),
@@ -68,9 +68,9 @@ class TroubleTests {
 
 	static Stream<Throwable> permanentErrorsAndLookalikesAreOrdinaryFailures() {
 		return Stream.of(new WithStatus(400), new WithStatus(402), new WithStatus(409), new WithStatus(550),
-				new WithStatus(5030), new WithStatus(null), new WithStatus(Seat.UNAVAILABLE), new OfIo(404),
-				new Flagged(404, false), new Generated(404, "503"), new SmtpFailure(550), new SmtpFailure(503),
-				new WithCode(503), new WithCode("429"), new WithCode("NON_RETRYABLE"), new WithCode("NOT_THROTTLED"),
+				new WithStatus(5030), new WithStatus(null), new WithStatus(Seat.UNAVAILABLE), new Flagged(404, false),
+				new Generated(404, "503"), new SmtpFailure(550), new SmtpFailure(503), new WithCode(503),
+				new WithCode("429"), new WithCode("NON_RETRYABLE"), new WithCode("NOT_THROTTLED"),
 				new WithCode("card_decline_rate_limit_exceeded"), new WithResponse(new WithCode(503)),
 				new SQLException("duplicate key", "23505", 503), new SQLException("deferred constraint", "40002"),
 				new RedisFailure("BUSYGROUP name already exists"), new IllegalStateException("BUSY 503"),
@@ -86,11 +86,11 @@ class TroubleTests {
 	@Test
 	void settingsOutrankTheFacts() {
 		ExceptionTypes strict = new ExceptionTypes(List.of(), List.of(Exception.class.getName()));
-		ExceptionTypes patient = new ExceptionTypes(List.of(IOException.class.getName()), List.of());
+		ExceptionTypes patient = new ExceptionTypes(List.of(WithStatus.class.getName()), List.of());
 
 		assertThat(classify(strict, new WithStatus(429)).kind()).isEqualTo(Kind.NOT_RETRYABLE);
 		assertThat(classify(strict, new SQLException("deadlock", "40P01")).kind()).isEqualTo(Kind.NOT_RETRYABLE);
-		assertThat(classify(patient, new OfIo(404)).kind()).isEqualTo(Kind.OUTAGE);
+		assertThat(classify(patient, new WithStatus(404)).kind()).isEqualTo(Kind.OUTAGE);
 		assertThat(classify(DEFAULTS.retryingOnly(List.of(IOException.class.getName())), new WithStatus(429)).kind())
 			.isEqualTo(Kind.NOT_RETRYABLE);
 	}
