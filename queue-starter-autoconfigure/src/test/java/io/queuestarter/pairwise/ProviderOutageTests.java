@@ -117,6 +117,22 @@ class ProviderOutageTests {
 	}
 
 	@Test
+	void healthyRecordsPassMoreFailingOnesThanTheSideTopicsWindowHolds() {
+		start(new Setup());
+		this.world.down.add("down");
+		SplittableRandom random = new SplittableRandom(1);
+		long due = this.world.millis() + 3_000;
+		// All pass through the side topic, where the failing ones fill the commit
+		// metadata.
+		List<Trip> healthy = this.world.send(Effort.of(30_000, 100_000), (trip, number) -> {
+			trip.tenant = (random.nextInt(Effort.of(5, 2)) == 0) ? "down" : "up";
+			trip.due = due;
+		}).stream().filter((trip) -> trip.tenant.equals("up")).toList();
+		assertThat(millisToProcess(healthy)).isLessThan(Effort.of(20_000, 60_000));
+		recover();
+	}
+
+	@Test
 	void longCallsLetABrokenHandlerDeadLetterNoMoreRecords() {
 		start(new Setup());
 		send(20, 25_000, (number) -> "up");

@@ -53,7 +53,7 @@ public final class Errors {
 		StringBuilder text = new StringBuilder(error.getClass().getName());
 		try {
 			for (StackTraceElement frame : error.getStackTrace()) {
-				if (LIBRARIES.stream().noneMatch(frame.getClassName()::startsWith)) {
+				if (!isOfLibrary(frame.getClassName())) {
 					text.append(" at ").append(frame);
 					break;
 				}
@@ -75,6 +75,16 @@ public final class Errors {
 			// The exception's own methods failed; its class name is enough.
 		}
 		return text.toString();
+	}
+
+	/** A loop, because it runs for many frames of each failure. */
+	private static boolean isOfLibrary(String className) {
+		for (String library : LIBRARIES) {
+			if (className.startsWith(library)) {
+				return true;
+			}
+		}
+		return false;
 	}
 
 	private static @Nullable String safeMessageOf(Throwable error) {

@@ -39,12 +39,6 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 		return this.dispatcher.isPaused() || this.circuits.isPausedForAll();
 	}
 
-	/** Whether unread records could run, if only as the trials of an outage pause. */
-	boolean canUseMoreRecords() {
-		return !isPaused() || (!this.dispatcher.isPaused()
-				&& this.parkedRecords.inOutage().hasOnlyFailed(this.circuits.of(null).pauseOfAll()));
-	}
-
 	/** Sets the tenant of a record that was just polled, from its header. */
 	void assignTenant(Delivery delivery, ConsumerRecord<?, ?> record) {
 		if (this.sharingHeader != null) {

@@ -139,7 +139,7 @@ public final class PartitionUnblocker {
 		if ((!shouldMove && !shouldDrop) || range.queues().isPaused()) {
 			return;
 		}
-		boolean anyLaneRuns = this.lanes.stream().anyMatch((watch) -> watch.lane().canUseMoreRecords());
+		boolean anyLaneRuns = !this.lanes.stream().allMatch((watch) -> watch.lane().isPaused());
 		List<Delivery> candidates = new ArrayList<>();
 		range.ledger().forEachOutstanding((delivery) -> {
 			// A record that is suspected of a crash must stay, because its copy would
@@ -201,8 +201,8 @@ public final class PartitionUnblocker {
 	 * <li>A record that waits for a slot blocks if it has failed, or if its lane makes no
 	 * progress and is one of several that are not all paused.</li>
 	 * </ul>
-	 * @param anyLaneRuns whether any lane can start unread records, so that reading
-	 * further is of use
+	 * @param anyLaneRuns whether any lane is not paused, so that reading further is of
+	 * use
 	 */
 	private boolean isBlocking(Delivery delivery, boolean isWindowFull, boolean anyLaneRuns, long nowNanos) {
 		if (delivery.isWithFormerOwner()) {
@@ -223,7 +223,11 @@ public final class PartitionUnblocker {
 		};
 	}
 
-	private static boolean waitsLong(Delivery delivery, boolean anyLaneRuns, long nowNanos) {
+	private boolean waitsLong(Delivery delivery, boolean anyLaneRuns, long nowNanos) {
+		// After a pause, it takes a moment to queue thousands of records again.
+		if (delivery.waitedFor(WaitReason.OUTAGE) && !this.lanes.get(delivery.context().index()).hasOutagePause()) {
+			return false;
+		}
 		return (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyLaneRuns
 				: !delivery.waitedFor(WaitReason.ZONE) && delivery.waitsUntil() - nowNanos >= SOON_NANOS;
 	}

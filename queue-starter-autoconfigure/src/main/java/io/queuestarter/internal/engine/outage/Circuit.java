@@ -77,7 +77,7 @@ public final class Circuit {
 
 	/** Reports a successful attempt. */
 	public void succeeded(@Nullable String tenant, long startedNanos, long nowNanos) {
-		this.partialOutage.succeeded(startedNanos);
+
 		this.ofAll.succeeded(startedNanos, nowNanos);
 		OutagePause own = this.ofTenants.find(tenant);
 		if (own != null) {
@@ -91,11 +91,6 @@ public final class Circuit {
 		if (pauseOf(call.tenant()) == this.ofAll) {
 			this.ofAll.failed(call, traffic, () -> tenantsThatMayBeHealthy(traffic));
 		}
-		failedForTenant(call, traffic);
-	}
-
-	/** Reports a failed attempt that may pause only its tenant. */
-	public void failedForTenant(FailedCall call, Traffic traffic) {
 		String tenant = call.tenant();
 		if (tenant != null && call.isOutage() && this.ofAll.canPause() && this.pausesTenants.getAsBoolean()) {
 			OutagePause own = call.isFirst() ? this.ofTenants.findOrCreate(tenant, call.endedNanos())

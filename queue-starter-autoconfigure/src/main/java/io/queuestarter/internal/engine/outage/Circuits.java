@@ -238,9 +238,9 @@ public final class Circuits {
 		return this.key == null && pause.isPaused() && !pause.permitsFirstAttempts() && !pause.maySpareTenants();
 	}
 
-	/** Whether a tenant is in an outage pause of its own. */
-	public boolean isPaused(String tenant) {
-		return this.common.pausesOfTenants().isPaused(tenant);
+	/** Whether any circuit or tenant is paused. */
+	public boolean isAnyPaused() {
+		return states().stream().anyMatch(CircuitState::paused);
 	}
 
 	/**

@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * such calls, a pause takes 150 outages. Later calls do not count, because some always
  * run, even if all fail. Until the row is that long, the outages that would open the
  * circuit breaker are <em>withheld</em> from it.
+ * <p>
+ * Failures can also be reported together, long after their calls began. So a failure does
+ * not lengthen the row if a call that started later has succeeded.
  */
 final class FailureRow {
 
@@ -38,11 +42,27 @@ final class FailureRow {
 	/** Volatile, so that a success needs no lock. */
 	private volatile boolean isEmpty = true;
 
+	/**
+	 * Volatile; start of the newest call that has succeeded. Threads may race to raise
+	 * it.
+	 */
+	private volatile long successStartNanos;
+
 	@GuardedBy("this")
 	private int failures;
 
 	@GuardedBy("this")
 	private int outages;
+
+	/** All outages that were passed on to the breaker without being withheld. */
+	@GuardedBy("this")
+	private long begunReports;
+
+	/** Those that the breaker has taken. A thread may be descheduled before that. */
+	private final AtomicLong finishedReports = new AtomicLong();
+
+	/** Those that the breaker is sure to have taken before the last success. */
+	private final AtomicLong earlierReports = new AtomicLong();
 
 	@GuardedBy("this")
 	private int withheld;
@@ -57,7 +77,8 @@ final class FailureRow {
 	@GuardedBy("this")
 	private final Set<String> tenants = new HashSet<>();
 
-	FailureRow(CircuitBreakerConfig config, AtomicInteger faultsOfLane) {
+	FailureRow(CircuitBreakerConfig config, AtomicInteger faultsOfLane, long sinceNanos) {
+		this.successStartNanos = sinceNanos;
 		this.faultsOfLane = faultsOfLane;
 		this.maxOutages = (config.getSlidingWindowType() == SlidingWindowType.COUNT_BASED)
 				? Math.min(config.getMinimumNumberOfCalls(), config.getSlidingWindowSize())
@@ -65,26 +86,47 @@ final class FailureRow {
 	}
 
 	/**
-	 * Adds a record, and returns the number of outages to report to the breaker: 0 or 1.
+	 * Adds a record.
+	 * @param report reports its outage to the breaker, unless that is withheld. It runs
+	 * user code, so no lock is held.
 	 */
-	synchronized int add(FailedCall call) {
-		if (this.isEmpty) {
-			this.isEmpty = false;
+	void failed(FailedCall call, Runnable report) {
+		if (add(call)) {
+			report.run();
+			this.finishedReports.incrementAndGet();
+		}
+	}
+
+	private synchronized boolean add(FailedCall call) {
+		this.isEmpty = false;
+		if (call.startedNanos() - this.successStartNanos >= 0) {
+			lengthen(call);
+		}
+		if (!call.isOutage()) {
+			return false;
+		}
+		if (this.begunReports - this.earlierReports.get() + 1 < this.maxOutages) {
+			this.begunReports++;
+			return true;
+		}
+		this.withheld++;
+		return false;
+	}
+
+	@GuardedBy("this")
+	private void lengthen(FailedCall call) {
+		if (this.failures++ == 0) {
 			this.firstStartNanos = call.startedNanos();
 			this.lastStartNanos = call.startedNanos();
 		}
 		this.lastStartNanos += Math.max(0, call.startedNanos() - this.lastStartNanos);
-		this.failures++;
 		addTenant(call.tenant());
-		if (!call.isOutage()) {
+		if (call.isOutage()) {
+			this.outages++;
+		}
+		else {
 			this.faultsOfLane.incrementAndGet();
-			return 0;
 		}
-		if (++this.outages < this.maxOutages) {
-			return 1;
-		}
-		this.withheld++;
-		return 0;
 	}
 
 	/** Returns whether the tenant was added. An empty row takes none. */
@@ -94,7 +136,7 @@ final class FailureRow {
 
 	/** Whether the row would start a pause if nothing else ran. */
 	synchronized boolean isLongEnough() {
-		return this.withheld > 0 || showsBrokenHandler(0);
+		return this.outages >= this.maxOutages || showsBrokenHandler(0);
 	}
 
 	/** Halfway between the starts of its first and last call. */
@@ -121,7 +163,7 @@ final class FailureRow {
 
 	/** Whether the row was enough for a pause, and a call has started since its first. */
 	synchronized boolean hasOutvoted(long startedNanos) {
-		return (this.outages >= this.maxOutages || showsBrokenHandler(0)) && startedNanos - this.firstStartNanos > 0;
+		return isLongEnough() && startedNanos - this.firstStartNanos > 0;
 	}
 
 	/**
@@ -142,8 +184,31 @@ final class FailureRow {
 		return this.tenants.containsAll(names);
 	}
 
-	/** Starts over, after a success. */
+	/**
+	 * Ends the row.
+	 * @param report reports the success to the breaker
+	 */
+	void succeeded(long startedNanos, Runnable report) {
+		long reports = this.finishedReports.get();
+		if (startedNanos - this.successStartNanos > 0) {
+			this.successStartNanos = startedNanos;
+		}
+		// The report may have to wait, and other threads must not start a pause
+		// meanwhile.
+		clearIfUsed();
+		report.run();
+		if (reports > this.earlierReports.get()) {
+			this.earlierReports.accumulateAndGet(reports, Math::max);
+		}
+	}
+
+	/** Starts over after a pause. */
 	void end() {
+		clearIfUsed();
+		this.earlierReports.set(this.finishedReports.get());
+	}
+
+	private void clearIfUsed() {
 		if (this.faultsOfLane.get() != 0) {
 			this.faultsOfLane.set(0);
 		}
@@ -156,6 +221,7 @@ final class FailureRow {
 		this.isEmpty = true;
 		this.failures = 0;
 		this.outages = 0;
+
 		this.withheld = 0;
 		this.tenants.clear();
 	}

@@ -113,7 +113,7 @@ public final class OutagePause {
 		this.tenant = tenant;
 		this.context = context;
 		this.time = context.time();
-		this.row = new FailureRow(breaker.getCircuitBreakerConfig(), context.faultsInARow());
+		this.row = new FailureRow(breaker.getCircuitBreakerConfig(), context.faultsInARow(), sinceNanos);
 		this.lastUsed = this.time.nanoTime();
 		this.widerClock = widerClock;
 		this.observed = new ObservedState(new Stopwatch(false, 0, 0), sinceNanos, 0,
@@ -218,10 +218,8 @@ public final class OutagePause {
 			if (this.lastError != null) {
 				this.lastError = null;
 			}
-			// The row ends afterwards, or another thread could report its next failure to
-			// a breaker that lacks only one.
-			callBreaker(() -> this.breaker.onSuccess(nowNanos - startedNanos, TimeUnit.NANOSECONDS));
-			this.row.end();
+			this.row.succeeded(startedNanos,
+					() -> callBreaker(() -> this.breaker.onSuccess(nowNanos - startedNanos, TimeUnit.NANOSECONDS)));
 			return;
 		}
 		ObservedState current = this.observed;
@@ -250,7 +248,7 @@ public final class OutagePause {
 		}
 		if (call.isFirst()) {
 			this.lastError = call.error();
-			callBreaker(() -> reportOutages(this.row.add(call), call));
+			this.row.failed(call, () -> reportOutages(1, call));
 		}
 		if (this.row.isLongEnough() && !(call.isOutage() && this.row.spares(otherTenants))) {
 			int running = canPause() ? traffic.runningSince(this.row.middleNanos(), this.tenant) : 0;
@@ -258,7 +256,7 @@ public final class OutagePause {
 				pause(call.error());
 			}
 			else if (call.isOutage()) {
-				callBreaker(() -> reportOutages(this.row.takeWithheld(running), call));
+				reportOutages(this.row.takeWithheld(running), call);
 			}
 		}
 		isPaused();
@@ -266,7 +264,8 @@ public final class OutagePause {
 
 	private void reportOutages(int count, FailedCall call) {
 		for (int reported = 0; reported < count && !isPaused(); reported++) {
-			this.breaker.onError(call.endedNanos() - call.startedNanos(), TimeUnit.NANOSECONDS, call.error());
+			callBreaker(() -> this.breaker.onError(call.endedNanos() - call.startedNanos(), TimeUnit.NANOSECONDS,
+					call.error()));
 		}
 	}
 

@@ -38,11 +38,6 @@ public final class PartialOutage {
 	/** A clock that stops during pauses. */
 	private final LongSupplier workingNanos;
 
-	/**
-	 * Volatile; start of a recent attempt that succeeded; null without several tenants.
-	 */
-	private volatile @Nullable Long succeededNanos;
-
 	private final TimeSource time;
 
 	PartialOutage(BooleanSupplier isPaused, LongSupplier workingNanos, TimeSource time) {
@@ -110,26 +105,6 @@ public final class PartialOutage {
 		return shares.flatMap((share) -> Stream.ofNullable(share.highSince(now)))
 			.min(Comparator.naturalOrder())
 			.orElse(null);
-	}
-
-	void succeeded(long startedNanos) {
-		Long before = this.succeededNanos;
-		if (this.tenants.size() > 1 && (before == null || startedNanos - before > 0)) {
-			this.succeededNanos = startedNanos;
-		}
-	}
-
-	/**
-	 * Whether other tenants still succeed, so that a timeout is no reason to pause them
-	 * all. The calls of one tenant often time out together, without a success in between,
-	 * and would open the circuit breaker.
-	 * @param startedNanos start of the attempt that timed out
-	 * @return {@code true} if there are several tenants, and an attempt that started in
-	 * the second half of the timed-out attempt has succeeded
-	 */
-	public boolean sparesOtherTenants(long startedNanos, long nowNanos) {
-		Long succeeded = this.succeededNanos;
-		return succeeded != null && succeeded - startedNanos > (nowNanos - startedNanos) / 2;
 	}
 
 }

@@ -17,6 +17,8 @@ public final class Backoff {
 	/** Gives the delay for a number of failed attempts. */
 	private final IntFunction<Duration> delays;
 
+	private final long maxNanos;
+
 	private final DoubleSupplier random;
 
 	/** Creates a backoff with full jitter, so that a delay can be as short as zero. */
@@ -36,10 +38,11 @@ public final class Backoff {
 		this((failed) -> Duration
 			.ofNanos((long) (Math.min((double) max.toNanos(), initial.toNanos() * Math.pow(multiplier, failed - 1))
 					* (1 - jitter + jitter * random.getAsDouble()))),
-				random);
+				(multiplier > 1 && !initial.isZero()) ? max.toNanos() : 0, random);
 	}
 
-	private Backoff(IntFunction<Duration> delays, DoubleSupplier random) {
+	private Backoff(IntFunction<Duration> delays, long maxNanos, DoubleSupplier random) {
+		this.maxNanos = maxNanos;
 		this.delays = delays;
 		this.random = random;
 	}
@@ -49,7 +52,12 @@ public final class Backoff {
 	 * @param otherDelays the delay after a number of failed attempts
 	 */
 	public Backoff with(IntFunction<Duration> otherDelays) {
-		return new Backoff(otherDelays, this.random);
+		return new Backoff(otherDelays, 0, this.random);
+	}
+
+	/** The bound to which the delays grow, or 0 if they are not known to grow. */
+	long maxNanos() {
+		return this.maxNanos;
 	}
 
 	/** A random time from zero to {@code maxNanos}. */

@@ -27,13 +27,14 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * log text for the failure, such as "timed out". <em>Thread-safe.</em>
  *
  * @param backoff the usual retry delays
+ * @param budget lengthens them while many retries fail
  * @param parkedRecords holds records until their next attempt
  * @param interventions writes copies
  * @param routes has the dead-letter topic
  * @param outcomes counts retries
  */
-record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterventions interventions, Routes routes,
-		Outcomes outcomes, FailureLog log, TimeSource time) {
+record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRecords,
+		RecordInterventions interventions, Routes routes, Outcomes outcomes, FailureLog log, TimeSource time) {
 
 	private static final Duration LONGEST_DELAY = Duration.ofDays(1);
 
@@ -63,10 +64,24 @@ record FailedRecords(Backoff backoff, ParkedRecords parkedRecords, RecordInterve
 	}
 
 	void retry(Attempt attempt, AttemptFailure failure, String description) {
-		retryAfter(delayOf(attempt, failure), attempt, failure, description);
+		Duration delay = delayOf(attempt, failure);
+		// Throttling lowers the limit instead. Without a side topic, a record that waits
+		// long may be dead-lettered to free its partition.
+		boolean hasBudget = failure.kind() == Kind.OUTAGE && !failure.isThrottled()
+				&& this.routes.sideTopics().areConfigured();
+		retryAfter(hasBudget ? withinBudget(delay, attempt) : delay, attempt, failure, description);
 		if (failure.kind() == Kind.DELAYED) {
 			this.interventions.storeLongDelay(attempt);
 		}
+	}
+
+	private Duration withinBudget(Duration delay, Attempt failed) {
+		long now = this.time.nanoTime();
+		if (failed.attempt() > 1) {
+			this.budget.retryFailed(now);
+		}
+		long spread = Math.min(this.budget.spreadNanos(now), this.backoff.maxNanos());
+		return (spread > delay.toNanos()) ? delay.plus(this.backoff.jitter(spread - delay.toNanos())) : delay;
 	}
 
 	/**

@@ -23,6 +23,7 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
@@ -95,7 +96,8 @@ public final class RecordInterventions {
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);
 			}
-			Failure failure = (last != null) ? withRetryState(last, blocking) : unattempted(delivery);
+			Circuit circuit = delivery.lastCircuit();
+			Failure failure = (circuit != null) ? withRetryState(delivery, circuit, blocking) : unattempted(delivery);
 			delivery.noteWait(WaitReason.MOVE, fallbackNanos(delivery, destination));
 			return publish(delivery, destination, failure);
 		});
@@ -136,7 +138,7 @@ public final class RecordInterventions {
 		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;
 		if (destination != null && delivery.move(DeliveryState.WAITING, DeliveryState.DECIDING)) {
 			delivery.runReleaseAction();
-			Failure failure = withRetryState(attempt,
+			Failure failure = withRetryState(delivery, attempt.circuit(),
 					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
 			delivery.noteWait(WaitReason.MOVE, until);
 			if (delivery.move(DeliveryState.DECIDING, DeliveryState.COPYING)) {
@@ -155,14 +157,13 @@ public final class RecordInterventions {
 	 * Adds the record's failure counts and the end of its retry delay, so that its copy
 	 * keeps them.
 	 */
-	private Failure withRetryState(Attempt last, Failure failure) {
-		Delivery delivery = last.delivery();
+	private Failure withRetryState(Delivery delivery, Circuit circuit, Failure failure) {
 		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
 		Instant now = this.time.brokerNow();
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
-		long working = last.workingNanos(this.time.nanoTime());
-		return new Failure(failure.reason(), last.attempt(), failure.error(),
+		long working = circuit.workingNanos(delivery.tenantOrNull(), this.time.nanoTime());
+		return new Failure(failure.reason(), delivery.attempts(), failure.error(),
 				delivery.failedAttempts().toRetryState(now.toEpochMilli(), working, due));
 	}
 

@@ -195,8 +195,7 @@ final class ServiceHealth {
 	}
 
 	/**
-	 * Reports a failure to the circuit breaker. Each record counts once, and the timeouts
-	 * of one tenant must not pause the other tenants.
+	 * Reports a failure to the circuit breaker. Each record counts once.
 	 */
 	private void noteInBreaker(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.isChosenByHandler() || failure.kind() == Kind.UNREADABLE) {
@@ -206,14 +205,7 @@ final class ServiceHealth {
 		Delivery delivery = attempt.delivery();
 		boolean isFirst = !delivery.hasEverFailed()
 				|| (delivery.failedAttempts().isOnlyRefused() && delivery.history().attempts() == 0);
-		FailedCall call = callOf(attempt, failure, isFirst, nowNanos);
-		Circuit circuit = attempt.circuit();
-		if (failure.isAnyTimeout() && circuit.partialOutage().sparesOtherTenants(attempt.startedNanos(), nowNanos)) {
-			circuit.failedForTenant(call, trafficOf(attempt));
-		}
-		else {
-			circuit.failed(call, trafficOf(attempt));
-		}
+		attempt.circuit().failed(callOf(attempt, failure, isFirst, nowNanos), trafficOf(attempt));
 	}
 
 	private static FailedCall callOf(Attempt attempt, AttemptFailure failure, boolean isFirst, long nowNanos) {

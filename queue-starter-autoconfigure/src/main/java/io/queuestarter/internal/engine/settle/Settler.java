@@ -89,8 +89,8 @@ public final class Settler implements AttemptResultListener {
 				dispatcher.isOrdered(), time);
 		this.outcomes = outcomes;
 		this.time = time;
-		FailedRecords records = new FailedRecords(backoff, parkedRecords, this.interventions, routes, outcomes,
-				new FailureLog(queue, time::nanoTime), time);
+		FailedRecords records = new FailedRecords(backoff, new RetryBudget(time.nanoTime()), parkedRecords,
+				this.interventions, routes, outcomes, new FailureLog(queue, time::nanoTime), time);
 		this.listenerDecisions = new ListenerDecisions(this.applier, records, parkedRecords, outcomes);
 		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.callerLimits());
 		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals);
@@ -120,10 +120,12 @@ public final class Settler implements AttemptResultListener {
 	private void succeeded(Attempt attempt, RecordEvent.Kind kind) {
 		if (attempt.delivery().settle(attempt)) {
 			this.applier.conclude(attempt, () -> {
-				this.outcomes.acknowledged(attempt, kind);
 				long now = this.time.nanoTime();
 				OutagePause pause = attempt.outagePause();
+				// The call no longer counts as running, so its circuit must hear of it at
+				// once.
 				this.health.succeeded(attempt, now);
+				this.outcomes.acknowledged(attempt, kind);
 				this.slowRecords.succeeded(now - attempt.startedNanos());
 				attempt.concluded(AttemptOutcome.ACKED, null);
 				this.parkedRecords.inOutage().dispatchIfEnded(pause);

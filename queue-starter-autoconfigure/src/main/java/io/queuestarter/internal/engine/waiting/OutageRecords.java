@@ -74,7 +74,7 @@ public final class OutageRecords {
 			records.forgetEnded();
 			dispatchIfEnded(pause);
 			if (pause.isPaused() && pause.isTrialDue() && !doTrialsFillAllSlots(pause)) {
-				dispatchTrial(records.removeTrial(), pause, records);
+				dispatchTrial(records.removeTrial(pause.isTrialOverdue()), pause, records);
 			}
 		});
 	}
@@ -92,15 +92,6 @@ public final class OutageRecords {
 	private synchronized List<Delivery> removeAll(OutagePause pause) {
 		TrialOrder records = this.held.remove(pause);
 		return (records != null) ? records.removeAll(pause.hasRecurred()) : List.of();
-	}
-
-	/**
-	 * Whether a pause has only records that have failed already, so that its trials need
-	 * others.
-	 */
-	public boolean hasOnlyFailed(OutagePause pause) {
-		TrialOrder records = this.held.get(pause);
-		return records != null && records.hasOnlyFailed();
 	}
 
 	private static boolean isOpenTrial(Map.Entry<Delivery, OutagePause> trial) {

@@ -58,8 +58,13 @@ final class TrialOrder {
 		this.records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
 	}
 
-	/** Takes the record for the next trial, or returns null if there is none. */
-	synchronized @Nullable Delivery removeTrial() {
+	/**
+	 * Takes the record for the next trial, or returns null if there is none.
+	 * @param isOverdue whether the last choice has not started. Its content may have been
+	 * dropped from memory, and only the oldest dropped record is sure to be fetched while
+	 * the commit metadata is full.
+	 */
+	synchronized @Nullable Delivery removeTrial(boolean isOverdue) {
 		if (this.records.isEmpty()) {
 			return null;
 		}
@@ -71,25 +76,20 @@ final class TrialOrder {
 			tried.clear();
 			candidates = all();
 		}
-		Delivery trial = choose(candidates, this.trials++);
+		Delivery chosen = choose(candidates, this.trials++);
+		Delivery trial = (isOverdue && chosen.isDropped()) ? this.records.stream()
+			.filter(Delivery::isDropped)
+			.min(Comparator.comparingLong(Delivery::offset))
+			.orElse(chosen) : chosen;
 		tried.add(trial.tenantOrNull());
 		this.records.removeLastOccurrence(trial);
 		return trial;
 	}
 
-	/**
-	 * If the content of the chosen record was dropped from memory, the oldest dropped
-	 * record is taken instead, because only that is sure to be fetched while the commit
-	 * metadata is full.
-	 */
 	private static Delivery choose(List<Delivery> candidates, int number) {
 		long untried = candidates.stream().filter((each) -> !each.hasEverFailed()).count();
 		int newer = (number % 2 == 0) ? 0 : (int) (spread(number / 2 + 1) * untried);
-		Delivery chosen = candidates.get(candidates.size() - 1 - newer);
-		return chosen.isDropped() ? candidates.stream()
-			.filter(Delivery::isDropped)
-			.min(Comparator.comparingLong(Delivery::offset))
-			.orElse(chosen) : chosen;
+		return candidates.get(candidates.size() - 1 - newer);
 	}
 
 	private static double spread(int number) {
@@ -101,8 +101,7 @@ final class TrialOrder {
 	 * Thousands of those may follow each other, so this method does not search.
 	 */
 	synchronized @Nullable Delivery removeSubstitute() {
-		Delivery newest = this.records.peekLast();
-		return (newest != null && newest.isDropped()) ? removeTrial() : this.records.pollLast();
+		return this.records.pollLast();
 	}
 
 	/**
@@ -118,10 +117,6 @@ final class TrialOrder {
 			.sorted(Comparator.comparingDouble(TrialOrder::spread))
 			.map(all::get)
 			.toList() : all;
-	}
-
-	synchronized boolean hasOnlyFailed() {
-		return !this.records.isEmpty() && this.records.getLast().hasEverFailed();
 	}
 
 	synchronized List<Delivery> all() {

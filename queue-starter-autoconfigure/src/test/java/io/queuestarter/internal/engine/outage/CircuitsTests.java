@@ -25,6 +25,9 @@ import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.anyLong;
+import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 
 @ExtendWith(OutputCaptureExtension.class)
@@ -54,6 +57,31 @@ class CircuitsTests {
 		assertThat(circuit.state().reason()).startsWith("java.lang.IllegalStateException at ");
 		assertThat(output).containsOnlyOnce(
 				"Queue 'orders' paused after repeated failures, last: java.lang.IllegalStateException at ");
+	}
+
+	@Test
+	void failuresOfCallsFromBeforeASuccessBeginNoPause() {
+		Circuit circuit = circuits(null).of(null);
+		long before = now();
+		this.clock.advance(Duration.ofMillis(1));
+		circuit.succeeded(null, now(), now());
+		for (int failure = 0; failure < 250; failure++) {
+			circuit.failed(new FailedCall(before, now(), DOWN, true, true, null), this.traffic);
+		}
+		fail(circuit, 49, true);
+		assertThat(circuit.isPaused()).isFalse();
+		fail(circuit, 1, true);
+		assertThat(circuit.isPaused()).isTrue();
+	}
+
+	@Test
+	void eachRunningCallOutweighsFiftyFailures() {
+		given(this.traffic.runningSince(anyLong(), any())).willReturn(2);
+		Circuit circuit = circuits(null).of(null);
+		fail(circuit, 149, true);
+		assertThat(circuit.isPaused()).isFalse();
+		fail(circuit, 1, true);
+		assertThat(circuit.isPaused()).isTrue();
 	}
 
 	@Test
