@@ -196,7 +196,7 @@ final class Handler {
 			return new MessageConversionException("Not a trip");
 		}
 		if (this.world.down.contains(trip.tenant) || trip.looksLikeOutage) {
-			return new IOException("Service is down");
+			return this.world.outage.get();
 		}
 		if (trip.retryAfter > 0 && trip.retries > 0) {
 			trip.retries--;

@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -133,6 +134,42 @@ class ProviderOutageTests {
 	}
 
 	@Test
+	void accountWhoseQuotaIsSpentDoesNotKeepTheLimitLow() {
+		start(new Setup());
+		this.world.outage = TooManyRequests::new;
+		List<Trip> healthy = send(5_000, 1_000, (number) -> (number % 50 == 0) ? "down" : "up");
+		this.world.run(3_000);
+		assertThat(queue().figures().inFlight()).isLessThan(150);
+		this.world.run(7_000);
+		long before = Shop.finished(healthy);
+		this.world.run(10_000);
+		assertThat(Shop.finished(healthy) - before).as("nine tenths of what 250 slots allow").isGreaterThan(2_250);
+		recover();
+	}
+
+	@Test
+	void tenantStaysPausedWhenAnotherEndsThePauseOfAll() {
+		start(setup(TENANTS));
+		send(50, 0, (number) -> "down");
+		this.world.run(1_500);
+		assertThat(millisToProcess(send(1, 20, (number) -> "up"))).isLessThan(200);
+		assertThat(pausedCircuits()).containsExactly("billing.down");
+		recover();
+	}
+
+	@Test
+	void badRecordsOfOneCircuitKeyPauseNoOther() {
+		start(setup(KEYS));
+		this.world.send(200, (trip, number) -> trip.isPoison = true);
+		this.world.run(1_000);
+		assertThat(millisToProcess(this.world.send(1, (trip, number) -> {
+			trip.tenant = "b";
+			trip.isPoison = true;
+		}))).isLessThan(1_000);
+		assertThat(pausedCircuits()).containsExactly("billing.a");
+	}
+
+	@Test
 	void longCallsLetABrokenHandlerDeadLetterNoMoreRecords() {
 		start(new Setup());
 		send(20, 25_000, (number) -> "up");
@@ -227,6 +264,15 @@ class ProviderOutageTests {
 		this.world.down.clear();
 		this.world.finish(3 * Shop.MINUTE);
 		assertThat(this.world.trips.stream().filter((trip) -> trip.successes != 1).limit(5)).isEmpty();
+	}
+
+	@SuppressWarnings("serial")
+	static class TooManyRequests extends IOException {
+
+		int getStatusCode() {
+			return 429;
+		}
+
 	}
 
 }

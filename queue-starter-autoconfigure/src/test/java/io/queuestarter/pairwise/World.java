@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -73,6 +75,9 @@ final class World implements TimeSource {
 
 	/** Tenants whose service is down. */
 	final Set<String> down = new HashSet<>();
+
+	/** What a service throws while it is down. */
+	Supplier<IOException> outage = () -> new IOException("Service is down");
 
 	/** Tenants whose service does not answer. */
 	final Set<String> hanging = new HashSet<>();

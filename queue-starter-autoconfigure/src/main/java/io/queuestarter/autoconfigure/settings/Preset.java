@@ -23,10 +23,10 @@ import io.queuestarter.internal.base.names.Quotes;
 public record Preset(String name, Map<String, String> rows) {
 
 	/**
-	 * The preset for new applications. A record gets ten attempts, as in a plain
-	 * listener. Their nine delays add up to 15 seconds, or to 10.5 with the most jitter.
+	 * A record gets ten attempts, as in a plain listener. Their nine delays add up to 15
+	 * seconds, or to 10.5 with the most jitter.
 	 */
-	public static final Preset LATEST = new Preset("2027", Map.of(
+	private static final Preset OF_2027 = new Preset("2027", Map.of(
 	// @formatter:off
 			"defaults.retry.max-attempts", "10",
 			"defaults.retry.initial-interval", "200ms",
@@ -35,9 +35,12 @@ public record Preset(String name, Map<String, String> rows) {
 			"defaults.startup.ready-timeout", "1m"));
 			// @formatter:on
 
+	/** The preset for new applications. */
+	public static final Preset LATEST = OF_2027;
+
 	private static final Preset NONE = new Preset("none", Map.of());
 
-	private static final List<Preset> ALL = List.of(LATEST, NONE);
+	private static final List<Preset> ALL = List.of(OF_2027, NONE);
 
 	/**
 	 * Finds a preset, and rejects an unknown name.

@@ -36,6 +36,8 @@ public final class FailedAttempts {
 
 	private boolean hasTimedOut;
 
+	private boolean wasThrottled;
+
 	/** Whether the last attempt does not count. */
 	private boolean uncounted;
 
@@ -130,6 +132,15 @@ public final class FailedAttempts {
 	 */
 	public boolean hasTimedOut() {
 		return this.hasTimedOut;
+	}
+
+	/** Notes that a client has reported throttling, such as HTTP 429. */
+	public void throttled() {
+		this.wasThrottled = true;
+	}
+
+	public boolean wasThrottled() {
+		return this.wasThrottled;
 	}
 
 	/** Counts a retry that a gRPC service has caused. */

@@ -46,8 +46,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 				case CIRCUIT_KEY -> "not counted: the service of its circuit key is busy";
 			});
 		}
-		// A scope below the lane means refusals that have lasted long enough to count as
-		// an outage. They still lower the limit.
+		// Throttling lowers the limit. So do refusals that have lasted long enough to
+		// count as an outage, which have a scope below the lane.
 		boolean lowersLimit = failure.isThrottled() || evidence.scope() != Scope.LANE
 				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK);
 		if (history.isInFailedBatch()) {

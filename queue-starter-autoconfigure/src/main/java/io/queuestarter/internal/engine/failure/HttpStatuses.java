@@ -23,6 +23,10 @@ final class HttpStatuses {
 	private static final TypePattern WEB_SERVICE = new TypePattern(
 			"^org\\.springframework\\.ws\\.client\\.WebServiceTransportException$");
 
+	/** Its status is what the application answers, and 500 stands for any of its bugs. */
+	private static final TypePattern OWN_ANSWER = new TypePattern(
+			"^org\\.springframework\\.web\\.ErrorResponseException$");
+
 	private static final Pattern IN_BRACKETS = Pattern.compile("\\[(\\d{3})]$");
 
 	private HttpStatuses() {
@@ -32,6 +36,7 @@ final class HttpStatuses {
 		int status = statusOf(error);
 		return switch (status) {
 			case 429 -> Trouble.THROTTLED;
+			case 500 -> OWN_ANSWER.matches(error) ? Trouble.UNKNOWN : Trouble.PASSING;
 			case 408, 425 -> Trouble.PASSING;
 			// An expired token, a quota, a conflict or a lock may pass or not.
 			case 401, 403, 407, 409, 423 -> Trouble.UNKNOWN;

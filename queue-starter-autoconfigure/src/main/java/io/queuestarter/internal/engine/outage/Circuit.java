@@ -92,7 +92,9 @@ public final class Circuit {
 			this.ofAll.failed(call, traffic, () -> tenantsThatMayBeHealthy(traffic));
 		}
 		String tenant = call.tenant();
-		if (tenant != null && call.isOutage() && this.ofAll.canPause() && this.pausesTenants.getAsBoolean()) {
+		// It counts during a pause of all, too, which another tenant may soon end.
+		boolean isEnabled = this.ofAll.canPause() || isPaused();
+		if (tenant != null && call.isOutage() && isEnabled && this.pausesTenants.getAsBoolean()) {
 			OutagePause own = call.isFirst() ? this.ofTenants.findOrCreate(tenant, call.endedNanos())
 					: this.ofTenants.find(tenant);
 			if (own != null) {

@@ -244,13 +244,13 @@ public final class Circuits {
 	}
 
 	/**
-	 * Forgets the breakers of idle tenants. Call it regularly. While the whole lane is
-	 * paused, no tenant counts as idle.
+	 * Ends the pauses of idle tenants. Call it regularly. While the whole lane is paused,
+	 * no tenant counts as idle.
 	 */
-	public void forgetIdleTenants() {
+	public void endIdlePauses() {
 		long now = this.time.nanoTime();
 		if (this.common.withoutPauses(null, IDLE_NANOS, now) >= IDLE_NANOS) {
-			this.common.pausesOfTenants().forgetIdle(now);
+			this.common.pausesOfTenants().endIdle(now);
 		}
 	}
 

@@ -202,6 +202,17 @@ final class FailureRow {
 		}
 	}
 
+	/**
+	 * A pause has begun. If the row alone explains that, it says nothing about other
+	 * circuit keys.
+	 */
+	synchronized void paused() {
+		int faults = this.failures - this.outages;
+		if (faults >= MAX_FAILURES) {
+			this.faultsOfLane.updateAndGet((all) -> Math.max(0, all - faults));
+		}
+	}
+
 	/** Starts over after a pause. */
 	void end() {
 		clearIfUsed();

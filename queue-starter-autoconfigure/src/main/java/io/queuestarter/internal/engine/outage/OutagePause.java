@@ -365,7 +365,10 @@ public final class OutagePause {
 			this.withoutSuccess.reset();
 			this.observed = before.next(next, now, this.widerClock.applyAsLong(now));
 			// During the pause, the row shows which tenants have failed.
-			if (!paused) {
+			if (paused) {
+				this.row.paused();
+			}
+			else {
 				this.row.end();
 			}
 		}

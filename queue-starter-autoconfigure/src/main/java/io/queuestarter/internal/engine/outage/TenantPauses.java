@@ -36,14 +36,13 @@ final class TenantPauses {
 
 	/**
 	 * The pause of a tenant that has failed, or null if there is no room. It may replace
-	 * the least recently used. A tenant that was paused stays, because its clock knows
-	 * for how long.
+	 * the least recently used.
 	 */
 	synchronized @Nullable OutagePause findOrCreate(String tenant, long nowNanos) {
 		if (this.pauses.size() >= Circuits.MAX_BREAKERS && !this.pauses.containsKey(tenant)) {
 			this.pauses.entrySet()
 				.stream()
-				.filter((entry) -> !entry.getValue().hasEverPaused())
+				.filter((entry) -> isReplaceable(entry.getValue(), nowNanos))
 				.max(Comparator.comparingLong((entry) -> entry.getValue().idleNanos(nowNanos)))
 				.ifPresent((entry) -> this.pauses.remove(entry.getKey()));
 		}
@@ -52,19 +51,23 @@ final class TenantPauses {
 	}
 
 	/**
-	 * Forgets the tenants without recent attempts. If such a tenant is paused, its
-	 * records have gone to another instance or were dead-lettered, so no success would
-	 * end its pause.
+	 * A tenant that was paused stays while it has records, because its clock knows for
+	 * how long.
 	 */
-	synchronized void forgetIdle(long nowNanos) {
-		this.pauses.forEach((tenant, pause) -> {
-			if (pause.idleNanos(nowNanos) >= Circuits.IDLE_NANOS) {
-				this.pauses.remove(tenant);
-				if (pause.isPaused()) {
-					pause.end();
-				}
+	private static boolean isReplaceable(OutagePause pause, long nowNanos) {
+		return !pause.hasEverPaused() || (!pause.isPaused() && pause.idleNanos(nowNanos) >= Circuits.IDLE_NANOS);
+	}
+
+	/**
+	 * Ends the pauses without recent trials. Their records have gone to another instance
+	 * or were dead-lettered, so no success would end them.
+	 */
+	void endIdle(long nowNanos) {
+		for (OutagePause pause : this.pauses.values()) {
+			if (pause.idleNanos(nowNanos) >= Circuits.IDLE_NANOS && pause.isPaused()) {
+				pause.end();
 			}
-		});
+		}
 	}
 
 	/** The pauses that are in effect. */

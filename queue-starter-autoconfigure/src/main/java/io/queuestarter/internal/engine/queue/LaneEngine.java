@@ -360,7 +360,7 @@ public final class LaneEngine {
 			if (this.cpuLimiter != null) {
 				this.cpuLimiter.expireTurns();
 			}
-			this.circuits.forgetIdleTenants();
+			this.circuits.endIdlePauses();
 			this.settler.runPeriodicChecks();
 			this.concurrencyLimit.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
 			this.dispatcher.catchUp();

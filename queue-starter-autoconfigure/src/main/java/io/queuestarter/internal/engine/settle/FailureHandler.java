@@ -47,7 +47,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	void threw(Attempt attempt, Throwable error, boolean isOfBatch) {
 		long now = this.time.nanoTime();
 		RecordHistory history = historyOf(attempt, isOfBatch, now);
-		handle(attempt, this.rule.classifier().classify(error, attempt.isCalled(), history), history, now);
+		AttemptFailure failure = this.rule.classifier().classify(error, attempt.isCalled(), history);
+		handle(attempt, this.refusals.checkThrottling(attempt, failure, now), history, now);
 	}
 
 	/**
@@ -145,8 +146,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	}
 
 	private void lowerLimit(Attempt attempt, AttemptFailure failure, Evidence evidence, long nowNanos) {
-		// A scope below the lane means refusals that have lasted long enough to count as
-		// an outage. Any other reason to lower a limit is a timeout.
+		// Apart from refusals, old or new, and throttling, only timeouts lower a limit.
 		if (failure.isRefusal() || failure.isThrottled() || evidence.scope() != Scope.LANE) {
 			this.refusals.lowerLimit(attempt, evidence.scope(), failure.kind() == Kind.RESOURCE_BUSY, nowNanos);
 		}

@@ -9,6 +9,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
+import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.outage.Scope;
 import io.queuestarter.internal.engine.waiting.Caller;
 import io.queuestarter.internal.engine.waiting.CallerLimits;
@@ -36,6 +37,8 @@ final class Refusals {
 
 	private final CallerLimits callerLimits;
 
+	private final Throttling throttling;
+
 	/** For each scope, the narrower callers that were refused since its last success. */
 	private final Map<Caller, Set<Caller>> refusedParts = new ConcurrentHashMap<>();
 
@@ -43,6 +46,16 @@ final class Refusals {
 		this.dispatcher = dispatcher;
 		this.laneLimit = laneLimit;
 		this.callerLimits = callerLimits;
+		this.throttling = new Throttling(laneLimit::forgetRefusals);
+	}
+
+	/**
+	 * Returns the failure, but as a mere outage if a lower limit does not end its
+	 * throttling.
+	 */
+	AttemptFailure checkThrottling(Attempt attempt, AttemptFailure failure, long nowNanos) {
+		return (!failure.isThrottled() || this.throttling.note(attempt, nowNanos)) ? failure : new AttemptFailure(
+				failure.kind(), failure.reason(), failure.error(), failure.delay(), failure.isAnyTimeout(), false);
 	}
 
 	/** Notes a refusal, and returns which records it concerns. No limit changes. */
@@ -100,6 +113,9 @@ final class Refusals {
 	 * An attempt has ended without a refusal, so another record of its scopes may start.
 	 */
 	void ended(Attempt attempt, boolean isSuccess) {
+		if (isSuccess) {
+			this.throttling.succeeded(attempt);
+		}
 		if (this.callerLimits.size() > 0) {
 			for (Caller caller : Caller.of(attempt.delivery(), attempt.circuit()).withWider()) {
 				this.callerLimits.ended(caller, isSuccess);

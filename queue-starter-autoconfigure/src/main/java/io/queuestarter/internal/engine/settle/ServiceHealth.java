@@ -114,9 +114,8 @@ final class ServiceHealth {
 		if (history.isMerged() || history.isInFailedBatch()) {
 			return new Evidence(ofLane, Scope.LANE, cause, Duration.ZERO, 0);
 		}
-		// Throttling, and refusals after ten minutes, count as an outage, but still
-		// concern only their
-		// tenant or circuit key.
+		// Throttling counts as an outage, and so do refusals after ten minutes. Both
+		// still concern only their tenant or circuit key.
 		Scope scope = (failure.isThrottled()
 				|| (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong()))
 						? this.refusals.note(attempt, nowNanos) : Scope.LANE;

@@ -59,7 +59,7 @@ public final class OutageRecords {
 	 * Otherwise a stream of failing records would take all trials.
 	 */
 	private boolean mayBeTrial(Delivery delivery, OutagePause pause) {
-		return this.trials.containsKey(delivery) || pause.isTrialOverdue();
+		return this.trials.get(delivery) == pause || pause.isTrialOverdue();
 	}
 
 	/** Holds a record in state {@code WAITING} until a pause ends. */

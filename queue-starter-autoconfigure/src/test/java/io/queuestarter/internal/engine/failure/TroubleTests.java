@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.client.HttpClientErrorException;
+import org.springframework.web.server.ResponseStatusException;
 
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 
@@ -74,7 +75,8 @@ class TroubleTests {
 				new WithCode("card_decline_rate_limit_exceeded"), new WithResponse(new WithCode(503)),
 				new SQLException("duplicate key", "23505", 503), new SQLException("deferred constraint", "40002"),
 				new RedisFailure("BUSYGROUP name already exists"), new IllegalStateException("BUSY 503"),
-				new SeatUnavailableException(), Status.INTERNAL.asException());
+				new ResponseStatusException(HttpStatus.INTERNAL_SERVER_ERROR), new SeatUnavailableException(),
+				Status.INTERNAL.asException());
 	}
 
 	@ParameterizedTest

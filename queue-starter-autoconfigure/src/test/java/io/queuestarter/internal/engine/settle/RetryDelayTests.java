@@ -58,12 +58,12 @@ class RetryDelayTests {
 	}
 
 	@Test
-	void backoffStartsAgainInTheSideTopic() {
+	void backoffContinuesInTheSideTopic() {
 		Attempt sixth = this.lane.submitCopy(0, 5, Duration.ZERO).attempt();
 
 		sixth.failed(new IOException());
 
-		assertWaitsInMemory(sixth, Duration.ofMillis(100));
+		assertWaitsInMemory(sixth, Duration.ofSeconds(1));
 	}
 
 	@Test
