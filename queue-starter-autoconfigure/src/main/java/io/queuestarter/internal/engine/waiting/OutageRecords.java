@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -25,8 +24,7 @@ public final class OutageRecords {
 
 	private final IntSupplier slots;
 
-	/** Queues a record, and returns false if its partition is paused. */
-	private final Predicate<Delivery> dispatch;
+	private final Dispatch dispatch;
 
 	private final Map<OutagePause, TrialOrder> held = new ConcurrentSkipListMap<>(OutagePause.OLDEST_FIRST);
 
@@ -36,7 +34,7 @@ public final class OutageRecords {
 	 */
 	private final Map<Delivery, OutagePause> trials = new ConcurrentHashMap<>();
 
-	OutageRecords(IntSupplier slots, Predicate<Delivery> dispatch) {
+	OutageRecords(IntSupplier slots, Dispatch dispatch) {
 		this.slots = slots;
 		this.dispatch = dispatch;
 	}
@@ -85,7 +83,7 @@ public final class OutageRecords {
 	 */
 	public void dispatchIfEnded(OutagePause pause) {
 		if (this.held.containsKey(pause) && !pause.isPaused()) {
-			removeAll(pause).forEach(this.dispatch::test);
+			removeAll(pause).forEach(this.dispatch::queue);
 		}
 	}
 
@@ -114,7 +112,7 @@ public final class OutageRecords {
 
 	private boolean dispatchAsTrial(Delivery delivery, OutagePause pause) {
 		this.trials.put(delivery, pause);
-		return this.dispatch.test(delivery);
+		return this.dispatch.queue(delivery);
 	}
 
 	/**
@@ -162,6 +160,14 @@ public final class OutageRecords {
 
 	int waiting() {
 		return this.held.values().stream().mapToInt(TrialOrder::size).sum();
+	}
+
+	/** Ends the wait of parked records. */
+	interface Dispatch {
+
+		/** Queues a record for a slot, and returns false if its partition is paused. */
+		boolean queue(Delivery delivery);
+
 	}
 
 }
