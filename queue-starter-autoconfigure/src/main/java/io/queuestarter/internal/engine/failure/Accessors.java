@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
 
 /**
  * Reads properties of objects whose libraries are no dependencies of ours. A property is
@@ -40,8 +41,14 @@ final class Accessors {
 	/** The value, or null if there is no such accessor, or if it throws. */
 	static @Nullable Object read(@Nullable Object target, String property) {
 		Method method = (target != null) ? METHODS.get(target.getClass()).get(property) : null;
+		if (target == null || method == null) {
+			return null;
+		}
 		try {
-			Object value = (method != null && method.trySetAccessible()) ? method.invoke(target) : null;
+			// A module may export only the interface, as with the JDK's HttpResponse.
+			Object value = (method.trySetAccessible() ? method
+					: ClassUtils.getInterfaceMethodIfPossible(method, target.getClass()))
+				.invoke(target);
 			if (value instanceof OptionalInt number) {
 				return number.isPresent() ? number.getAsInt() : null;
 			}

@@ -42,7 +42,8 @@ public record AttemptFailure(Kind kind, DeadLetterReason reason, Throwable error
 			case SERVICE_BUSY -> "found its service busy: " + Errors.describe(this.error);
 			case RESOURCE_BUSY -> "found a resource busy: " + BusyResources.describe(this.error);
 			case TIMEOUT -> "timed out";
-			default -> "failed with " + Errors.describe(this.error);
+			default -> "failed with " + Errors.describe(this.error)
+					+ (this.isThrottled ? ", which means throttling and lowers the limit" : "");
 		};
 	}
 

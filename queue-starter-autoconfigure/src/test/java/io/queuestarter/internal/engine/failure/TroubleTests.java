@@ -3,6 +3,9 @@ package io.queuestarter.internal.engine.failure;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +22,7 @@ import org.springframework.web.client.HttpClientErrorException;
 import org.springframework.web.server.ResponseStatusException;
 
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
+import io.queuestarter.troubles.Scene;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -83,6 +87,17 @@ class TroubleTests {
 	@MethodSource
 	void permanentErrorsAndLookalikesAreOrdinaryFailures(Throwable error) {
 		assertThat(classify(DEFAULTS, error).kind()).isEqualTo(Kind.OTHER);
+	}
+
+	@Test
+	void responseOfTheJdksClientIsReadThroughItsInterface() throws Exception {
+		try (Scene scene = new Scene()) {
+			HttpRequest request = HttpRequest.newBuilder(scene.http((exchange) -> Scene.answer(exchange, 503, "{}")))
+				.build();
+			HttpResponse<Void> response = HttpClient.newHttpClient()
+				.send(request, HttpResponse.BodyHandlers.discarding());
+			assertThat(classify(DEFAULTS, new WithResponse(response)).kind()).isEqualTo(Kind.OUTAGE);
+		}
 	}
 
 	@Test

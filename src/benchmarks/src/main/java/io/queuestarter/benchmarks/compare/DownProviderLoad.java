@@ -19,8 +19,8 @@ import org.springframework.util.Assert;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * How long the healthy half of a backlog takes while the provider of the other half refuses
- * connections. The system property {@code records} changes the backlog.
+ * How long the healthy half of a backlog takes while the provider of the other half
+ * refuses connections. The system property {@code records} changes the backlog.
  */
 public final class DownProviderLoad {
 
@@ -36,7 +36,8 @@ public final class DownProviderLoad {
 
 	/**
 	 * Runs the cases, prints figures and draws a chart.
-	 * @param args the settings that name the provider's header, or {@code none}; nothing for all
+	 * @param args the settings that name the provider's header, or {@code none}; nothing
+	 * for all
 	 * @throws Exception if a process or the chart fails
 	 */
 	public static void main(String[] args) throws Exception {
@@ -56,10 +57,12 @@ public final class DownProviderLoad {
 				int healthy = send(cluster, topic);
 				DownProviderRun.Figures figures = run(broker, topic, setting, healthy);
 				NavigableMap<Long, Integer> finished = figures.finished();
-				System.out.printf("| %s | %,d of %,d | %.1f s | %,d |%n", setting, finished.lastEntry().getValue(), healthy,
-						finished.lastKey() / 1e3, figures.refusedCalls());
-				chart.addSeries(setting, finished.keySet().stream().map((millis) -> millis / 1e3).toList(),
-						List.copyOf(finished.values())).setMarker(SeriesMarkers.NONE);
+				System.out.printf("| %s | %,d of %,d | %.1f s | %,d |%n", setting, finished.lastEntry().getValue(),
+						healthy, finished.lastKey() / 1e3, figures.refusedCalls());
+				chart
+					.addSeries(setting, finished.keySet().stream().map((millis) -> millis / 1e3).toList(),
+							List.copyOf(finished.values()))
+					.setMarker(SeriesMarkers.NONE);
 			}
 		}
 		BitmapEncoder.saveBitmap(chart, "down-provider.png", BitmapEncoder.BitmapFormat.PNG);
@@ -88,11 +91,12 @@ public final class DownProviderLoad {
 			throws IOException, InterruptedException {
 		Path figures = Path.of(topic + ".json").toAbsolutePath();
 		Path log = Path.of(topic + ".log").toAbsolutePath();
-		List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-				"-Xmx512m", "-XX:+ExitOnOutOfMemoryError", "-Dseconds=" + System.getProperty("seconds"), "-classpath", System.getProperty("java.class.path"),
-				DownProviderRun.class.getName(), Integer.toString(healthy), figures.toString(),
-				"--logging.config=classpath:logback.xml", "--spring.kafka.bootstrap-servers=" + broker.address(),
-				"--compared.topic=" + topic));
+		List<String> command = new ArrayList<>(
+				List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx512m",
+						"-XX:+ExitOnOutOfMemoryError", "-Dseconds=" + System.getProperty("seconds"), "-classpath",
+						System.getProperty("java.class.path"), DownProviderRun.class.getName(),
+						Integer.toString(healthy), figures.toString(), "--logging.config=classpath:logback.xml",
+						"--spring.kafka.bootstrap-servers=" + broker.address(), "--compared.topic=" + topic));
 		if (!setting.equals(NONE)) {
 			command.add("--kafka-queue.listeners.compared." + setting + "=provider");
 		}

@@ -46,7 +46,8 @@ public class DownProviderRun {
 
 	/**
 	 * Runs a case, and writes its figures to a file.
-	 * @param args the number of healthy records, the file, and the application's properties
+	 * @param args the number of healthy records, the file, and the application's
+	 * properties
 	 * @throws InterruptedException if the run is interrupted
 	 */
 	public static void main(String[] args) throws InterruptedException {
@@ -54,7 +55,8 @@ public class DownProviderRun {
 			.web(WebApplicationType.NONE)
 			.run(args)) {
 			JsonMapper.shared()
-				.writeValue(Path.of(args[1]), context.getBean(DownProviderRun.class).measure(Integer.parseInt(args[0])));
+				.writeValue(Path.of(args[1]),
+						context.getBean(DownProviderRun.class).measure(Integer.parseInt(args[0])));
 		}
 	}
 
