@@ -25,6 +25,8 @@ final class AttemptRules {
 
 	private final Set<Trip> timedOut = new HashSet<>();
 
+	private final Map<Trip, Integer> rebalancesAtStart = new HashMap<>();
+
 	private final World world;
 
 	private final Rules rules;
@@ -40,6 +42,7 @@ final class AttemptRules {
 	}
 
 	void started(Trip trip) {
+		this.rebalancesAtStart.put(trip, this.world.kafka.rebalances);
 		Failures known = this.failures.get(trip);
 		if (known != null && known.rebalances == this.world.kafka.rebalances && trip.causesToRepeat == 0
 				&& !trip.isMerged) {
@@ -71,6 +74,11 @@ final class AttemptRules {
 		}
 		String exemption = mayBePausedSince(run, run.started()) ? "outage pause" : (trip.causesToRepeat > 0)
 				? "second copy" : trip.isMerged ? "merged" : run.instance().member.isMember() ? null : "former owner";
+		// failure-details.md, "Slow calls in a rebalance": the new owner begins with the
+		// first attempt.
+		if (exemption == null && this.rebalancesAtStart.getOrDefault(trip, known.rebalances) != known.rebalances) {
+			exemption = "former owner";
+		}
 		// With more, they may count as an outage: failure-details.md, "A service hangs
 		// for some records".
 		if (kind == Kind.TIMEOUT && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {

@@ -19,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * records that pass through that topic still run on time.
  */
 @ExtendWith(Quiet.class)
+@Tag("slow")
 @Tag("simulation")
 class FullSideTopicTests {
 

@@ -134,6 +134,17 @@ class ProviderOutageTests {
 	}
 
 	@Test
+	void burstOfAHealthyTenantDoesNotMoveBehindALargePausedBacklog() {
+		// With this buffer, the side topic is read only about 10,000 paused records
+		// ahead.
+		start(new Setup().with(TENANTS, "tenant").with("buffer.max-size", "600KB"));
+		millisToProcess(send(14_000, 20, (number) -> (number % 100 == 99) ? "up" : "down"));
+		this.world.run(2_000);
+		assertThat(millisToProcess(send(2_000, 100, (number) -> "up"))).isLessThan(3_000);
+		recover();
+	}
+
+	@Test
 	void accountWhoseQuotaIsSpentDoesNotKeepTheLimitLow() {
 		start(new Setup());
 		this.world.outage = TooManyRequests::new;

@@ -61,6 +61,14 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 				|| delivery.isWithFormerOwner() || !delivery.mayMove(nowNanos)) {
 			return null;
 		}
+		// Behind the backlog of a paused tenant, a healthy record could wait until that
+		// outage ends.
+		// Paused records are parked first, so that they are counted, and move once they
+		// block their partition.
+		if (tenantSurplus != null && (lane.parkedRecords().inOutage().hasLargeBacklog()
+				|| lane.circuits().of(null).pauseOf(delivery.tenant()).isPaused())) {
+			return null;
+		}
 		Destination side = lane.routes().side(delivery);
 		return (side != null && !this.isFailing.test(side.topic()))
 				? new AdmissionDecision.Move(side, Failure.NONE, nowNanos) : null;

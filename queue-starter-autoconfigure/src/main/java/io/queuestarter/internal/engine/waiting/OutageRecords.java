@@ -22,6 +22,11 @@ import io.queuestarter.internal.engine.outage.OutagePause;
  */
 public final class OutageRecords {
 
+	/**
+	 * The side topic may not be read beyond so many paused records, if memory is small.
+	 */
+	private static final int LARGE_BACKLOG = 10_000;
+
 	private final IntSupplier slots;
 
 	private final Dispatch dispatch;
@@ -156,6 +161,15 @@ public final class OutageRecords {
 			.filter((trial) -> trial.waitsFor() != WaitReason.PAUSE)
 			.sorted(Comparator.comparing(Delivery::toString));
 		return Stream.concat(waiting, tried).distinct().toList();
+	}
+
+	/**
+	 * Whether the current pauses have held so many records that these may block the side
+	 * topic.
+	 */
+	public boolean hasLargeBacklog() {
+		return !this.held.isEmpty()
+				&& this.held.values().stream().mapToLong(TrialOrder::untriedSoFar).sum() >= LARGE_BACKLOG;
 	}
 
 	int waiting() {
