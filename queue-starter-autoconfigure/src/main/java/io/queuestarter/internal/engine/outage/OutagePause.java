@@ -248,25 +248,33 @@ public final class OutagePause {
 		}
 		if (call.isFirst()) {
 			this.lastError = call.error();
-			this.row.failed(call, () -> reportOutages(1, call));
+			this.row.failed(call, () -> reportOutage(call));
 		}
 		if (this.row.isLongEnough() && !(call.isOutage() && this.row.spares(otherTenants))) {
-			int running = canPause() ? traffic.runningSince(this.row.middleNanos(), this.tenant) : 0;
-			if (this.row.showsBrokenHandler(running)) {
-				pause(call.error());
-			}
-			else if (call.isOutage()) {
-				reportOutages(this.row.takeWithheld(running), call);
-			}
+			pauseUnlessCallsRun(call, canPause() ? traffic.runningSince(this.row.middleNanos(), this.tenant) : 0);
 		}
 		isPaused();
 	}
 
-	private void reportOutages(int count, FailedCall call) {
-		for (int reported = 0; reported < count && !isPaused(); reported++) {
-			callBreaker(() -> this.breaker.onError(call.endedNanos() - call.startedNanos(), TimeUnit.NANOSECONDS,
-					call.error()));
+	private void pauseUnlessCallsRun(FailedCall call, int running) {
+		if (this.row.showsBrokenHandler(running)) {
+			pause(call.error());
 		}
+		else if (call.isOutage()) {
+			for (int left = this.row.takeWithheld(running); left > 0 && !isPaused()
+					&& this.row.isLongEnough(); left--) {
+				reportOutage(call);
+			}
+		}
+		// A call that had just stopped running may have reported its success meanwhile.
+		if (isPaused() && !isForced() && !this.row.isLongEnough()) {
+			end();
+		}
+	}
+
+	private void reportOutage(FailedCall call) {
+		callBreaker(() -> this.breaker.onError(call.endedNanos() - call.startedNanos(), TimeUnit.NANOSECONDS,
+				call.error()));
 	}
 
 	/**
