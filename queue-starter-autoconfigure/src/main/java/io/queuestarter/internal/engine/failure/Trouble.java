@@ -10,10 +10,10 @@ enum Trouble {
 	/** The exception says nothing, so its cause may decide. */
 	UNKNOWN,
 
-	/** The same call would fail again. */
+	/** A retry of the record would fail, too, as after HTTP 404. */
 	PERMANENT,
 
-	/** The same call may succeed later. */
+	/** An outage, so a retry of the record may succeed, as after HTTP 503. */
 	PASSING,
 
 	/** The service gets too many calls. */
