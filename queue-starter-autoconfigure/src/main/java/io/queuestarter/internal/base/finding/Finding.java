@@ -94,6 +94,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/** Records are held back, because one of them may kill the process. */
 		CRASH_SEARCH,
 
+		/** The heap has no room for as many calls as {@code max-in-flight} allows. */
+		HEAP_LIMIT,
+
 		/** Handlers that ignore their interrupt keep slots. */
 		HANDLERS_STUCK,
 

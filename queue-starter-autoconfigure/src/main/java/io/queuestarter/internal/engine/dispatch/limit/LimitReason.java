@@ -18,6 +18,9 @@ public enum LimitReason {
 	TIMEOUTS,
 
 	/** A service was too busy for a task. */
-	REFUSALS
+	REFUSALS,
+
+	/** The process has crashed repeatedly, and more calls would fill its heap. */
+	HEAP
 
 }
