@@ -169,6 +169,11 @@
 			<optional>true</optional>
 		</dependency>
 		<dependency>
+			<groupId>com.zaxxer</groupId>
+			<artifactId>HikariCP</artifactId>
+			<optional>true</optional>
+		</dependency>
+		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-sql</artifactId>
 			<optional>true</optional>
@@ -321,11 +326,6 @@
 				<dependency>
 					<groupId>io.micrometer</groupId>
 					<artifactId>micrometer-registry-prometheus</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>com.zaxxer</groupId>
-					<artifactId>HikariCP</artifactId>
 					<scope>test</scope>
 				</dependency>
 				<dependency>

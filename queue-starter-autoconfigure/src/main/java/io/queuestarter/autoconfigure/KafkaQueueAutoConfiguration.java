@@ -31,7 +31,6 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueMonitor;
-import io.queuestarter.autoconfigure.settings.ConnectionPool;
 import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.autoconfigure.settings.LenientValueBinding;
@@ -151,11 +150,11 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	QueueSettingsSource queueStarterSettingsSource(KafkaQueueProperties properties, Environment environment,
-			ConfigurableListableBeanFactory beanFactory, ObjectProvider<ConnectionPool> pools,
-			DeprecatedKeys deprecated, QueueDefinitions definitions, Expressions expressions) {
+			ConfigurableListableBeanFactory beanFactory, ObjectProvider<MainPool> pools, DeprecatedKeys deprecated,
+			QueueDefinitions definitions, Expressions expressions) {
 		return new DeprecatedSettings(
 				new QueueSettingsResolver(properties, environment, expressions, beanFactory.getBeanClassLoader(),
-						pools.getIfAvailable(() -> () -> Integer.MAX_VALUE), definitions::ids),
+						pools.getIfAvailable(() -> () -> Integer.MAX_VALUE)::size, definitions::ids),
 				deprecated, definitions::ids);
 	}
 

@@ -1,7 +1,6 @@
 package io.queuestarter.autoconfigure;
 
 import java.util.List;
-import java.util.Set;
 
 import javax.sql.DataSource;
 
@@ -11,16 +10,12 @@ import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
-import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
-import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.context.annotation.Bean;
@@ -31,19 +26,15 @@ import org.springframework.core.Ordered;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.jta.JtaTransactionManager;
-import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
-import io.queuestarter.autoconfigure.settings.ConnectionPool;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.inbox.IsolationGuard;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;
-import io.queuestarter.internal.spring.letters.DeadLetterListeners;
-import io.queuestarter.internal.spring.listener.Expressions;
 
 /**
  * Auto-configuration of the inbox, which stores the ids of processed records in the
@@ -157,33 +148,6 @@ public final class QueueInboxAutoConfiguration {
 			settings.setSchemaLocations(List.of("classpath:" + script));
 			settings.setMode(DatabaseInitializationMode.valueOf(when.name()));
 			new DataSourceScriptDatabaseInitializer(database, settings).initializeDatabase();
-		}
-
-		@Bean
-		ConnectionPool queueStarterConnectionPool(ObjectProvider<DataSource> databases,
-				ObjectProvider<DataSourcePoolMetadataProvider> providers, ConfigurableListableBeanFactory beans,
-				Expressions expressions) {
-			SingletonSupplier<Set<String>> queuesWithLetterListener = SingletonSupplier
-				.of(() -> DeadLetterListeners.queuesIn(beans, expressions));
-			return new ConnectionPool() {
-
-				@Override
-				public boolean isSharedWithLettersOf(String queue) {
-					return queuesWithLetterListener.obtain().contains(queue);
-				}
-
-				@Override
-				public int size() {
-					DataSource database = databases.getIfUnique();
-					DataSourcePoolMetadata pool = (database != null)
-							? new CompositeDataSourcePoolMetadataProvider(providers.orderedStream().toList())
-								.getDataSourcePoolMetadata(database)
-							: null;
-					Integer maxSize = (pool != null) ? pool.getMax() : null;
-					return (maxSize != null && maxSize > 0) ? maxSize : Integer.MAX_VALUE;
-				}
-
-			};
 		}
 
 	}

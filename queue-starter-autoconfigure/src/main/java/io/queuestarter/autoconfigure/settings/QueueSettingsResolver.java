@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -27,6 +28,7 @@ import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.handler.pool.ConnectionPool;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -74,19 +76,23 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private final @Nullable ClassLoader classLoader;
 
-	private final ConnectionPool pool;
+	/**
+	 * Size of the application's main connection pool; {@link Integer#MAX_VALUE} if
+	 * unknown.
+	 */
+	private final IntSupplier poolSize;
 
 	private final Supplier<Collection<String>> ids;
 
 	public QueueSettingsResolver(KafkaQueueProperties properties, Environment environment,
-			UnaryOperator<String> expressionResolver, @Nullable ClassLoader classLoader, ConnectionPool pool,
+			UnaryOperator<String> expressionResolver, @Nullable ClassLoader classLoader, IntSupplier poolSize,
 			Supplier<Collection<String>> ids) {
 		this.ids = ids;
 		this.properties = properties;
 		this.environment = environment;
 		this.expressionResolver = expressionResolver;
 		this.classLoader = classLoader;
-		this.pool = pool;
+		this.poolSize = poolSize;
 	}
 
 	@Override
@@ -273,28 +279,19 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 
 	/**
 	 * Derives {@code max-in-flight} and the defaults that depend on it. If each record
-	 * holds a database connection, the default must fit the pool. With 10 connections,
-	 * the queue gets 9 slots, or 7 if its dead-letter listener takes 2.
+	 * holds a database connection, the default is the share that handlers get of the
+	 * pool, such as 7 of 10. Further records then wait outside the handler, where
+	 * priorities and pauses apply to them.
 	 */
 	private void deriveSlots(SettingLookup lookup, QueueDefinition definition) {
 		boolean holdsConnection = !lookup.get("inbox", String.class).equals("none") || definition.isTransactional();
-		int connections = (holdsConnection && !definition.takesBatch()) ? this.pool.size() : Integer.MAX_VALUE;
+		int connections = (holdsConnection && !definition.takesBatch()) ? this.poolSize.getAsInt() : Integer.MAX_VALUE;
 		String key = "dispatch.max-in-flight";
 		if (definition.lettersOf() != null) {
-			lookup.lowerDefault(key, LetterQueueSettings.slots(connections), "default for dead-letter listeners");
+			lookup.lowerDefault(key, LetterQueueSettings.slots(connections), Origin.LETTERS);
 		}
-		int forLetters = (connections < Integer.MAX_VALUE && this.pool.isSharedWithLettersOf(definition.id()))
-				? LetterQueueSettings.slots(connections) : 0;
-		// One connection is left for handlers that need a second one.
-		int fitting = Math.max(1, connections - forLetters - 1);
-		lookup.lowerDefault(key, fitting, "size of the connection pool");
+		lookup.lowerDefault(key, ConnectionPool.handlerShareOf(connections), Origin.POOL);
 		int slots = lookup.get(key, Integer.class);
-		if (slots + forLetters > connections) {
-			LOGGER.warn(
-					"Queue '{}' runs up to {} transactions at a time, but the pool has {} connections; set {} "
-							+ "to {}, or enlarge the pool",
-					definition.id(), slots + forLetters, connections, key, fitting);
-		}
 		lookup.derive("dispatch.max-leaked", QueueSettings.defaultMaxLeaked(slots));
 		if (definition.takesBatch()) {
 			int size = lookup.derive("batch.size", Math.min(100, slots));

@@ -9,7 +9,8 @@ import { tenants } from './tenants.js';
 import { duration, number, plain, seconds, some, time, upTo, waits } from './words.js';
 
 /** @type {Record<string, string>} */
-const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy' };
+const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy',
+  CONNECTION_POOL: 'calls wait for the connection pool' };
 
 /**
  * @param {string} name

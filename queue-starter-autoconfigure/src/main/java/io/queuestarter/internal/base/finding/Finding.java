@@ -141,6 +141,11 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/** Records wait for a slot, while other instances have no partition. */
 		TOO_FEW_PARTITIONS,
 
+		/**
+		 * Handlers take all database connections in a way that the queue cannot limit.
+		 */
+		POOL_EXHAUSTED,
+
 		/** Rows wait in the outbox for a service name that no instance has. */
 		OUTBOX_STRANDED,
 

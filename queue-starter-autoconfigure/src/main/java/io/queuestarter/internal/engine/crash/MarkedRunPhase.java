@@ -242,7 +242,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	private boolean isAwaited(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
 		if (attempt != null) {
-			return delivery.state() == DeliveryState.IN_FLIGHT && attempt.startedNanos() - this.untilNanos <= 0;
+			return delivery.state() == DeliveryState.IN_FLIGHT && attempt.openedNanos() - this.untilNanos <= 0;
 		}
 		if (this.state != State.MARKED && !this.possiblyStarted.contains(delivery.offset())) {
 			return false;

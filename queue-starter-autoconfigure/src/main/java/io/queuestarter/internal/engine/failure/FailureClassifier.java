@@ -1,9 +1,9 @@
 package io.queuestarter.internal.engine.failure;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -64,9 +64,13 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	 * @param isUnsent whether a push request was still waiting to be sent
 	 */
 	public AttemptFailure classifyTimeout(TimeoutException timeout, boolean isUnsent, RecordHistory history) {
-		boolean isOutage = isUnsent || Stream.of(timeout.getStackTrace())
-			.anyMatch((frame) -> POOLS.contains(frame.getClassName() + "." + frame.getMethodName()));
+		boolean isOutage = isUnsent || waitsForConnection(List.of(timeout.getStackTrace()));
 		return byReason(isOutage ? DeadLetterReason.OUTAGE : DeadLetterReason.TIMEOUT, timeout, history);
+	}
+
+	/** Whether a stack is that of a thread that waits for a database connection. */
+	public static boolean waitsForConnection(List<StackTraceElement> stack) {
+		return stack.stream().anyMatch((frame) -> POOLS.contains(frame.getClassName() + "." + frame.getMethodName()));
 	}
 
 	/**

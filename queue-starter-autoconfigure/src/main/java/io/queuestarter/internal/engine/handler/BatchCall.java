@@ -18,6 +18,8 @@ import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.handler.pool.CallPermits;
+import io.queuestarter.internal.engine.handler.pool.PoolUser;
 
 /**
  * One call of a batch handler, and its {@link Acknowledgment}. Each record has its own
@@ -38,6 +40,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	private final List<Attempt> attempts;
 
 	private final AttemptResultListener resultListener;
+
+	private final PoolUser lane;
 
 	private final ReentrantLock lock = new ReentrantLock();
 
@@ -69,7 +73,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
 
-	BatchCall(List<Attempt> attempts, AttemptResultListener resultListener) {
+	BatchCall(List<Attempt> attempts, AttemptResultListener resultListener, PoolUser lane) {
+		this.lane = lane;
 		this.attempts = attempts;
 		this.passedToHandler = attempts;
 		this.resultListener = resultListener;
@@ -187,6 +192,11 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	@Override
 	public boolean isCutOff() {
 		return this.attempts.stream().allMatch(Attempt::isCutOff);
+	}
+
+	@Override
+	public CallPermits newPermits() {
+		return new CallPermits(this.lane, this.attempts);
 	}
 
 	@Override

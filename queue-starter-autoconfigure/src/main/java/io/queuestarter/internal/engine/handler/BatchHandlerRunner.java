@@ -74,7 +74,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 				this.opener.resultListener().slotUnused(taken.slot());
 			}
 		}
-		BatchCall call = new BatchCall(attempts, this.opener.resultListener());
+		BatchCall call = new BatchCall(attempts, this.opener.resultListener(), this.environment.lane());
 		call(call, attempts);
 		for (int index = 0; index < attempts.size(); index++) {
 			Attempt attempt = attempts.get(index);

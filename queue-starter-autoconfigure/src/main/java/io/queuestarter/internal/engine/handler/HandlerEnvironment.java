@@ -15,6 +15,7 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.handler.pool.PoolUser;
 
 /**
  * Sets up worker threads for the handlers of one queue: the MDC, the observation, and the
@@ -39,7 +40,14 @@ public final class HandlerEnvironment {
 
 	private final @Nullable AttemptObserver observer;
 
+	private final PoolUser lane;
+
 	private final LogLimit logLimit = new LogLimit(TimeSource.SYSTEM::nanoTime);
+
+	/** Creates the environment of a lane that has the default number of slots. */
+	public HandlerEnvironment(String queue, IdentityRule identities, boolean mdc, @Nullable AttemptObserver observer) {
+		this(queue, identities, mdc, observer, () -> 0);
+	}
 
 	/**
 	 * Creates an environment.
@@ -48,7 +56,9 @@ public final class HandlerEnvironment {
 	 * @param mdc whether to describe the record in the MDC
 	 * @param observer observes attempts, or {@code null}
 	 */
-	public HandlerEnvironment(String queue, IdentityRule identities, boolean mdc, @Nullable AttemptObserver observer) {
+	public HandlerEnvironment(String queue, IdentityRule identities, boolean mdc, @Nullable AttemptObserver observer,
+			PoolUser lane) {
+		this.lane = lane;
 		this.queue = queue;
 		this.identities = identities;
 		this.mdc = mdc;
@@ -177,6 +187,10 @@ public final class HandlerEnvironment {
 
 	IdentityRule identities() {
 		return this.identities;
+	}
+
+	PoolUser lane() {
+		return this.lane;
 	}
 
 	String queue() {

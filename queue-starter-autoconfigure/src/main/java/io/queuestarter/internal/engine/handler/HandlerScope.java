@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.handler;
 
+import java.util.List;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
@@ -9,6 +11,7 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptScope;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.handler.pool.CallPermits;
 
 /**
  * The thread context of one attempt: its MDC entries, its observation, and the lane and
@@ -95,6 +98,11 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	@Override
 	public boolean isCutOff() {
 		return this.attempt.isCutOff();
+	}
+
+	@Override
+	public CallPermits newPermits() {
+		return new CallPermits(this.environment.lane(), List.of(this.attempt));
 	}
 
 	@Override

@@ -15,6 +15,7 @@ import org.springframework.util.ClassUtils;
 
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
+import io.queuestarter.internal.engine.handler.pool.CallPermits;
 
 /**
  * Prevents a handler's transaction from committing after its attempt has timed out or was
@@ -44,7 +45,15 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		if (hasTransactionManager) {
 			CURRENT.set(call);
 			ROLLED_BACK.set(null);
+			if (call == null) {
+				PoolGuard.callEnded();
+			}
 		}
+	}
+
+	/** The handler call that the calling thread runs, or {@code null}. */
+	static @Nullable Call current() {
+		return CURRENT.get();
 	}
 
 	/**
@@ -131,7 +140,10 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		}
 	}
 
-	/** Runs a transaction of the queue itself, which may commit after a timeout. */
+	/**
+	 * Runs a transaction of the queue itself, which waits for no permit and may commit
+	 * after a timeout.
+	 */
 	public static void runUnguarded(Runnable transaction) {
 		Call call = CURRENT.get();
 		CURRENT.remove();
@@ -151,6 +163,11 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		}
 
 		@Override
+		public CallPermits newPermits() {
+			return this.call.newPermits();
+		}
+
+		@Override
 		public void transactionEnded(boolean committed) {
 			this.call.transactionEnded(committed);
 		}
@@ -164,6 +181,9 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 		/** Whether all its attempts were ended by a timeout or cancellation. */
 		boolean isCutOff();
+
+		/** Called before the first transaction that needs a connection. */
+		CallPermits newPermits();
 
 		/**
 		 * A transaction of this call has ended. After a rollback, a batch that fails for

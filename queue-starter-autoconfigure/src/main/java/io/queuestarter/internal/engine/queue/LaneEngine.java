@@ -1,7 +1,9 @@
 package io.queuestarter.internal.engine.queue;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,10 +22,12 @@ import io.queuestarter.internal.engine.admission.TenantSurplus;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Batching;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.LateBoundRunner;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
@@ -306,6 +310,17 @@ public final class LaneEngine {
 	}
 
 	/**
+	 * The number of parallel calls that the application or an operator has set, or 0 if
+	 * the lane has the default.
+	 */
+	public int configuredCalls() {
+		int slots = this.limits.maxInFlight();
+		boolean isSet = slots != this.settings.properties().dispatch().maxInFlight()
+				|| this.settings.isSetFor(this.lane, "dispatch.max-in-flight");
+		return isSet ? Math.max(1, slots / this.dispatcher.batchSize()) : 0;
+	}
+
+	/**
 	 * Takes the concurrency and the thread context from the container of an adopted
 	 * {@code @KafkaListener}. The number of slots changes when the limits are next
 	 * applied, which happens at each start before any record runs.
@@ -408,6 +423,20 @@ public final class LaneEngine {
 
 	public Dispatcher<Delivery> dispatcher() {
 		return this.dispatcher;
+	}
+
+	/** Why no more calls make progress. It is slow, because it visits each call. */
+	LimitReason limitReason() {
+		LimitReason ofSlots = this.concurrencyLimit.limit().reason();
+		return (ofSlots.compareTo(LimitReason.CONNECTION_POOL) < 0
+				&& attempts().stream().anyMatch(Attempt::isWaitingForPermit)) ? LimitReason.CONNECTION_POOL : ofSlots;
+	}
+
+	/** The attempts in flight. Those that start or end meanwhile may be missed. */
+	public List<Attempt> attempts() {
+		List<Attempt> attempts = new ArrayList<>();
+		this.dispatcher.forEachInFlight((delivery) -> Optional.ofNullable(delivery.attempt()).ifPresent(attempts::add));
+		return attempts;
 	}
 
 	ConcurrencyLimit concurrencyLimit() {

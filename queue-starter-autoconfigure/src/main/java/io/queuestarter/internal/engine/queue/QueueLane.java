@@ -40,7 +40,7 @@ public final class QueueLane {
 
 	/** Why no more records may be in flight. */
 	public LimitReason limitReason() {
-		return this.engine.concurrencyLimit().limit().reason();
+		return this.engine.limitReason();
 	}
 
 	/** Number of polled records that wait for a slot. */

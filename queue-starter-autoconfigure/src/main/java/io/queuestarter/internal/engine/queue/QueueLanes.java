@@ -213,7 +213,7 @@ public final class QueueLanes {
 	/** The most serious reason that limits the concurrency of any lane. */
 	LimitReason limitReason() {
 		return this.engines.stream()
-			.map((engine) -> engine.concurrencyLimit().limit().reason())
+			.map(LaneEngine::limitReason)
 			.max(Comparator.naturalOrder())
 			.orElse(LimitReason.MAX_IN_FLIGHT);
 	}

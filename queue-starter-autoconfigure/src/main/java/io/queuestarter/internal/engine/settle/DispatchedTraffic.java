@@ -20,9 +20,9 @@ record DispatchedTraffic(Dispatcher<Delivery> dispatcher, Circuit circuit) imple
 		AtomicInteger count = new AtomicInteger();
 		this.dispatcher.forEachInFlight((delivery) -> {
 			Attempt attempt = delivery.attempt();
-			if (attempt != null && !attempt.isDecided() && attempt.circuit() == this.circuit
-					&& attempt.startedNanos() - nanos <= 0 && !delivery.hasEverFailed()
-					&& (tenant == null || tenant.equals(delivery.tenantOrNull()))) {
+			if (attempt != null && !attempt.isDecided() && !attempt.isWaitingForPermit()
+					&& attempt.circuit() == this.circuit && attempt.startedNanos() - nanos <= 0
+					&& !delivery.hasEverFailed() && (tenant == null || tenant.equals(delivery.tenantOrNull()))) {
 				count.incrementAndGet();
 			}
 		});

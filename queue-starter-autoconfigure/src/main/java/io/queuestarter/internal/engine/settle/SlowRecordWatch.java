@@ -124,7 +124,7 @@ public final class SlowRecordWatch {
 		LongStream.Builder ages = LongStream.builder();
 		this.dispatcher.forEachInFlight((delivery) -> {
 			Attempt attempt = delivery.attempt();
-			if (attempt != null && nowNanos - attempt.startedNanos() >= SLOW_NANOS) {
+			if (attempt != null && !attempt.isWaitingForPermit() && nowNanos - attempt.startedNanos() >= SLOW_NANOS) {
 				ages.add(nowNanos - attempt.startedNanos());
 			}
 		});

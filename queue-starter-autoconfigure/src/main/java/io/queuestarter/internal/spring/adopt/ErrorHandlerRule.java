@@ -164,7 +164,7 @@ final class ErrorHandlerRule {
 			if (delay != BackOffExecution.STOP) {
 				long lag = consumer.currentLag(attempt.delivery().range().partition()).orElse(0);
 				return Duration.ofMillis(Math.max(delay,
-						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.startedNanos()))));
+						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.openedNanos()))));
 			}
 			boolean isRecovered = recover(failed, record, error, consumer);
 			if (!isRecovered) {

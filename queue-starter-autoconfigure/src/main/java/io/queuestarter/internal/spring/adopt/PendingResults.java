@@ -112,7 +112,7 @@ final class PendingResults {
 				: this.pending.stream()
 					.filter((attempt) -> (attempt.delivery().range().role().isMerge()
 							|| attempt.delivery().source().equals(later.delivery().source()))
-							&& attempt.startedNanos() - later.startedNanos() < 0 && attempt.delivery().awaitsResult())
+							&& attempt.openedNanos() - later.openedNanos() < 0 && attempt.delivery().awaitsResult())
 					.toList();
 	}
 

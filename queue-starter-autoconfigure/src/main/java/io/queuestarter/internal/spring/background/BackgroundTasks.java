@@ -19,6 +19,7 @@ import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.PoolCheck;
 import io.queuestarter.internal.view.report.IdleInstanceCheck;
 import io.queuestarter.internal.view.report.Reports;
 
@@ -99,6 +100,10 @@ public final class BackgroundTasks implements AutoCloseable {
 	public void startInbox(Inbox inbox, Supplier<? extends Collection<Queue>> queues) {
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.cleanupTask());
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.grantCheck(queues));
+	}
+
+	public void startPoolCheck(PoolCheck check) {
+		this.scheduler.every("doctor", Duration.ofSeconds(1), check::check);
 	}
 
 	public void startOutbox(RecurringTask relay) {

@@ -13,7 +13,6 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotationUtils;
@@ -69,11 +68,6 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		this.context = context;
 		this.definitions = definitions;
 		this.expressions = expressions;
-	}
-
-	/** Ids of the queues that have a listener. Creates no bean. */
-	public static Set<String> queuesIn(ConfigurableListableBeanFactory beans, Expressions expressions) {
-		return new LetterMethods(beans, expressions).queues();
 	}
 
 	@Override

@@ -4,11 +4,8 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,13 +40,6 @@ record LetterMethods(ConfigurableListableBeanFactory beans, UnaryOperator<String
 			});
 		}
 		return found;
-	}
-
-	Set<String> queues() {
-		return Stream.of(this.beans.getBeanNamesForType(Object.class, true, false))
-			.flatMap((name) -> annotatedIn(name).values().stream())
-			.map((annotation) -> this.expressions.apply(annotation.queue()).strip())
-			.collect(Collectors.toSet());
 	}
 
 	private Map<Method, QueueDeadLetterListener> annotatedIn(String name) {

@@ -146,7 +146,8 @@ final class QueueBinding implements AutoCloseable {
 		}
 		IdentityRule identities = queue.identities(engine.lane());
 		LaneInbox inbox = (queue.settings().inbox() != null) ? inboxOf(engine, handler, identities) : null;
-		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
+		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer,
+				engine::configuredCalls);
 		RecordFiltering filtering = filteringFor(handler);
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
@@ -71,10 +72,12 @@ public final class IdleInstanceCheck {
 	}
 
 	private static Finding finding(Queue queue, long instances, int partitions) {
-		return Finding
-			.of(Finding.Kind.TOO_FEW_PARTITIONS, null, queue.time().now(), "records wait for a slot, but only "
-					+ partitions + " of " + instances
-					+ " instances can work, because each needs a partition. Raise dispatch.max-in-flight, add partitions, or relay the records to a topic with more partitions");
+		return Finding.of(Finding.Kind.TOO_FEW_PARTITIONS, null, queue.time().now(),
+				"records wait for a slot, but only " + partitions + " of " + instances
+						+ " instances can work, because each needs a partition. "
+						+ ((queue.figures().limitReason() == LimitReason.CONNECTION_POOL)
+								? "Enlarge the connection pool" : "Raise dispatch.max-in-flight")
+						+ ", add partitions, or relay the records to a topic with more partitions");
 	}
 
 }

@@ -30,6 +30,8 @@ final class ReportedConstants {
 			Map.entry(Finding.Kind.SOURCE_REMOVED, Finding.Kind.TOPIC_UNUSABLE),
 			Map.entry(LimitReason.HEAP, LimitReason.MAX_IN_FLIGHT),
 			Map.entry(Finding.Kind.HEAP_LIMIT, Finding.Kind.TOPIC_WEAK),
+			Map.entry(LimitReason.CONNECTION_POOL, LimitReason.THROUGHPUT),
+			Map.entry(Finding.Kind.POOL_EXHAUSTED, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.CUT_OFF, Finding.Kind.BROKER),
 			Map.entry(Finding.Kind.SLOW_RECORDS, Finding.Kind.WATERMARK_STUCK),
 			Map.entry(Finding.Kind.RECORDS_FAILING, Finding.Kind.TOPIC_UNUSABLE),

@@ -18,7 +18,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
-import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -175,19 +174,16 @@ class InboxTests {
 	}
 
 	@Test
-	void handlersInATransactionAreAsManyAsConnections(CapturedOutput output) {
+	void handlersInATransactionGetTheirShareOfThePoolAsSlots() {
 		try (QueueApp app = app(Broker.newTopic("pool", 1), Database.h2(), Plain.class).with("connections", 7)
 			.start()) {
-			assertThat(app.queue("transactional").figures().limit()).isEqualTo(6);
+			assertThat(app.queue("transactional").figures().limit()).isEqualTo(5);
 			assertThat(app.queue("other").figures().limit()).isEqualTo(250);
 		}
 		try (QueueApp app = app(Broker.newTopic("pool", 1), Database.h2(), Plain.class)
 			.with("kafka-queue.defaults.dispatch.max-in-flight", 50)
 			.start()) {
 			assertThat(app.queue("transactional").figures().limit()).isEqualTo(50);
-			assertThat(output).containsOnlyOnce("the pool has 10 connections")
-				.contains("Queue 'transactional' runs up to 50 transactions at a time",
-						"set dispatch.max-in-flight to 9, or enlarge the pool");
 		}
 	}
 

@@ -58,7 +58,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 				? time.now().plusNanos(end - nowNanos) : null;
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
 				delivery.state().reportedName(), delivery.waitsFor(),
-				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.startedNanos()) : null,
+				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.openedNanos()) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next, (attempt != null)
 						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);
 	}

@@ -70,6 +70,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
 
+	/** Volatile; written by the worker. */
+	private volatile boolean holdsPermit;
+
 	/** Volatile; set once the method and its result have ended. */
 	private volatile boolean unacknowledged;
 
@@ -241,6 +244,15 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 */
 	public boolean isOverdueAfterResult(long nowNanos) {
 		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasLeft();
+	}
+
+	/** Whether the handler holds a permit of a connection pool. */
+	public boolean holdsPermit() {
+		return this.holdsPermit;
+	}
+
+	public void setHoldsPermit(boolean holdsPermit) {
+		this.holdsPermit = holdsPermit;
 	}
 
 	/** Circuit that counts the attempt's outcome. */

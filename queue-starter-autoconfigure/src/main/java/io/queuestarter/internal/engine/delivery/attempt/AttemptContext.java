@@ -85,6 +85,11 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 		return decided != null && decided != AttemptOutcome.ACKED;
 	}
 
+	/** The current time on the clock of the queue. */
+	public long nanoTime() {
+		return this.time.nanoTime();
+	}
+
 	/** The polled record with its state. */
 	public Delivery delivery() {
 		return this.delivery;

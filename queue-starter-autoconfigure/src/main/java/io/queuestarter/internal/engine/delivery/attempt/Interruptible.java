@@ -36,10 +36,13 @@ public abstract class Interruptible {
 	private static final AtomicReferenceFieldUpdater<Interruptible, @Nullable Runnable> CANCELLATION = AtomicReferenceFieldUpdater
 		.newUpdater(Interruptible.class, Runnable.class, "cancellation");
 
-	private final long startedNanos;
+	private final long openedNanos;
 
-	/** Volatile; only moves forward. */
-	private volatile long deadlineNanos;
+	/** How long the task may run. Volatile; only grows. */
+	private volatile long timeoutNanos;
+
+	/** Volatile; null until the task first waits for a permit. Written by the worker. */
+	private volatile @Nullable PermitWaits waits;
 
 	/** Set by the worker; removed by worker or canceller, by compare-and-set. */
 	private volatile @Nullable Object runner;
@@ -55,19 +58,54 @@ public abstract class Interruptible {
 	@SuppressWarnings("unused") // Read by its updater
 	private volatile @Nullable Runnable cancellation;
 
-	Interruptible(long startedNanos, long timeoutNanos) {
-		this.startedNanos = startedNanos;
-		this.deadlineNanos = startedNanos + timeoutNanos;
+	Interruptible(long openedNanos, long timeoutNanos) {
+		this.openedNanos = openedNanos;
+		this.timeoutNanos = timeoutNanos;
 	}
 
-	/** Start time in {@link TimeSource#nanoTime()}. */
+	/** When the task got its slot, in {@link TimeSource#nanoTime()}. */
+	public long openedNanos() {
+		return this.openedNanos;
+	}
+
+	/**
+	 * The start from which durations are measured. It moves forward after each wait for a
+	 * permit, because that wait says nothing about the record or its service.
+	 */
 	public long startedNanos() {
-		return this.startedNanos;
+		PermitWaits known = this.waits;
+		return this.openedNanos + ((known != null) ? known.totalNanos : 0);
+	}
+
+	/** How long the task has run, without its waits for permits. */
+	public long elapsedNanos(long nowNanos) {
+		PermitWaits known = this.waits;
+		if (known == null) {
+			return nowNanos - this.openedNanos;
+		}
+		return (known.isWaiting ? known.sinceNanos : nowNanos) - this.openedNanos - known.totalNanos;
+	}
+
+	/**
+	 * Stops the task's time while it waits for a permit of a connection pool. Worker
+	 * thread only.
+	 */
+	public void beginPermitWait(long nowNanos) {
+		this.waits = new PermitWaits(startedNanos() - this.openedNanos, true, nowNanos);
+	}
+
+	public void endPermitWait(long nowNanos) {
+		this.waits = new PermitWaits(nowNanos - this.openedNanos - elapsedNanos(nowNanos), false, nowNanos);
+	}
+
+	public boolean isWaitingForPermit() {
+		PermitWaits known = this.waits;
+		return known != null && known.isWaiting;
 	}
 
 	/** Time until the deadline. */
 	long nanosLeft(long nowNanos) {
-		return this.deadlineNanos - nowNanos;
+		return this.timeoutNanos - elapsedNanos(nowNanos);
 	}
 
 	/**
@@ -77,12 +115,13 @@ public abstract class Interruptible {
 	 * @return whether the task now has at least the requested time
 	 */
 	synchronized boolean extend(long nowNanos, long nanos, long maxTotalNanos) {
-		long left = nanosLeft(nowNanos);
+		long elapsed = elapsedNanos(nowNanos);
+		long left = this.timeoutNanos - elapsed;
 		if (left <= 0 || this.cancelled) {
 			return false;
 		}
-		long granted = Math.max(left, Math.min(nanos, maxTotalNanos - (nowNanos - this.startedNanos)));
-		this.deadlineNanos = nowNanos + granted;
+		long granted = Math.max(left, Math.min(nanos, maxTotalNanos - elapsed));
+		this.timeoutNanos = elapsed + granted;
 		return granted >= nanos;
 	}
 
@@ -91,7 +130,7 @@ public abstract class Interruptible {
 	 * then may a running record be cancelled for blocking its partition.
 	 */
 	public boolean isHalfOver(long nowNanos) {
-		return nowNanos - this.startedNanos >= (this.deadlineNanos - this.startedNanos) / 2;
+		return elapsedNanos(nowNanos) >= this.timeoutNanos / 2;
 	}
 
 	/**
@@ -200,6 +239,15 @@ public abstract class Interruptible {
 
 	public boolean isCancelled() {
 		return this.cancelled;
+	}
+
+	/**
+	 * The waits of a task for permits.
+	 *
+	 * @param totalNanos duration of those that have ended
+	 * @param sinceNanos when the last one began or ended
+	 */
+	private record PermitWaits(long totalNanos, boolean isWaiting, long sinceNanos) {
 	}
 
 }

@@ -14,6 +14,9 @@ public enum LimitReason {
 	/** A higher limit is not expected to process more. */
 	THROUGHPUT,
 
+	/** Calls wait for their share of the database connections. */
+	CONNECTION_POOL,
+
 	/** Many tasks timed out. */
 	TIMEOUTS,
 

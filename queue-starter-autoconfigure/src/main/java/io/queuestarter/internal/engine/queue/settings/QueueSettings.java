@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.queue.settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
@@ -114,6 +115,12 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 				&& this.origins.keySet().stream().noneMatch((other) -> other.endsWith("." + key));
 	}
 
+	/** Whether the application has set a key for a lane, or for its whole queue. */
+	public boolean isSetFor(String lane, String key) {
+		Origin origin = this.origins.getOrDefault("lanes.named." + lane + "." + key, this.origins.get(key));
+		return origin != null && !Origin.DEFAULTS.contains(origin.source());
+	}
+
 	/**
 	 * Replaces <code>{id}</code> in the name of a topic by the id of a queue. Characters
 	 * of the id that Kafka does not allow become '_'.
@@ -175,6 +182,14 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 
 		/** Source of a value that nobody has set. */
 		public static final String BUILT_IN = "built-in default";
+
+		/** Source of a default that was lowered to fit the connection pool. */
+		public static final String POOL = "size of the connection pool";
+
+		/** Source of a default that was lowered for a dead-letter listener. */
+		public static final String LETTERS = "default for dead-letter listeners";
+
+		private static final Set<String> DEFAULTS = Set.of(BUILT_IN, POOL, LETTERS);
 
 	}
 

@@ -1,0 +1,235 @@
+package io.queuestarter.internal.engine.handler.pool;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.CannotCreateTransactionException;
+
+/**
+ * The permits of one connection pool, which all handlers of the application share. Each
+ * transaction of a handler takes one, so that a backlog leaves connections to web
+ * requests. Two kinds of transaction may exceed the {@link PermitLimit}:
+ * <ul>
+ * <li>An <em>inner</em> transaction, whose call has another one open. Such calls could
+ * hold all permits and wait for each other. So they go first, and one of them at a time
+ * needs no free permit.</li>
+ * <li>One transaction of a lane that holds no permit, so that it need not wait for the
+ * slow transactions of another lane.</li>
+ * </ul>
+ * <em>Thread-safe.</em>
+ */
+public final class PoolPermits {
+
+	/**
+	 * After this time an inner transaction begins anyway, because the call that exceeds
+	 * the limit may be waiting for a row that the outer transaction has locked.
+	 */
+	private static final long LONGEST_INNER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	/**
+	 * Waiters fail if no permit has been of use for this long, as they would in Hikari.
+	 */
+	private static final long LONGEST_STALL_SECONDS = 30;
+
+	private static final long CHECK_MILLIS = 500;
+
+	private final ReentrantLock lock = new ReentrantLock();
+
+	@GuardedBy("lock")
+	private final PermitLimit limit = new PermitLimit();
+
+	/** The permits of outermost transactions. */
+	@GuardedBy("lock")
+	private final Turns turns = new Turns();
+
+	@GuardedBy("lock")
+	private final Deque<Permit> innerWaiters = new ArrayDeque<>();
+
+	@GuardedBy("lock")
+	private final Set<Permit> held = new LinkedHashSet<>();
+
+	/** The inner transaction that exceeds the limit, or null. */
+	@GuardedBy("lock")
+	private @Nullable Permit aboveLimit;
+
+	@GuardedBy("lock")
+	private int openTransactions;
+
+	/** Counts all transactions that have begun, so that waiters see progress. */
+	@GuardedBy("lock")
+	private long totalBegun;
+
+	/**
+	 * Waits for a permit.
+	 * @throws CannotCreateTransactionException if the call is cancelled meanwhile, or if
+	 * the pool makes no progress; the queue treats that as an outage
+	 */
+	Permit acquire(CallPermits call, ConnectionPool pool) {
+		Permit permit = new Permit(call, pool, call.holdsAny(), this.lock.newCondition());
+		this.lock.lock();
+		try {
+			enqueue(permit);
+			grantFreePermits(pool.size());
+			if (!permit.isGranted) {
+				await(permit);
+			}
+			return permit;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	@GuardedBy("lock")
+	private void enqueue(Permit permit) {
+		if (permit.call.holdsAnyOf(this)) {
+			this.limit.secondConnectionRequested();
+		}
+		if (!permit.isInner) {
+			this.turns.add(permit);
+		}
+		else if (this.aboveLimit != null && this.aboveLimit.call == permit.call) {
+			grant(permit);
+		}
+		else {
+			this.innerWaiters.add(permit);
+		}
+	}
+
+	@GuardedBy("lock")
+	private void grantFreePermits(int size) {
+		int permits = this.limit.of(size, this.turns.lanes());
+		while (!this.innerWaiters.isEmpty() && (heldWithinLimit() < permits || this.aboveLimit == null)) {
+			Permit inner = this.innerWaiters.element();
+			if (heldWithinLimit() >= permits) {
+				this.aboveLimit = inner;
+			}
+			grant(inner);
+		}
+		// The pool must still have room for an inner transaction.
+		int forIdleLane = (permits + 2 <= size) ? permits + 1 : permits;
+		for (Permit next = this.turns.next(); next != null
+				&& heldWithinLimit() < (this.turns.holdsLaneNone(next) ? forIdleLane : permits); next = this.turns
+					.next()) {
+			grant(next);
+		}
+	}
+
+	@GuardedBy("lock")
+	private int heldWithinLimit() {
+		return this.held.size() - ((this.aboveLimit != null) ? 1 : 0);
+	}
+
+	@GuardedBy("lock")
+	private void grant(Permit permit) {
+		if (permit.isInner) {
+			this.innerWaiters.remove(permit);
+		}
+		else {
+			this.turns.granted(permit);
+		}
+		permit.isGranted = true;
+		this.held.add(permit);
+		permit.granted.signal();
+	}
+
+	@GuardedBy("lock")
+	private void await(Permit permit) {
+		boolean isAcquired = false;
+		try {
+			permit.call.beginWait();
+			awaitGrant(permit);
+			isAcquired = true;
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new CannotCreateTransactionException("Interrupted while waiting for a database connection", ex);
+		}
+		finally {
+			permit.call.endWait();
+			if (!isAcquired) {
+				release(permit);
+			}
+		}
+	}
+
+	@GuardedBy("lock")
+	private void awaitGrant(Permit permit) throws InterruptedException {
+		long startNanos = permit.call.nanoTime();
+		long progressNanos = startNanos;
+		long seenBegun = this.totalBegun;
+		while (!permit.isGranted) {
+			long now = permit.call.nanoTime();
+			if (this.totalBegun != seenBegun || isAnyHolderWorking()) {
+				seenBegun = this.totalBegun;
+				progressNanos = now;
+			}
+			if (permit.call.isCancelled()) {
+				throw new CannotCreateTransactionException(
+						"The attempt timed out or was cancelled, so it does not wait for a database connection");
+			}
+			if (permit.isInner && now - startNanos >= LONGEST_INNER_WAIT_NANOS) {
+				grant(permit);
+			}
+			else if (now - progressNanos >= TimeUnit.SECONDS.toNanos(LONGEST_STALL_SECONDS)) {
+				throw new CannotCreateTransactionException(
+						"No handler has got a database connection for " + LONGEST_STALL_SECONDS + " s, because "
+								+ ((this.openTransactions > 0)
+										? "handlers that have timed out keep their transactions open"
+										: "the database is unreachable or its pool is exhausted"));
+			}
+			else {
+				permit.granted.await(CHECK_MILLIS, TimeUnit.MILLISECONDS);
+			}
+		}
+	}
+
+	/** Whether a transaction is open that will end by the timeout of its call. */
+	@GuardedBy("lock")
+	private boolean isAnyHolderWorking() {
+		return this.held.stream().anyMatch((holder) -> holder.hasBegun && !holder.call.isCancelled());
+	}
+
+	void begun(Permit permit) {
+		this.lock.lock();
+		try {
+			permit.hasBegun = true;
+			this.openTransactions++;
+			this.totalBegun++;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Returns a permit, or ends the wait for it. Call it once. */
+	void release(Permit permit) {
+		this.lock.lock();
+		try {
+			if (permit.isInner) {
+				this.innerWaiters.remove(permit);
+			}
+			else {
+				this.turns.remove(permit);
+			}
+			this.held.remove(permit);
+			if (this.aboveLimit == permit) {
+				this.aboveLimit = null;
+			}
+			if (permit.hasBegun) {
+				this.limit.transactionEnds(permit.pool, this.openTransactions--, this.turns.next() != null);
+			}
+			grantFreePermits(permit.pool.size());
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+}

@@ -1,0 +1,110 @@
+package io.queuestarter.internal.engine.handler.pool;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which call gets the next permit of a pool. The lane that holds the fewest
+ * permits goes first, and within the lane, the tenant that holds the fewest. Equals take
+ * turns. Within a tenant the oldest call goes first, so that a call with several
+ * transactions does not wait behind the backlog for each of them. <em>Guarded by the lock
+ * of {@link PoolPermits}.</em>
+ */
+final class Turns {
+
+	/** The lanes that hold or await permits. The one that was served last is last. */
+	private final Map<PoolUser, LaneShare> lanes = new LinkedHashMap<>();
+
+	void add(Permit waiter) {
+		LaneShare lane = this.lanes.computeIfAbsent(waiter.call.lane(), (first) -> new LaneShare());
+		lane.waiting++;
+		lane.tenants.computeIfAbsent(waiter.call.tenant(), (first) -> new TenantShare()).waiters.add(waiter);
+	}
+
+	/** The waiter whose turn it is, or null if none waits. */
+	@Nullable Permit next() {
+		return this.lanes.values()
+			.stream()
+			.filter((lane) -> lane.waiting > 0)
+			.min(Comparator.comparingInt((lane) -> lane.held))
+			.flatMap((lane) -> lane.tenants.values()
+				.stream()
+				.filter((tenant) -> !tenant.waiters.isEmpty())
+				.min(Comparator.comparingInt((tenant) -> tenant.held)))
+			.map((tenant) -> tenant.waiters.element())
+			.orElse(null);
+	}
+
+	void granted(Permit permit) {
+		LaneShare lane = moveToEnd(this.lanes, permit.call.lane());
+		TenantShare tenant = moveToEnd(lane.tenants, permit.call.tenant());
+		tenant.waiters.remove(permit);
+		tenant.held++;
+		lane.waiting--;
+		lane.held++;
+	}
+
+	private static <K, V> V moveToEnd(Map<K, V> map, K key) {
+		V value = Objects.requireNonNull(map.remove(key));
+		map.put(key, value);
+		return value;
+	}
+
+	/** Forgets a permit that was returned, or is no longer awaited. */
+	void remove(Permit permit) {
+		LaneShare lane = laneOf(permit);
+		TenantShare tenant = Objects.requireNonNull(lane.tenants.get(permit.call.tenant()));
+		if (permit.isGranted) {
+			tenant.held--;
+			lane.held--;
+		}
+		else {
+			tenant.waiters.remove(permit);
+			lane.waiting--;
+		}
+		if (tenant.held == 0 && tenant.waiters.isEmpty()) {
+			lane.tenants.remove(permit.call.tenant());
+		}
+		if (lane.tenants.isEmpty()) {
+			this.lanes.remove(permit.call.lane());
+		}
+	}
+
+	boolean holdsLaneNone(Permit waiter) {
+		return laneOf(waiter).held == 0;
+	}
+
+	private LaneShare laneOf(Permit permit) {
+		return Objects.requireNonNull(this.lanes.get(permit.call.lane()));
+	}
+
+	Collection<PoolUser> lanes() {
+		return this.lanes.keySet();
+	}
+
+	private static final class LaneShare {
+
+		final Map<String, TenantShare> tenants = new LinkedHashMap<>();
+
+		int held;
+
+		int waiting;
+
+	}
+
+	private static final class TenantShare {
+
+		final PriorityQueue<Permit> waiters = new PriorityQueue<>(
+				Comparator.comparingLong((waiter) -> waiter.call.number()));
+
+		int held;
+
+	}
+
+}

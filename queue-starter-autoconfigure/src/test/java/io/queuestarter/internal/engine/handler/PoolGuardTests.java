@@ -1,0 +1,362 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+
+import javax.sql.DataSource;
+
+import com.zaxxer.hikari.HikariDataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.handler.pool.ConnectionPool;
+import io.queuestarter.internal.engine.handler.pool.PoolUser;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.NoAnswers;
+import io.queuestarter.testkit.Records;
+import io.queuestarter.testkit.Trust;
+
+import static io.queuestarter.testkit.QueueApp.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Tests for {@link PoolGuard} and its permits, with Hikari's ten connections.
+ */
+@Tag("threads")
+class PoolGuardTests {
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+	private final ManualClock clock = new ManualClock();
+
+	private final PartitionRange range = Records
+		.range(new Dispatcher<>(8, 0, Runnable::run, (task, slot) -> true, () -> {
+		}));
+
+	private final List<HikariDataSource> pools = new ArrayList<>();
+
+	private final HikariDataSource pool = newPool();
+
+	private final JdbcTransactionManager manager = managerOf(this.pool, this.pool);
+
+	private final PoolUser lane = laneWith(0);
+
+	/** Each permit lets one call pass {@link #hold()}. */
+	private final Semaphore proceed = new Semaphore(0, true);
+
+	private final List<Call> calls = new ArrayList<>();
+
+	@AfterEach
+	void close() {
+		finishAll();
+		this.pools.forEach(HikariDataSource::close);
+	}
+
+	@Test
+	void handlersLeaveThreeOfTenConnectionsToOtherThreads() {
+		startHolding(20, this.lane);
+		awaitCalls(7, 13);
+		inTransaction(() -> inTransaction(() -> inTransaction(() -> assertThat(active()).isEqualTo(10))));
+		assertAllSucceed();
+	}
+
+	@Test
+	void waitingCostsNoTime() {
+		startHolding(7, this.lane);
+		awaitCalls(7, 0);
+		Attempt waiter = start(this.lane, () -> {
+			this.clock.advance(Duration.ofSeconds(1));
+			inTransaction(this::hold);
+		}).attempt;
+		awaitCalls(7, 1);
+		this.clock.advance(Duration.ofHours(1));
+		assertThat(waiter.isOverdue(this.clock.nanoTime())).isFalse();
+		assertThat(waiter.isHalfOver(this.clock.nanoTime())).isFalse();
+		this.proceed.release();
+		awaitCalls(7, 0);
+		assertThat(waiter.remaining()).hasSeconds(29);
+		this.clock.advance(Duration.ofSeconds(29));
+		assertThat(waiter.isOverdue(this.clock.nanoTime())).isTrue();
+	}
+
+	@Test
+	void callsThatHoldAllPermitsGetSecondAndThirdConnections() {
+		for (int index = 0; index < 7; index++) {
+			start(this.lane, () -> inTransaction(() -> {
+				hold();
+				afterCommit(() -> inTransaction(() -> inTransaction(this::hold)));
+			}));
+		}
+		awaitCalls(7, 0);
+		this.proceed.release(7);
+		awaitCalls(1, 6);
+		assertThat(active()).isEqualTo(9);
+		assertAllSucceed();
+	}
+
+	@Test
+	void innerTransactionBeginsAnywayAfterTenSeconds() {
+		startHolding(5, this.lane);
+		CountDownLatch full = new CountDownLatch(1);
+		for (int index = 0; index < 2; index++) {
+			start(this.lane, () -> inTransaction(() -> {
+				eventually().until(() -> full.getCount() == 0);
+				inTransaction(this::hold);
+			}));
+		}
+		eventually().until(() -> active() == 7);
+		full.countDown();
+		awaitCalls(6, 1);
+		this.clock.advance(Duration.ofSeconds(10));
+		awaitCalls(7, 0);
+	}
+
+	@Test
+	void twoPoolsAreUsedInOppositeOrders() {
+		HikariDataSource second = newPool();
+		TransactionTemplate other = new TransactionTemplate(managerOf(second, second));
+		for (int index = 0; index < 10; index++) {
+			start(this.lane, () -> inTransaction(() -> {
+				hold();
+				other.execute((transaction) -> true);
+			}));
+			start(this.lane, () -> other.executeWithoutResult((transaction) -> {
+				hold();
+				inTransaction(Thread::yield);
+			}));
+		}
+		awaitCalls(14, 6);
+		assertAllSucceed();
+	}
+
+	@Test
+	void otherLaneStartsAtOnceAndThenGetsAnEqualShare() {
+		startHolding(20, this.lane);
+		awaitCalls(7, 13);
+		startHolding(10, laneWith(0));
+		awaitCalls(8, 22);
+		this.proceed.release(3);
+		awaitCalls(7, 20);
+		assertThat(this.calls.subList(20, 30)).filteredOn((call) -> call.attempt.holdsPermit()).hasSize(3);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "9, 0, 9", "4, 5, 9", "9, 9, 9", "10, 0, 10", "20, 0, 7" })
+	void limitsThatAreSetApplyIfTheyFitThePool(int first, int second, int permits) {
+		startHolding(first, laneWith(first));
+		startHolding(second, laneWith(second));
+		awaitCalls(permits, first + second - permits);
+	}
+
+	@Test
+	void cancelledCallStopsWaiting() {
+		startHolding(7, this.lane);
+		awaitCalls(7, 0);
+		Call waiter = start(this.lane, () -> inTransaction(this::hold));
+		awaitCalls(7, 1);
+		waiter.attempt.cancel();
+		assertFails(waiter, "database connection");
+		assertAllPermitsAreReturned();
+	}
+
+	@Test
+	void waitersFailIfStuckHandlersKeepAllPermits() {
+		startHolding(7, this.lane);
+		awaitCalls(7, 0);
+		this.calls.forEach((call) -> call.attempt.cancel());
+		Call waiter = start(this.lane, () -> inTransaction(this::hold));
+		advanceUntilEndOf(waiter);
+		assertFails(waiter, "handlers that have timed out keep their transactions open");
+	}
+
+	@Test
+	void waitersFailIfNoTransactionCanBegin() {
+		this.manager.addListener(new TransactionExecutionListener() {
+
+			@Override
+			public void beforeBegin(TransactionExecution transaction) {
+				hold();
+			}
+
+		});
+		startHolding(7, this.lane);
+		awaitCalls(7, 0);
+		Call waiter = start(this.lane, () -> inTransaction(this::hold));
+		advanceUntilEndOf(waiter);
+		assertFails(waiter, "the database is unreachable");
+	}
+
+	@Test
+	void permitsAreReturnedHoweverATransactionEnds() {
+		TransactionTemplate savepoint = new TransactionTemplate(this.manager);
+		savepoint.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+		start(this.lane, () -> inTransaction(() -> savepoint.executeWithoutResult(TransactionStatus::setRollbackOnly)));
+		start(this.lane, () -> inTransaction(() -> Integer.parseInt("rollback")));
+		start(this.lane, () -> inTransaction(() -> afterCommit(() -> Integer.parseInt("too late"))));
+		start(this.lane, () -> this.manager.getTransaction(null));
+		start(this.lane, () -> inTransaction(
+				() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+
+					@Override
+					public void beforeCommit(boolean readOnly) {
+						throw new CannotCreateTransactionException("Spring reports this end to no listener");
+					}
+
+				})));
+		assertAllPermitsAreReturned();
+	}
+
+	@Test
+	void transactionsWithoutAConnectionGetFurtherPermits() {
+		TransactionTemplate lazy = new TransactionTemplate(
+				managerOf(new LazyConnectionDataSourceProxy(this.pool), this.pool));
+		for (int index = 0; index < 30; index++) {
+			start(this.lane, () -> lazy.executeWithoutResult((transaction) -> {
+				hold();
+				transaction.setRollbackOnly();
+			}));
+		}
+		for (int ended = 0; ended <= 10; ended++) {
+			awaitCalls(7 + ended, 23 - 2 * ended);
+			this.proceed.release();
+		}
+	}
+
+	private void advanceUntilEndOf(Call call) {
+		eventually().until(() -> {
+			this.clock.advance(TIMEOUT);
+			return call.end.isDone();
+		});
+	}
+
+	private static void assertFails(Call call, String reason) {
+		assertThat(call.end).failsWithin(TIMEOUT)
+			.withThrowableThat()
+			.withCauseInstanceOf(CannotCreateTransactionException.class)
+			.withMessageContaining(reason);
+	}
+
+	private void assertAllSucceed() {
+		finishAll();
+		assertThat(this.calls).allSatisfy((call) -> call.end.get());
+	}
+
+	private void assertAllPermitsAreReturned() {
+		finishAll();
+		startHolding(8, this.lane);
+		awaitCalls(7, 1);
+	}
+
+	private void finishAll() {
+		this.proceed.release(1000);
+		eventually().until(() -> this.calls.stream().allMatch((call) -> call.end.isDone()));
+		this.proceed.drainPermits();
+	}
+
+	private void awaitCalls(int holding, int waiting) {
+		eventually().untilAsserted(() -> {
+			assertThat(this.calls).filteredOn((call) -> call.attempt.isWaitingForPermit()).hasSize(waiting);
+			assertThat(this.proceed.availablePermits()).isZero();
+			assertThat(this.proceed.getQueueLength()).isEqualTo(holding);
+		});
+	}
+
+	private void startHolding(int count, PoolUser user) {
+		IntStream.range(0, count).forEach((index) -> start(user, () -> inTransaction(this::hold)));
+	}
+
+	private Call start(PoolUser user, Runnable handler) {
+		NoAnswers answers = new NoAnswers();
+		Attempt attempt = this.range
+			.admit(Records.record(Records.partition(0), this.calls.size(), 10), RecordContext.DEFAULT, 0)
+			.start(answers, 0, this.clock, TIMEOUT, Trust.circuit());
+		BatchCall batch = new BatchCall(List.of(attempt), answers, user);
+		Call call = new Call(attempt, CompletableFuture.runAsync(() -> {
+			batch.enter();
+			try {
+				handler.run();
+			}
+			finally {
+				batch.leave();
+			}
+		}, (worker) -> new Thread(worker).start()));
+		this.calls.add(call);
+		return call;
+	}
+
+	private void hold() {
+		this.proceed.acquireUninterruptibly();
+		Thread.interrupted();
+	}
+
+	private void inTransaction(Runnable work) {
+		TransactionTemplate template = new TransactionTemplate(this.manager);
+		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+		template.executeWithoutResult((transaction) -> work.run());
+	}
+
+	private static void afterCommit(Runnable work) {
+		TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+
+			@Override
+			public void afterCommit() {
+				work.run();
+			}
+
+		});
+	}
+
+	private int active() {
+		return this.pool.getHikariPoolMXBean().getActiveConnections();
+	}
+
+	private HikariDataSource newPool() {
+		HikariDataSource created = new HikariDataSource();
+		created.setJdbcUrl(Database.h2());
+		new JdbcTemplate(created).execute("SELECT 1");
+		this.pools.add(created);
+		return created;
+	}
+
+	private static JdbcTransactionManager managerOf(DataSource database, HikariDataSource pool) {
+		JdbcTransactionManager created = new JdbcTransactionManager(database);
+		new TransactionGuard().postProcessAfterInitialization(created, "manager");
+		new PoolGuard(
+				(same) -> Optional.of(new ConnectionPool(pool, 10, pool.getHikariPoolMXBean()::getActiveConnections)))
+			.postProcessAfterInitialization(created, "manager");
+		return created;
+	}
+
+	private static PoolUser laneWith(int configuredCalls) {
+		return () -> configuredCalls;
+	}
+
+	private record Call(Attempt attempt, CompletableFuture<Void> end) {
+	}
+
+}
