@@ -68,7 +68,8 @@ public interface QueueContext {
 	void copyTo(Headers headers);
 
 	/**
-	 * Time at which the attempt times out.
+	 * Time at which the attempt times out. It moves while the queue makes a transaction
+	 * of the handler wait for its share of the connection pool.
 	 * @return the deadline
 	 */
 	Instant deadline();

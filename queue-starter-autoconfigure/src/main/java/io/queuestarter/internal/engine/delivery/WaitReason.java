@@ -70,6 +70,9 @@ public enum WaitReason {
 	 */
 	HANDOVER("the end of its call on the former owner of its partition"),
 
+	/** Its handler has started, and waits for a permit of the connection pool. */
+	CONNECTION("its share of the database connections"),
+
 	/** A later version of Queue Starter has written the record in an unknown format. */
 	UNREADABLE("a version that can read it"),
 

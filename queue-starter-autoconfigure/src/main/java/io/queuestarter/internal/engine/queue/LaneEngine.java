@@ -425,11 +425,16 @@ public final class LaneEngine {
 		return this.dispatcher;
 	}
 
-	/** Why no more calls make progress. It is slow, because it visits each call. */
+	/**
+	 * Why no more calls make progress. The pool counts if over a quarter of them wait for
+	 * it. It is slow, because it visits each call.
+	 */
 	LimitReason limitReason() {
 		LimitReason ofSlots = this.concurrencyLimit.limit().reason();
-		return (ofSlots.compareTo(LimitReason.CONNECTION_POOL) < 0
-				&& attempts().stream().anyMatch(Attempt::isWaitingForPermit)) ? LimitReason.CONNECTION_POOL : ofSlots;
+		List<Attempt> attempts = attempts();
+		boolean waitsForPool = 4 * attempts.stream().filter(Attempt::isWaitingForPermit).count() > attempts.size();
+		return (waitsForPool && ofSlots.compareTo(LimitReason.CONNECTION_POOL) < 0) ? LimitReason.CONNECTION_POOL
+				: ofSlots;
 	}
 
 	/** The attempts in flight. Those that start or end meanwhile may be missed. */

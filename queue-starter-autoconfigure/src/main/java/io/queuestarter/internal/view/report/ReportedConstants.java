@@ -24,7 +24,8 @@ final class ReportedConstants {
 	 */
 	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.ofEntries(
 			Map.entry(WaitReason.UNKNOWN, WaitReason.SLOT), Map.entry(WaitReason.TENANT, WaitReason.SLOT),
-			Map.entry(WaitReason.RESULT, WaitReason.SLOT), Map.entry(WaitReason.HANDOVER, WaitReason.SLOT),
+			Map.entry(WaitReason.CONNECTION, WaitReason.SLOT), Map.entry(WaitReason.RESULT, WaitReason.SLOT),
+			Map.entry(WaitReason.HANDOVER, WaitReason.SLOT),
 			Map.entry(RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.LATE),
 			Map.entry(Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK),
 			Map.entry(Finding.Kind.SOURCE_REMOVED, Finding.Kind.TOPIC_UNUSABLE),

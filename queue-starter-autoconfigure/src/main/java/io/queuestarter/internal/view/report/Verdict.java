@@ -19,6 +19,7 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.observe.RecentOutcomes;
 
@@ -199,16 +200,23 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	}
 
 	private static Stream<Verdict> backlog(List<Status> all, Status.Load load) {
-		boolean isLimited = all.stream().anyMatch((status) -> status.waiting().containsKey(WaitReason.RATE));
-
 		long later = delayedRetries(all);
 		// The queue is behind if more records are due than are in flight, and more than
 		// it processes in ten seconds.
 		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
 		String records = count(load.backlog(), "record");
-		return isBehind ? Stream.of(new Verdict(Level.WAITING,
-				"The queue is " + records + " behind" + (isLimited ? ", because of its rate limit." : "."), null))
+		return isBehind
+				? Stream
+					.of(new Verdict(Level.WAITING, "The queue is " + records + " behind" + causeOfBacklog(all), null))
 				: Stream.empty();
+	}
+
+	private static String causeOfBacklog(List<Status> all) {
+		if (all.stream().anyMatch((status) -> status.limitReason() == LimitReason.CONNECTION_POOL)) {
+			return ", because its calls wait for the connection pool.";
+		}
+		return all.stream().anyMatch((status) -> status.waiting().containsKey(WaitReason.RATE))
+				? ", because of its rate limit." : ".";
 	}
 
 	/**

@@ -38,10 +38,10 @@ import io.queuestarter.internal.engine.handler.pool.PoolUser;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.NoAnswers;
+import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Trust;
 
-import static io.queuestarter.testkit.QueueApp.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -125,11 +125,11 @@ class PoolGuardTests {
 		CountDownLatch full = new CountDownLatch(1);
 		for (int index = 0; index < 2; index++) {
 			start(this.lane, () -> inTransaction(() -> {
-				eventually().until(() -> full.getCount() == 0);
+				QueueApp.eventually().until(() -> full.getCount() == 0);
 				inTransaction(this::hold);
 			}));
 		}
-		eventually().until(() -> active() == 7);
+		QueueApp.eventually().until(() -> active() == 7);
 		full.countDown();
 		awaitCalls(6, 1);
 		this.clock.advance(Duration.ofSeconds(10));
@@ -248,7 +248,7 @@ class PoolGuardTests {
 	}
 
 	private void advanceUntilEndOf(Call call) {
-		eventually().until(() -> {
+		QueueApp.eventually().until(() -> {
 			this.clock.advance(TIMEOUT);
 			return call.end.isDone();
 		});
@@ -274,12 +274,12 @@ class PoolGuardTests {
 
 	private void finishAll() {
 		this.proceed.release(1000);
-		eventually().until(() -> this.calls.stream().allMatch((call) -> call.end.isDone()));
+		QueueApp.eventually().until(() -> this.calls.stream().allMatch((call) -> call.end.isDone()));
 		this.proceed.drainPermits();
 	}
 
 	private void awaitCalls(int holding, int waiting) {
-		eventually().untilAsserted(() -> {
+		QueueApp.eventually().untilAsserted(() -> {
 			assertThat(this.calls).filteredOn((call) -> call.attempt.isWaitingForPermit()).hasSize(waiting);
 			assertThat(this.proceed.availablePermits()).isZero();
 			assertThat(this.proceed.getQueueLength()).isEqualTo(holding);

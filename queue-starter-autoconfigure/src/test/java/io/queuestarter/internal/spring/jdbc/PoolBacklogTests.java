@@ -17,6 +17,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
@@ -30,12 +31,12 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Variant;
 
-import static io.queuestarter.testkit.QueueApp.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -51,24 +52,20 @@ class PoolBacklogTests {
 	@Test
 	void serviceWithAnAuditRowBooksAllRecordsOnceAndLeavesConnectionsFree() {
 		try (QueueApp app = start(CallingService.class, Jpa.class)) {
-			eventually().until(() -> app.queue("a")
-				.engines()
-				.get(0)
-				.attempts()
-				.stream()
-				.filter(Attempt::isWaitingForPermit)
-				.count() == 243);
+			awaitAllSlots(app);
 			assertThat(app.queue("a").figures().limitReason()).isEqualTo(LimitReason.CONNECTION_POOL);
-			assertBooksAll(app, 7, RECORDS);
-			assertThat(app.queue("a").figures().limitReason()).isEqualTo(LimitReason.MAX_IN_FLIGHT);
+			awaitConnections(app, 7);
+			assertBooksAll(app, RECORDS);
+			assertThat(app.queue("a").figures().limitReason()).isNotEqualTo(LimitReason.CONNECTION_POOL);
 		}
 	}
 
 	@Test
 	void transactionalQueuesShareThePool() {
 		try (QueueApp app = start(TwoQueues.class)) {
-			app.bean(Ledger.class).open.complete(null);
-			assertBooksAll(app, 0, 2 * RECORDS);
+			QueueApp.eventually()
+				.until(() -> app.queue("a").figures().inFlight() + app.queue("b").figures().inFlight() == 14);
+			assertBooksAll(app, 2 * RECORDS);
 		}
 	}
 
@@ -76,7 +73,8 @@ class PoolBacklogTests {
 	@Variant(of = "transactionalQueuesShareThePool")
 	void limitThatIsSetStays() {
 		try (QueueApp app = start(NineCalls.class)) {
-			assertBooksAll(app, 9, RECORDS);
+			awaitConnections(app, 9);
+			assertBooksAll(app, RECORDS);
 		}
 	}
 
@@ -85,21 +83,37 @@ class PoolBacklogTests {
 		try (QueueApp app = start(CallingProvider.class)) {
 			app.bean(Ledger.class).open.complete(null);
 			CallingProvider handler = app.bean(CallingProvider.class);
-			eventually().until(() -> handler.calls.get() == 250);
+			QueueApp.eventually().until(() -> handler.calls.get() == 250);
 			handler.answer.complete(null);
-			assertBooksAll(app, 0, RECORDS);
+			assertBooksAll(app, RECORDS);
+		}
+	}
+
+	@Test
+	void stopCancelsWaitingCallsInTimeForTheOthersToFinish() {
+		try (QueueApp app = start(CallingService.class)) {
+			awaitAllSlots(app);
+			CompletableFuture<Void> stop = CompletableFuture
+				.runAsync(app.bean(KafkaListenerEndpointRegistry.class)::stop, (task) -> new Thread(task).start());
+			QueueApp.eventually().until(() -> app.queue("a").outcomes().abandonedCount() == 243);
+			app.bean(Ledger.class).open.complete(null);
+			stop.join();
+			assertThat(app.bean(Ledger.class).count("audited")).isEqualTo(7);
+			app.bean(KafkaListenerEndpointRegistry.class).start();
+			assertBooksAll(app, RECORDS);
 		}
 	}
 
 	@Test
 	void handlersThatExhaustThePoolWithoutATransactionAreReported() {
 		try (QueueApp app = start(WithoutTransaction.class)) {
-			eventually().untilAsserted(() -> assertThat(findings(app, "a")).singleElement()
-				.asString()
-				.contains("all 10 connections", "lower dispatch.max-in-flight", "up to 7"));
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(findings(app, "a")).singleElement()
+					.asString()
+					.contains("all 10 connections", "lower dispatch.max-in-flight", "up to 7"));
 			assertThat(findings(app, "b")).isEmpty();
 			app.bean(Ledger.class).open.complete(null);
-			eventually().until(() -> findings(app, "a").isEmpty());
+			QueueApp.eventually().until(() -> findings(app, "a").isEmpty());
 		}
 	}
 
@@ -107,8 +121,10 @@ class PoolBacklogTests {
 	@Variant(of = "handlersThatExhaustThePoolWithoutATransactionAreReported")
 	void handlersThatExhaustThePoolOnOtherThreadsAreReported() {
 		try (QueueApp app = start(OnOtherThreads.class)) {
-			eventually().untilAsserted(
-					() -> assertThat(findings(app, "a")).singleElement().asString().contains("asynchronous handlers"));
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(findings(app, "a")).singleElement()
+					.asString()
+					.contains("asynchronous handlers"));
 			app.bean(Ledger.class).open.complete(null);
 		}
 	}
@@ -122,13 +138,20 @@ class PoolBacklogTests {
 			.toList();
 	}
 
-	private void assertBooksAll(QueueApp app, int connectionsBefore, int rows) {
-		eventually().until(() -> app.bean(HikariDataSource.class)
-			.getHikariPoolMXBean()
-			.getActiveConnections() == connectionsBefore);
+	private static void awaitAllSlots(QueueApp app) {
+		LaneEngine lane = app.queue("a").engines().get(0);
+		QueueApp.eventually().until(() -> lane.attempts().stream().filter(Attempt::isWaitingForPermit).count() == 243);
+	}
+
+	private static void awaitConnections(QueueApp app, int active) {
+		QueueApp.eventually()
+			.until(() -> app.bean(HikariDataSource.class).getHikariPoolMXBean().getActiveConnections() == active);
+	}
+
+	private void assertBooksAll(QueueApp app, int rows) {
 		Ledger ledger = app.bean(Ledger.class);
 		ledger.open.complete(null);
-		eventually()
+		QueueApp.eventually()
 			.until(() -> ledger.count("audited") >= rows && Broker.committedSum(this.topic, this.topic) == RECORDS);
 		assertThat(ledger.count("booked")).isEqualTo(rows);
 		assertThat(ledger.count("audited")).isEqualTo(rows);

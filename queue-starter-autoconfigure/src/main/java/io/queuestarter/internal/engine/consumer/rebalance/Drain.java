@@ -52,6 +52,11 @@ final class Drain {
 
 	private final long startNanos;
 
+	private final PermitWaiters permitWaiters = new PermitWaiters();
+
+	/** Calls that were cancelled before the timeout, and are not logged yet. */
+	private int cancelledEarly;
+
 	Drain(String queue, List<OwnedPartition> partitions, Duration timeout, TimeSource time, ConsumerSignal signal) {
 		this.queue = queue;
 		this.partitions = partitions;
@@ -82,9 +87,15 @@ final class Drain {
 			if (condition.getAsBoolean()) {
 				return true;
 			}
-			this.signal.await(CHECK_NANOS);
+			awaitNextCheck(calls());
 		}
 		return false;
+	}
+
+	private void awaitNextCheck(List<Delivery> calls) {
+		this.cancelledEarly += this.permitWaiters.cancelIfLate(calls, this.time.nanoTime(),
+				this.timeout.toNanos() - elapsedNanos());
+		this.signal.await(CHECK_NANOS);
 	}
 
 	/**
@@ -107,19 +118,19 @@ final class Drain {
 	 */
 	void endKeptCalls(Handovers handovers) {
 		awaitResults(handovers, this.timeout.toNanos());
-		if (handovers.owesResults()) {
-			logCancelled(handovers.cancel());
-			awaitResults(handovers, elapsedNanos() + LAST_NOTICE_NANOS);
-		}
+		logCancelled(handovers.owesResults() ? handovers.cancel() : 0);
+		awaitResults(handovers, elapsedNanos() + LAST_NOTICE_NANOS);
 	}
 
 	private void awaitResults(Handovers handovers, long untilNanos) {
 		while (handovers.owesResults() && elapsedNanos() < untilNanos) {
-			this.signal.await(CHECK_NANOS);
+			awaitNextCheck(handovers.keptCalls());
 		}
 	}
 
-	private void logCancelled(int records) {
+	private void logCancelled(int atTimeout) {
+		int records = atTimeout + this.cancelledEarly;
+		this.cancelledEarly = 0;
 		if (records > 0) {
 			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", records,
 					this.queue, this.timeout);

@@ -57,7 +57,8 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		Instant next = (delivery.state() == DeliveryState.WAITING && end != Delivery.NOT_KNOWN)
 				? time.now().plusNanos(end - nowNanos) : null;
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
-				delivery.state().reportedName(), delivery.waitsFor(),
+				delivery.state().reportedName(),
+				(attempt != null && attempt.isWaitingForPermit()) ? WaitReason.CONNECTION : delivery.waitsFor(),
 				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.openedNanos()) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next, (attempt != null)
 						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);

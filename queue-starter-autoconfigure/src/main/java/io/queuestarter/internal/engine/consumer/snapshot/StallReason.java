@@ -58,7 +58,7 @@ public enum StallReason {
 			case PAUSE -> PAUSE;
 			case RETRY_AFTER, SCHEDULE, ZONE -> isLimited ? BLOCKING_DELAY : DELAY;
 			case OUTAGE -> OUTAGE;
-			case SLOT, RATE, TENANT, KEY, FETCH -> (head.error() != null) ? RECORD : BACKLOG;
+			case SLOT, RATE, TENANT, KEY, FETCH, CONNECTION -> (head.error() != null) ? RECORD : BACKLOG;
 			case RETRY, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, RESULT, HANDOVER, UNREADABLE, UNKNOWN -> RECORD;
 		};
 	}

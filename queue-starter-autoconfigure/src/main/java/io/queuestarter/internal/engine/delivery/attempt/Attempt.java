@@ -73,6 +73,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; written by the worker. */
 	private volatile boolean holdsPermit;
 
+	/** Volatile; set once, by the worker. */
+	private volatile @Nullable Long firstPermitNanos;
+
 	/** Volatile; set once the method and its result have ended. */
 	private volatile boolean unacknowledged;
 
@@ -253,6 +256,14 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	public void setHoldsPermit(boolean holdsPermit) {
 		this.holdsPermit = holdsPermit;
+		if (holdsPermit && this.firstPermitNanos == null) {
+			this.firstPermitNanos = nanoTime();
+		}
+	}
+
+	/** When the handler got its first permit, or null if it has had none. */
+	public @Nullable Long firstPermitNanos() {
+		return this.firstPermitNanos;
 	}
 
 	/** Circuit that counts the attempt's outcome. */

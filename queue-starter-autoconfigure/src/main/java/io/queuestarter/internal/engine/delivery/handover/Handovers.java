@@ -105,6 +105,11 @@ public final class Handovers {
 		return this.kept.stream().anyMatch(KeptCalls::isAnnounced);
 	}
 
+	/** The records whose calls were kept when their partitions moved. */
+	public List<Delivery> keptCalls() {
+		return this.kept.stream().flatMap(KeptCalls::records).toList();
+	}
+
 	/**
 	 * Cancels the calls that still run for revoked partitions, and returns their number.
 	 */

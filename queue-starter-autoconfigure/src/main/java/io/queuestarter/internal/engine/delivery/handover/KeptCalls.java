@@ -9,6 +9,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -112,6 +113,10 @@ public final class KeptCalls {
 	 */
 	public void onEndOrAfterAMinute(Runnable action) {
 		Future<?> unused = this.end.thenRun(action);
+	}
+
+	Stream<Delivery> records() {
+		return this.records.values().stream();
 	}
 
 	/** Cancels the calls that still run, and returns their number. */
