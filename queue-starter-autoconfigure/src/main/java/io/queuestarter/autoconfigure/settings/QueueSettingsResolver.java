@@ -292,6 +292,12 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		}
 		lookup.lowerDefault(key, ConnectionPool.handlerShareOf(connections), Origin.POOL);
 		int slots = lookup.get(key, Integer.class);
+		if (slots > connections) {
+			LOGGER.warn(
+					"Queue '{}' has {} slots, but the pool has {} connections, so {} transactions run at a time; set {} to at most {}, or enlarge the pool",
+					definition.id(), slots, connections, ConnectionPool.handlerShareOf(connections), key,
+					Math.max(1, connections - 1));
+		}
 		lookup.derive("dispatch.max-leaked", QueueSettings.defaultMaxLeaked(slots));
 		if (definition.takesBatch()) {
 			int size = lookup.derive("batch.size", Math.min(100, slots));

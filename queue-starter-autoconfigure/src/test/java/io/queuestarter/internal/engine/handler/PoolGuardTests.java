@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mockito.Answers;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -35,6 +36,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.pool.ConnectionPool;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
+import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.NoAnswers;
@@ -43,6 +45,8 @@ import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.BDDMockito.given;
+import static org.mockito.Mockito.mock;
 
 /**
  * Tests for {@link PoolGuard} and its permits, with Hikari's ten connections.
@@ -70,6 +74,8 @@ class PoolGuardTests {
 	private final Semaphore proceed = new Semaphore(0, true);
 
 	private final List<Call> calls = new ArrayList<>();
+
+	private Circuit circuit = Trust.circuit();
 
 	@AfterEach
 	void close() {
@@ -166,11 +172,30 @@ class PoolGuardTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "9, 0, 9", "4, 5, 9", "9, 9, 9", "10, 0, 10", "20, 0, 7" })
+	@CsvSource({ "9, 0, 9", "4, 5, 9", "5, 5, 9", "9, 9, 9", "10, 0, 10", "20, 0, 7" })
 	void limitsThatAreSetApplyIfTheyFitThePool(int first, int second, int permits) {
 		startHolding(first, laneWith(first));
 		startHolding(second, laneWith(second));
 		awaitCalls(permits, first + second - permits);
+	}
+
+	@Test
+	void limitOfOneLaneGivesNoPermitsToAnother() {
+		startHolding(1, laneWith(10));
+		awaitCalls(1, 0);
+		startHolding(10, this.lane);
+		awaitCalls(7, 4);
+	}
+
+	@Test
+	void waitersFailDuringALongOutagePause() {
+		startHolding(7, this.lane);
+		awaitCalls(7, 0);
+		this.circuit = mock(Circuit.class, Answers.RETURNS_DEEP_STUBS);
+		given(this.circuit.pauseOf(null).isPaused()).willReturn(true);
+		Call waiter = start(this.lane, () -> inTransaction(this::hold));
+		advanceUntilEndOf(waiter);
+		assertFails(waiter, "fail slowly");
 	}
 
 	@Test
@@ -236,10 +261,7 @@ class PoolGuardTests {
 		TransactionTemplate lazy = new TransactionTemplate(
 				managerOf(new LazyConnectionDataSourceProxy(this.pool), this.pool));
 		for (int index = 0; index < 30; index++) {
-			start(this.lane, () -> lazy.executeWithoutResult((transaction) -> {
-				hold();
-				transaction.setRollbackOnly();
-			}));
+			start(this.lane, () -> lazy.executeWithoutResult((transaction) -> hold()));
 		}
 		for (int ended = 0; ended <= 10; ended++) {
 			awaitCalls(7 + ended, 23 - 2 * ended);
@@ -294,7 +316,7 @@ class PoolGuardTests {
 		NoAnswers answers = new NoAnswers();
 		Attempt attempt = this.range
 			.admit(Records.record(Records.partition(0), this.calls.size(), 10), RecordContext.DEFAULT, 0)
-			.start(answers, 0, this.clock, TIMEOUT, Trust.circuit());
+			.start(answers, 0, this.clock, TIMEOUT, this.circuit);
 		BatchCall batch = new BatchCall(List.of(attempt), answers, user);
 		Call call = new Call(attempt, CompletableFuture.runAsync(() -> {
 			batch.enter();

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -59,7 +60,7 @@ class InboxTests {
 		}
 		try (QueueApp app = app(topic, url, Booking.class).start()) {
 			QueueApp.eventually().until(() -> bookings(app).size() == 40);
-			assertThat(app.queue("payments").settings().properties().dispatch().maxInFlight()).isEqualTo(9);
+			assertThat(app.queue("payments").settings().properties().dispatch().maxInFlight()).isEqualTo(7);
 		}
 		Broker.await(Broker.admin().deleteConsumerGroups(List.of(topic)).all());
 		try (QueueApp app = app(topic, url, Booking.class).start()) {
@@ -174,7 +175,7 @@ class InboxTests {
 	}
 
 	@Test
-	void handlersInATransactionGetTheirShareOfThePoolAsSlots() {
+	void handlersInATransactionGetTheirShareOfThePoolAsSlots(CapturedOutput output) {
 		try (QueueApp app = app(Broker.newTopic("pool", 1), Database.h2(), Plain.class).with("connections", 7)
 			.start()) {
 			assertThat(app.queue("transactional").figures().limit()).isEqualTo(5);
@@ -184,6 +185,8 @@ class InboxTests {
 			.with("kafka-queue.defaults.dispatch.max-in-flight", 50)
 			.start()) {
 			assertThat(app.queue("transactional").figures().limit()).isEqualTo(50);
+			assertThat(output).containsOnlyOnce("the pool has 10 connections")
+				.contains("so 7 transactions run at a time; set dispatch.max-in-flight to at most 9");
 		}
 	}
 

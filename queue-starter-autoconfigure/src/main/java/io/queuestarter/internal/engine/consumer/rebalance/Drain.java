@@ -52,7 +52,7 @@ final class Drain {
 
 	private final long startNanos;
 
-	private final PermitWaiters permitWaiters = new PermitWaiters();
+	private final PermitWaiters permitWaiters;
 
 	/** Calls that were cancelled before the timeout, and are not logged yet. */
 	private int cancelledEarly;
@@ -63,6 +63,7 @@ final class Drain {
 		this.timeout = timeout;
 		this.time = time;
 		this.signal = signal;
+		this.permitWaiters = new PermitWaiters(timeout);
 		this.startNanos = time.nanoTime();
 		partitions.forEach((partition) -> partition.ranges().revoke());
 		int running = releaseIdle(true);

@@ -1,7 +1,9 @@
 package io.queuestarter.internal.engine.consumer.rebalance;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
@@ -16,27 +18,53 @@ final class PermitWaiters {
 
 	private static final long MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-	/** The longest time for which a call was seen to run after its first permit. */
-	private long longestNanos;
+	/** A call that is seen at a random moment is only half done. */
+	private static final int FACTOR = 3;
 
-	/** Cancels the waiters unless twice that time is left, and returns their number. */
+	/**
+	 * How long calls have run since their first permit: the highest median seen so far.
+	 * So one slow call does not count.
+	 */
+	private long typicalNanos;
+
+	/**
+	 * Waiters get at least this time, because they may have done a part of their work.
+	 */
+	private final long halfOfDrainNanos;
+
+	PermitWaiters(Duration drainTimeout) {
+		this.halfOfDrainNanos = drainTimeout.toNanos() / 2;
+	}
+
+	/** Cancels the waiters if they could no longer finish, and returns their number. */
 	int cancelIfLate(List<Delivery> calls, long nowNanos, long leftNanos) {
+		List<Attempt> open = calls.stream()
+			.flatMap((call) -> Stream.ofNullable(call.attempt()))
+			.filter((attempt) -> !attempt.isDecided())
+			.toList();
+		if (open.stream().noneMatch(PermitWaiters::waitsForFirstPermit)) {
+			return 0;
+		}
+		long[] ages = open.stream()
+			.filter(Attempt::holdsPermit)
+			.flatMap((attempt) -> Stream.ofNullable(attempt.firstPermitNanos()))
+			.mapToLong((since) -> nowNanos - since)
+			.sorted()
+			.toArray();
+		if (ages.length > 0) {
+			this.typicalNanos = Math.max(this.typicalNanos, ages[(ages.length - 1) / 2]);
+		}
 		int cancelled = 0;
-		for (Delivery call : calls) {
-			Attempt attempt = call.attempt();
-			if (attempt == null || attempt.isDecided()) {
-				continue;
-			}
-			Long since = attempt.firstPermitNanos();
-			if (since != null) {
-				this.longestNanos = Math.max(this.longestNanos, nowNanos - since);
-			}
-			else if (attempt.isWaitingForPermit() && leftNanos < 2 * this.longestNanos + MARGIN_NANOS
-					&& call.release()) {
-				cancelled++;
+		if (leftNanos < Math.min(this.halfOfDrainNanos, FACTOR * this.typicalNanos + MARGIN_NANOS)) {
+			for (Attempt attempt : open) {
+				cancelled += (waitsForFirstPermit(attempt) && attempt.delivery().release()) ? 1 : 0;
 			}
 		}
 		return cancelled;
+	}
+
+	private static boolean waitsForFirstPermit(Attempt attempt) {
+		return attempt.isWaitingForPermit() && attempt.firstPermitNanos() == null;
 	}
 
 }

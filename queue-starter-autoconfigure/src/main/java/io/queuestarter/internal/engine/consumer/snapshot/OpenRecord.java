@@ -57,11 +57,17 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		Instant next = (delivery.state() == DeliveryState.WAITING && end != Delivery.NOT_KNOWN)
 				? time.now().plusNanos(end - nowNanos) : null;
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
-				delivery.state().reportedName(),
-				(attempt != null && attempt.isWaitingForPermit()) ? WaitReason.CONNECTION : delivery.waitsFor(),
+				delivery.state().reportedName(), waitOf(delivery),
 				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.openedNanos()) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next, (attempt != null)
 						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);
+	}
+
+	/** What a record waits for, also within its handler; null if it does not wait. */
+	static @Nullable WaitReason waitOf(Delivery delivery) {
+		Attempt attempt = delivery.attempt();
+		return (attempt != null && attempt.isWaitingForPermit() && !attempt.isDecided()) ? WaitReason.CONNECTION
+				: delivery.waitsFor();
 	}
 
 	/** Stands in for a waiting record whose content was dropped to save memory. */

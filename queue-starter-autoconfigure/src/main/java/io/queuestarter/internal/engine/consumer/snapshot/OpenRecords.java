@@ -98,7 +98,7 @@ public final class OpenRecords {
 	/** Adds the numbers of waiting records to the given counts, by reason. */
 	public void countWaiting(Map<WaitReason, Integer> counts) {
 		this.ranges.forEachOutstanding((delivery) -> {
-			WaitReason reason = delivery.waitsFor();
+			WaitReason reason = OpenRecord.waitOf(delivery);
 			if (reason != null) {
 				counts.merge(reason, 1, Integer::sum);
 			}

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.handler.pool;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,7 +47,7 @@ public final class CallPermits {
 	public void begun(TransactionExecution transaction) {
 		for (Held each : this.held) {
 			if (each.transaction == transaction) {
-				each.permits.begun(each.permit);
+				each.permits.begun(each.permit, transaction.isReadOnly());
 			}
 		}
 	}
@@ -82,6 +83,14 @@ public final class CallPermits {
 
 	long nanoTime() {
 		return this.attempts.get(0).nanoTime();
+	}
+
+	Duration remaining() {
+		return this.attempts.get(0).remaining();
+	}
+
+	boolean isInOutage() {
+		return this.attempts.stream().allMatch((attempt) -> attempt.outagePause().isPaused());
 	}
 
 	/** Orders calls by their first transaction. */

@@ -22,6 +22,9 @@ final class Permit {
 	/** Whether the transaction has begun. Usually it then has its connection. */
 	boolean hasBegun;
 
+	/** Whether the transaction has begun, and is not read-only. */
+	boolean isWriting;
+
 	Permit(CallPermits call, ConnectionPool pool, boolean isInner, Condition granted) {
 		this.call = call;
 		this.pool = pool;

@@ -1,8 +1,11 @@
 package io.queuestarter.internal.engine.handler.pool;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -33,9 +36,10 @@ public final class PoolPermits {
 	private static final long LONGEST_INNER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/**
-	 * Waiters fail if no permit has been of use for this long, as they would in Hikari.
+	 * A waiter fails if the pool has made no progress, or an outage has paused its
+	 * record, for this long. If its timeout is longer, that applies.
 	 */
-	private static final long LONGEST_STALL_SECONDS = 30;
+	private static final Duration LONGEST_STALL = Duration.ofSeconds(30);
 
 	private static final long CHECK_MILLIS = 500;
 
@@ -57,9 +61,6 @@ public final class PoolPermits {
 	/** The inner transaction that exceeds the limit, or null. */
 	@GuardedBy("lock")
 	private @Nullable Permit aboveLimit;
-
-	@GuardedBy("lock")
-	private int openTransactions;
 
 	/** Counts all transactions that have begun, so that waiters see progress. */
 	@GuardedBy("lock")
@@ -104,7 +105,7 @@ public final class PoolPermits {
 
 	@GuardedBy("lock")
 	private void grantFreePermits(int size) {
-		int permits = this.limit.of(size, this.turns.lanes());
+		int permits = this.limit.total(size, this.turns.lanes());
 		while (!this.innerWaiters.isEmpty() && (heldWithinLimit() < permits || this.aboveLimit == null)) {
 			Permit inner = this.innerWaiters.element();
 			if (heldWithinLimit() >= permits) {
@@ -112,13 +113,16 @@ public final class PoolPermits {
 			}
 			grant(inner);
 		}
-		// The pool must still have room for an inner transaction.
-		int forIdleLane = (permits + 2 <= size) ? permits + 1 : permits;
-		for (Permit next = this.turns.next(); next != null
-				&& heldWithinLimit() < (this.turns.holdsLaneNone(next) ? forIdleLane : permits); next = this.turns
-					.next()) {
+		for (Permit next = nextOutermost(size, permits); next != null; next = nextOutermost(size, permits)) {
 			grant(next);
 		}
+	}
+
+	@GuardedBy("lock")
+	private @Nullable Permit nextOutermost(int size, int total) {
+		int taken = heldWithinLimit();
+		PermitLimit limits = this.limit;
+		return this.turns.next((lane, heldByLane) -> taken < limits.forLane(lane, heldByLane, size, total));
 	}
 
 	@GuardedBy("lock")
@@ -164,9 +168,10 @@ public final class PoolPermits {
 		long startNanos = permit.call.nanoTime();
 		long progressNanos = startNanos;
 		long seenBegun = this.totalBegun;
+		Duration longestStall = Collections.max(List.of(LONGEST_STALL, permit.call.remaining()));
 		while (!permit.isGranted) {
 			long now = permit.call.nanoTime();
-			if (this.totalBegun != seenBegun || isAnyHolderWorking()) {
+			if ((this.totalBegun != seenBegun || isAnyHolderWorking()) && !permit.call.isInOutage()) {
 				seenBegun = this.totalBegun;
 				progressNanos = now;
 			}
@@ -177,17 +182,24 @@ public final class PoolPermits {
 			if (permit.isInner && now - startNanos >= LONGEST_INNER_WAIT_NANOS) {
 				grant(permit);
 			}
-			else if (now - progressNanos >= TimeUnit.SECONDS.toNanos(LONGEST_STALL_SECONDS)) {
-				throw new CannotCreateTransactionException(
-						"No handler has got a database connection for " + LONGEST_STALL_SECONDS + " s, because "
-								+ ((this.openTransactions > 0)
-										? "handlers that have timed out keep their transactions open"
-										: "the database is unreachable or its pool is exhausted"));
+			else if (now - progressNanos >= longestStall.toNanos()) {
+				throw new CannotCreateTransactionException("The handler has got no database connection for "
+						+ longestStall.toSeconds() + " s, because " + causeOfStall());
 			}
 			else {
 				permit.granted.await(CHECK_MILLIS, TimeUnit.MILLISECONDS);
 			}
 		}
+	}
+
+	@GuardedBy("lock")
+	private String causeOfStall() {
+		if (isAnyHolderWorking()) {
+			return "the calls that hold the connections fail slowly";
+		}
+		return this.held.stream().anyMatch((holder) -> holder.hasBegun)
+				? "handlers that have timed out keep their transactions open"
+				: "the database is unreachable or its pool is exhausted";
 	}
 
 	/** Whether a transaction is open that will end by the timeout of its call. */
@@ -196,11 +208,11 @@ public final class PoolPermits {
 		return this.held.stream().anyMatch((holder) -> holder.hasBegun && !holder.call.isCancelled());
 	}
 
-	void begun(Permit permit) {
+	void begun(Permit permit, boolean isReadOnly) {
 		this.lock.lock();
 		try {
 			permit.hasBegun = true;
-			this.openTransactions++;
+			permit.isWriting = !isReadOnly;
 			this.totalBegun++;
 		}
 		finally {
@@ -218,13 +230,14 @@ public final class PoolPermits {
 			else {
 				this.turns.remove(permit);
 			}
-			this.held.remove(permit);
 			if (this.aboveLimit == permit) {
 				this.aboveLimit = null;
 			}
 			if (permit.hasBegun) {
-				this.limit.transactionEnds(permit.pool, this.openTransactions--, this.turns.next() != null);
+				this.limit.transactionEnds(permit.pool, this.held.stream().filter((each) -> each.isWriting).count(),
+						this.turns.hasWaiters());
 			}
+			this.held.remove(permit);
 			grantFreePermits(permit.pool.size());
 		}
 		finally {

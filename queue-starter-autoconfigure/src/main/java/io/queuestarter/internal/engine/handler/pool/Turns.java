@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.function.BiPredicate;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +28,19 @@ final class Turns {
 		lane.tenants.computeIfAbsent(waiter.call.tenant(), (first) -> new TenantShare()).waiters.add(waiter);
 	}
 
-	/** The waiter whose turn it is, or null if none waits. */
-	@Nullable Permit next() {
-		return this.lanes.values()
+	boolean hasWaiters() {
+		return this.lanes.values().stream().anyMatch((lane) -> lane.waiting > 0);
+	}
+
+	/**
+	 * The waiter whose turn it is, or null.
+	 * @param mayTake whether a lane that holds a number of permits may take another
+	 */
+	@Nullable Permit next(BiPredicate<PoolUser, Integer> mayTake) {
+		return this.lanes.entrySet()
 			.stream()
-			.filter((lane) -> lane.waiting > 0)
+			.filter((lane) -> lane.getValue().waiting > 0 && mayTake.test(lane.getKey(), lane.getValue().held))
+			.map(Map.Entry::getValue)
 			.min(Comparator.comparingInt((lane) -> lane.held))
 			.flatMap((lane) -> lane.tenants.values()
 				.stream()
@@ -58,7 +67,7 @@ final class Turns {
 
 	/** Forgets a permit that was returned, or is no longer awaited. */
 	void remove(Permit permit) {
-		LaneShare lane = laneOf(permit);
+		LaneShare lane = Objects.requireNonNull(this.lanes.get(permit.call.lane()));
 		TenantShare tenant = Objects.requireNonNull(lane.tenants.get(permit.call.tenant()));
 		if (permit.isGranted) {
 			tenant.held--;
@@ -74,14 +83,6 @@ final class Turns {
 		if (lane.tenants.isEmpty()) {
 			this.lanes.remove(permit.call.lane());
 		}
-	}
-
-	boolean holdsLaneNone(Permit waiter) {
-		return laneOf(waiter).held == 0;
-	}
-
-	private LaneShare laneOf(Permit permit) {
-		return Objects.requireNonNull(this.lanes.get(permit.call.lane()));
 	}
 
 	Collection<PoolUser> lanes() {

@@ -27,7 +27,8 @@ class TurnsTests {
 		add(this.mail, "", 5);
 		add(this.mail, "", 6);
 		List<Long> order = new ArrayList<>();
-		for (Permit next = this.turns.next(); next != null; next = this.turns.next()) {
+		for (Permit next = this.turns.next((lane, held) -> true); next != null; next = this.turns
+			.next((lane, held) -> true)) {
 			order.add(next.call.number());
 			this.turns.granted(next);
 			next.isGranted = true;
