@@ -83,9 +83,13 @@ final class BatchWorkers<T> {
 
 	/** Main loop of a worker. Called without the lock. */
 	void work() {
-		List<TaskInSlot<T>> batch = next(List.of(), 1);
-		while (!batch.isEmpty()) {
-			batch = next(run(batch), 0);
+		try (CallGate.Worker worker = this.allocator.workers.enter()) {
+			List<TaskInSlot<T>> batch = next(List.of(), 1);
+			while (!batch.isEmpty()) {
+				Collection<TaskInSlot<T>> finished = run(batch);
+				worker.callReturned();
+				batch = next(finished, 0);
+			}
 		}
 	}
 
@@ -94,6 +98,7 @@ final class BatchWorkers<T> {
 			return this.runner.run(batch);
 		}
 		catch (Throwable ex) {
+			this.allocator.callFailed();
 			this.allocator.change(() -> this.permits++);
 			batch.forEach((taken) -> this.allocator.release(taken.slot()));
 			throw ex;
@@ -117,10 +122,11 @@ final class BatchWorkers<T> {
 			// A worker without a reservation has just run a batch, and returns its
 			// permit.
 			this.permits += 1 - reservations;
-			TaskQueue<T> queue = (this.permits > 0 && this.allocator.mayTake())
+			TaskQueue<T> queue = (this.permits > 0 && this.allocator.mayCall())
 					? this.allocator.waitingTasks.nextForNewBatch(this.lingeringCapacity) : null;
 			if (queue != null) {
 				this.permits--;
+				this.allocator.workers.callBegins();
 				lowMarkReached = take(queue, batch);
 				lowMarkReached |= queue.regular && fill(batch);
 				// Dead letters that a job runs again have no regular queue, but form

@@ -180,6 +180,21 @@ public final class Dispatcher<T> {
 	}
 
 	/**
+	 * Lets a gate hold calls back although slots are free. Set it before the first task.
+	 */
+	public void gate(CallGate gate) {
+		this.allocator.workers.gate(gate);
+	}
+
+	/**
+	 * Starts the workers that the gate allows now, without waiting for the lock.
+	 * @return {@code false} if the caller must try again
+	 */
+	public boolean tryCatchUp() {
+		return this.allocator.tryStartWorkers();
+	}
+
+	/**
 	 * Stops taking tasks. Running tasks continue and waiting tasks are kept.
 	 */
 	public void stop() {

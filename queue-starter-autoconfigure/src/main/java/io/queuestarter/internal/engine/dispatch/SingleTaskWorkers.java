@@ -19,9 +19,13 @@ final class SingleTaskWorkers<T> implements Runnable {
 	/** Main loop of a worker. */
 	@Override
 	public void run() {
-		int slot = next(Slots.NONE, 1);
-		while (slot != Slots.NONE) {
-			slot = next(runTask(slot) ? slot : Slots.NONE, 0);
+		try (CallGate.Worker worker = this.allocator.workers.enter()) {
+			int slot = next(Slots.NONE, 1);
+			while (slot != Slots.NONE) {
+				boolean isFinished = runTask(slot);
+				worker.callReturned();
+				slot = next(isFinished ? slot : Slots.NONE, 0);
+			}
 		}
 	}
 
@@ -34,6 +38,7 @@ final class SingleTaskWorkers<T> implements Runnable {
 			return this.runner.run(this.allocator.slots.task(slot), slot);
 		}
 		catch (Throwable ex) {
+			this.allocator.callFailed();
 			this.allocator.release(slot);
 			throw ex;
 		}
@@ -53,8 +58,11 @@ final class SingleTaskWorkers<T> implements Runnable {
 		this.allocator.lock.lock();
 		try {
 			this.allocator.ended(finishedSlot, reservations);
-			TaskQueue<T> queue = this.allocator.mayTake() ? this.allocator.waitingTasks.next() : null;
+			TaskQueue<T> queue = this.allocator.mayCall() ? this.allocator.waitingTasks.next() : null;
 			slot = (queue != null) ? this.allocator.take(queue) : Slots.NONE;
+			if (queue != null) {
+				this.allocator.workers.callBegins();
+			}
 			workersToStart = this.allocator.reserveWorkers();
 			lowMarkReached = queue != null && this.allocator.waitingTasks.isAtLowMark(queue);
 		}

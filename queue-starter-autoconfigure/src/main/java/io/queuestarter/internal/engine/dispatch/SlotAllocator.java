@@ -284,6 +284,38 @@ final class SlotAllocator<T> {
 		return this.stopped || this.paused;
 	}
 
+	/** Whether a worker may take a task, or the first task of a batch. */
+	boolean mayCall() {
+		return mayTake() && this.workers.mayCall();
+	}
+
+	/** A call has thrown, which ends its worker. Takes the lock. */
+	void callFailed() {
+		this.lock.lock();
+		try {
+			this.workers.callEnded();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Starts workers for the tasks that may run now, unless the lock is taken. */
+	boolean tryStartWorkers() {
+		if (!this.lock.tryLock()) {
+			return false;
+		}
+		int workersToStart;
+		try {
+			workersToStart = reserveWorkers();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(workersToStart);
+		return true;
+	}
+
 	boolean mayTake() {
 		return !isStoppedOrPaused() && this.slots.available() > 0;
 	}
@@ -294,6 +326,9 @@ final class SlotAllocator<T> {
 	 */
 	void ended(int slot, int reservations) {
 		this.workers.removeReservations(reservations);
+		if (reservations == 0) {
+			this.workers.callEnded();
+		}
 		if (slot != Slots.NONE) {
 			free(slot);
 		}
@@ -301,7 +336,7 @@ final class SlotAllocator<T> {
 
 	/** Releases the slots of several finished tasks. */
 	void ended(Collection<TaskInSlot<T>> runs, int reservations) {
-		this.workers.removeReservations(reservations);
+		ended(Slots.NONE, reservations);
 		runs.forEach((run) -> free(run.slot()));
 	}
 

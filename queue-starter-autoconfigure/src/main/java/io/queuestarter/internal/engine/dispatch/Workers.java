@@ -27,6 +27,14 @@ final class Workers {
 	/** Number of reserved workers that have not tried to take a task yet. */
 	private int reserved;
 
+	/**
+	 * Number of workers that have taken a task or batch, and have not returned from it.
+	 */
+	private int calls;
+
+	/** Volatile; set before the first task. */
+	private volatile CallGate gate = CallGate.OPEN;
+
 	Workers(ReentrantLock lock, Executor executor, Runnable worker) {
 		this.lock = lock;
 		this.executor = executor;
@@ -39,12 +47,40 @@ final class Workers {
 	 * @return number of workers to start
 	 */
 	int reserve(int wanted) {
-		int count = Math.min(MAX_RESERVED, wanted) - this.reserved;
+		int count = this.gate.allowed(Math.min(MAX_RESERVED, wanted), this.calls) - this.reserved;
 		if (count <= 0) {
 			return 0;
 		}
 		this.reserved += count;
 		return count;
+	}
+
+	void gate(CallGate newGate) {
+		this.gate = newGate;
+	}
+
+	/** Makes the current thread known to the gate. Called without the lock. */
+	CallGate.Worker enter() {
+		try {
+			return this.gate.enter();
+		}
+		catch (OutOfMemoryError ex) {
+			// The worker must go on, or its reservation would stay for ever.
+			return CallGate.Worker.UNWATCHED;
+		}
+	}
+
+	boolean mayCall() {
+		return this.gate.allowed(1, this.calls) > 0;
+	}
+
+	void callBegins() {
+		this.calls++;
+		this.gate.callBegins();
+	}
+
+	void callEnded() {
+		this.calls--;
 	}
 
 	/** Removes the reservations of workers that now run, or could not be started. */

@@ -37,6 +37,8 @@ import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.runtime.WorkerThreads;
+import io.queuestarter.internal.engine.queue.runtime.cpu.LaneGate;
+import io.queuestarter.internal.engine.queue.runtime.cpu.WatchedLane;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.settle.ListenerDecisions;
 import io.queuestarter.internal.engine.settle.Outcomes;
@@ -78,6 +80,8 @@ public final class LaneEngine {
 	private final FreezeDetector freezeDetector;
 
 	private final @Nullable CpuLimiter cpuLimiter;
+
+	private final @Nullable LaneGate gate;
 
 	private final Dispatcher<Delivery> dispatcher;
 
@@ -169,6 +173,10 @@ public final class LaneEngine {
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()));
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
 				this.freezeDetector);
+		this.gate = newGate();
+		if (this.gate != null) {
+			this.dispatcher.gate(this.gate);
+		}
 		// A push queue may get fewer slots than its settings say, so that its requests
 		// fit into the heap.
 		if (this.limits.maxInFlight() < this.dispatcher.size()) {
@@ -218,6 +226,27 @@ public final class LaneEngine {
 			this.cpuLimiter.enter();
 		}
 		return this.runners.run(delivery, slot);
+	}
+
+	/**
+	 * Limits the calls that compute, unless the application or an operator has chosen a
+	 * number of platform threads. Virtual threads are always limited, because without
+	 * added carriers, no more of them could compute either.
+	 */
+	private @Nullable LaneGate newGate() {
+		boolean isVirtual = this.settings.isVirtual();
+		if (!isVirtual && (configuredCalls() > 0 || this.settings.adopted() != null)) {
+			return null;
+		}
+		int slots = this.limits.maxInFlight();
+		return this.runtime.newGate(this.settings,
+				new WatchedLane(isVirtual, () -> !isVirtual && this.limits.maxInFlight() != slots,
+						() -> this.limits.timeout(), this.dispatcher::tryCatchUp));
+	}
+
+	/** Whether records wait for a processor, so that more slots would not help. */
+	public boolean isShortOfProcessors() {
+		return this.gate != null && this.gate.isShortOfProcessors();
 	}
 
 	/** Name of the lane. */
@@ -411,6 +440,9 @@ public final class LaneEngine {
 	/** Closes the components that do not stop with the container. */
 	void close() {
 		stopPeriodicChecks();
+		if (this.gate != null) {
+			this.gate.close();
+		}
 		this.workers.close();
 	}
 

@@ -18,6 +18,8 @@ import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.deadletter.CopyTopics;
+import io.queuestarter.internal.engine.queue.runtime.cpu.LaneGate;
+import io.queuestarter.internal.engine.queue.runtime.cpu.WatchedLane;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
@@ -65,6 +67,11 @@ public class ManualRuntime extends QueueRuntime {
 
 	@Override
 	public @Nullable CpuLimiter cpuLimiter(QueueSettings settings) {
+		return null;
+	}
+
+	@Override
+	public @Nullable LaneGate newGate(QueueSettings settings, WatchedLane lane) {
 		return null;
 	}
 

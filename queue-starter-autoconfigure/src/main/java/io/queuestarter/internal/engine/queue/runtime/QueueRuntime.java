@@ -26,6 +26,9 @@ import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.limits.HeapShares;
+import io.queuestarter.internal.engine.queue.runtime.cpu.LaneGate;
+import io.queuestarter.internal.engine.queue.runtime.cpu.ProcessorWatch;
+import io.queuestarter.internal.engine.queue.runtime.cpu.WatchedLane;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.spread.Spread;
 
@@ -54,6 +57,8 @@ public class QueueRuntime implements AutoCloseable {
 	private final SuspectLock suspectLock = new SuspectLock();
 
 	private final CpuLimiter cpuLimiter;
+
+	private final ProcessorWatch processorWatch;
 
 	private final StartingQueues starting;
 
@@ -88,7 +93,10 @@ public class QueueRuntime implements AutoCloseable {
 		this.clusters = clusters;
 		this.spread = new Spread(clusters.clients().randomness().newId());
 		this.starting = new StartingQueues(this.time::nanoTime);
-		this.cpuLimiter = new CpuLimiter(Runtime.getRuntime().availableProcessors(), this.time::nanoTime);
+		int processors = Runtime.getRuntime().availableProcessors();
+		this.cpuLimiter = new CpuLimiter(processors, this.time::nanoTime);
+		this.processorWatch = new ProcessorWatch(processors, this.time::nanoTime,
+				this.threads.named("queue-processors"));
 	}
 
 	private static ScheduledExecutorService newTimer(QueueThreads threads) {
@@ -127,6 +135,14 @@ public class QueueRuntime implements AutoCloseable {
 	 */
 	public @Nullable CpuLimiter cpuLimiter(QueueSettings settings) {
 		return this.shares.isPushQueue(settings) ? this.cpuLimiter : null;
+	}
+
+	/**
+	 * Limits the computing calls of a lane. Null for a push queue, which runs no handler
+	 * of the application.
+	 */
+	public @Nullable LaneGate newGate(QueueSettings settings, WatchedLane lane) {
+		return this.shares.isPushQueue(settings) ? null : this.processorWatch.add(lane);
 	}
 
 	/**
@@ -208,6 +224,7 @@ public class QueueRuntime implements AutoCloseable {
 	@Override
 	public void close() {
 		this.timer.shutdownNow();
+		this.processorWatch.close();
 		this.clusters.close();
 	}
 

@@ -1,0 +1,134 @@
+package io.queuestarter.internal.engine.queue.runtime.cpu;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.PlatformManagedObject;
+import java.util.Objects;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.internal.base.thread.QueueThreads;
+
+/**
+ * Replaces the carrier threads that computing handlers occupy. The JVM never takes a
+ * carrier away from a virtual thread, so two long calls on two processors would stop all
+ * other virtual threads. It needs Java 24, and leaves a number of carriers alone that the
+ * user has set. <em>Not thread-safe.</em>
+ */
+/*
+ * The workers' states do not show whether carriers are short: a thread whose sleep is
+ * over looks asleep until it gets one. So a virtual thread, the canary, sleeps for a
+ * moment. While it is late, the added carriers double, as far as workers occupy them.
+ */
+final class SpareCarriers {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(SpareCarriers.class);
+
+	/** The JVM's default for the size of its pool of carriers. */
+	private static final int MAX_ADDED = 256;
+
+	/** Carriers stay for this long, because the next call probably needs them, too. */
+	private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** The canary is late if it has not ended after so many samples. */
+	private static final int LATE_SAMPLES = 4;
+
+	private static final long CANARY_SLEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+	private final Supplier<ThreadFactory> threads = SingletonSupplier
+		.of(() -> QueueThreads.SHARED.virtual("queue-canary-"))::obtain;
+
+	private @Nullable Thread canary;
+
+	private int canarySamples;
+
+	private boolean isPossible = Runtime.version().feature() >= 24
+			&& System.getProperty("jdk.virtualThreadScheduler.parallelism") == null
+			&& System.getProperty("jdk.virtualThreadScheduler.maxPoolSize") == null;
+
+	private int added;
+
+	private long neededNanos;
+
+	/**
+	 * Follows a sample.
+	 * @param running number of virtual workers that have a carrier or want one
+	 */
+	void replace(int running, long nowNanos) {
+		if (!this.isPossible) {
+			return;
+		}
+		int needed = (running > 0 && isCanaryLate()) ? 2 * Math.min(running, this.added + 1)
+				: Math.min(running, this.added);
+		if (needed >= this.added || nowNanos - this.neededNanos > KEEP_NANOS) {
+			this.neededNanos = nowNanos;
+			set(Math.min(needed, MAX_ADDED));
+		}
+	}
+
+	private boolean isCanaryLate() {
+		if (this.canary == null || !this.canary.isAlive()) {
+			this.canary = start(() -> LockSupport.parkNanos(CANARY_SLEEP_NANOS));
+			this.canarySamples = 0;
+		}
+		return this.canarySamples++ >= LATE_SAMPLES;
+	}
+
+	private Thread start(Runnable task) {
+		Thread thread = Objects.requireNonNull(this.threads.get().newThread(task));
+		thread.start();
+		return thread;
+	}
+
+	/** Whether the canary has outlived a sample. */
+	boolean mayBeShort() {
+		return this.canarySamples > 1 && this.canary != null && this.canary.isAlive();
+	}
+
+	boolean hasAny() {
+		return this.isPossible && this.added > 0;
+	}
+
+	void removeAll() {
+		set(0);
+	}
+
+	private void set(int count) {
+		int change = count - this.added;
+		if (change == 0 || !this.isPossible) {
+			return;
+		}
+		try {
+			changeParallelism(change);
+			this.added = count;
+		}
+		catch (ReflectiveOperationException | RuntimeException ex) {
+			this.isPossible = false;
+			LOGGER.warn("Could not change the number of carrier threads by {}, so handlers that compute can delay "
+					+ "other virtual threads; set dispatch.mode: platform for their queues", change, ex);
+			return;
+		}
+		// The scheduler starts a carrier only when it gets a task.
+		for (int carrier = 0; carrier < change; carrier++) {
+			start(() -> {
+			});
+		}
+	}
+
+	/** Applies a difference, because other application contexts may do the same. */
+	private static synchronized void changeParallelism(int change) throws ReflectiveOperationException {
+		Class<? extends PlatformManagedObject> type = Class.forName("jdk.management.VirtualThreadSchedulerMXBean")
+			.asSubclass(PlatformManagedObject.class);
+		Object scheduler = ManagementFactory.getPlatformMXBean(type);
+		int current = (Integer) type.getMethod("getParallelism").invoke(scheduler);
+		type.getMethod("setParallelism", int.class).invoke(scheduler, Math.max(1, current + change));
+	}
+
+}
