@@ -3,7 +3,9 @@ package io.queuestarter.internal.engine.handler.decode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -11,6 +13,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 import org.apache.kafka.common.header.Headers;
@@ -54,6 +57,8 @@ public final class ContentDecoder {
 
 	private final ThreadPoolExecutor thread;
 
+	private final AtomicBoolean hasWarned = new AtomicBoolean();
+
 	/**
 	 * Creates a decoder, but no thread yet.
 	 * @param operatorDecoder returns a decoder like the handler's, with separate
@@ -74,10 +79,12 @@ public final class ContentDecoder {
 	 * Kafka's simple deserializers, such as that for numbers, cannot hang, and so run on
 	 * the calling thread. All other decoding has a limit on size and time.
 	 * @param topic the topic to which the record was sent
+	 * @param session belongs to the request or job that asks
 	 * @param obstacle returns why the application's code must not get this record, for
 	 * example because it may have crashed the process before; or {@code null}
 	 */
-	public DecodedText decode(String topic, Headers headers, byte[] content, Supplier<@Nullable Cause> obstacle) {
+	public DecodedText decode(String topic, Headers headers, byte[] content, Session session,
+			Supplier<@Nullable Cause> obstacle) {
 		if (this.protobuf == null
 				&& (this.handlerDecoder.isUtf8() || this.handlerDecoder.uses(ByteArrayDeserializer.class))) {
 			return DecodedText.AS_STORED;
@@ -93,7 +100,30 @@ public final class ContentDecoder {
 			return DecodedText.missing(cause);
 		}
 		Headers copy = new RecordHeaders(headers.toArray());
-		return await(this.thread.submit(() -> decodeWith(this.operatorDecoder, topic, copy, content)));
+		return await(this.thread.submit(() -> decodeWith(() -> decoderOf(session), topic, copy, content)));
+	}
+
+	private PartDecoder decoderOf(Session session) {
+		PartDecoder decoder = session.decoders.get(this);
+		if (decoder == null) {
+			decoder = apartFromHandlers(this.operatorDecoder.get());
+			session.decoders.put(this, decoder);
+		}
+		return decoder;
+	}
+
+	private PartDecoder apartFromHandlers(PartDecoder decoder) {
+		try {
+			return decoder.apartFrom(this.handlerDecoder);
+		}
+		catch (UnsupportedOperationException ex) {
+			if (!this.hasWarned.getAndSet(true)) {
+				LOGGER.warn(
+						"Searches cannot copy the {}, because {}. They take turns with the handlers, so a search that hangs in it blocks them. Give the consumer factory a Supplier of new deserializers instead of an instance",
+						decoder.description(), ex.getMessage());
+			}
+			return decoder;
+		}
 	}
 
 	/**
@@ -160,6 +190,16 @@ public final class ContentDecoder {
 		}
 		return text.equals(new String(content, StandardCharsets.UTF_8)) ? DecodedText.AS_STORED
 				: new DecodedText(text, null);
+	}
+
+	/**
+	 * The deserializers of one request or job. Copies last no longer, so that searches
+	 * follow what the application changes in its instance. <em>Thread-safe.</em>
+	 */
+	public static final class Session {
+
+		private final Map<ContentDecoder, PartDecoder> decoders = new ConcurrentHashMap<>();
+
 	}
 
 }

@@ -58,7 +58,11 @@ public final class PartDecoder {
 
 	private final boolean isUtf8;
 
-	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances) {
+	/** Whether {@link #first} is a copy of the pool's only instance, and runs for it. */
+	private final boolean isCopy;
+
+	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances, boolean isCopy) {
+		this.isCopy = isCopy;
 		this.part = part;
 		this.exceptionHeader = part.equals("key") ? KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER
 				: KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER;
@@ -77,7 +81,7 @@ public final class PartDecoder {
 	 */
 	public static PartDecoder pooled(String part, Supplier<Deserializer<?>> supplier) {
 		Deserializer<?> first = supplier.get();
-		return new PartDecoder(part, first, () -> new Deserializers(first, supplier));
+		return new PartDecoder(part, first, () -> new Deserializers(first, supplier), false);
 	}
 
 	/**
@@ -85,7 +89,31 @@ public final class PartDecoder {
 	 * @param part "key" or "value"
 	 */
 	public static PartDecoder single(String part, Deserializer<?> deserializer) {
-		return new PartDecoder(part, deserializer, () -> shared(deserializer));
+		return new PartDecoder(part, deserializer, () -> shared(deserializer), false);
+	}
+
+	/**
+	 * Returns a decoder for one thread, whose calls cannot block those of another
+	 * decoder. If both have the same deserializer instance, it uses a copy.
+	 * @throws UnsupportedOperationException if the instance cannot be copied
+	 */
+	PartDecoder apartFrom(PartDecoder other) {
+		Deserializers pool = this.instances;
+		if (pool == null || !pool.equals(other.instances)) {
+			return this;
+		}
+		Deserializer<?> original = take(pool);
+		try {
+			return new PartDecoder(this.part, DeserializerCopy.of(original), () -> pool, true);
+		}
+		finally {
+			pool.giveBack(original, 0);
+		}
+	}
+
+	/** Names the deserializer for the log. */
+	String description() {
+		return this.part + " deserializer " + this.first.getClass().getName();
 	}
 
 	/** Whether the deserializer is of exactly this class. */
@@ -138,6 +166,9 @@ public final class PartDecoder {
 			return (data != null) ? decode(this.first, topic, headers, data) : null;
 		}
 		Deserializer<?> deserializer = take(this.instances);
+		if (this.isCopy) {
+			return this.instances.reserveDuring(deserializer, () -> decode(this.first, topic, headers, data));
+		}
 		long start = TimeSource.SYSTEM.nanoTime();
 		try {
 			return decode(deserializer, topic, headers, data);

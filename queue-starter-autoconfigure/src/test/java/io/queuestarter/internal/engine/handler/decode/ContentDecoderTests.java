@@ -58,7 +58,7 @@ class ContentDecoderTests {
 	}
 
 	private static DecodedText decode(ContentDecoder decoder, byte[] content) {
-		return decoder.decode("orders", new RecordHeaders(), content, () -> null);
+		return decoder.decode("orders", new RecordHeaders(), content, new ContentDecoder.Session(), () -> null);
 	}
 
 }
