@@ -28,6 +28,8 @@ final class AdminConnection {
 	/** Time until the next try, after a client could not be created. */
 	private static final Duration CREATION_PAUSE = Duration.ofSeconds(10);
 
+	private static final Duration RETIREMENT_TIMEOUT = Duration.ofSeconds(5);
+
 	private final Supplier<Map<String, Object>> userProperties;
 
 	private final ClientFactory clients;
@@ -89,6 +91,19 @@ final class AdminConnection {
 	@GuardedBy("this")
 	private boolean isOlderThan(Duration age) {
 		return this.clients.time().nanoTime() - this.createdNanos > age.toNanos();
+	}
+
+	/** Like {@link #disconnect()}, but lets the open requests finish. */
+	void retire() {
+		Admin former;
+		synchronized (this) {
+			former = this.client;
+			this.client = null;
+			this.creationFailure = null;
+		}
+		if (former != null) {
+			former.close(RETIREMENT_TIMEOUT);
+		}
 	}
 
 	/** Closes the client. The next request creates another. */

@@ -81,6 +81,14 @@ public final class Clusters implements AutoCloseable {
 		this.clusters.values().forEach(KafkaCluster::replaceClients);
 	}
 
+	/**
+	 * Replaces the clients whose credentials the application has changed, and waits a
+	 * limited time for their pending requests.
+	 */
+	public void followLogins() {
+		this.clusters.values().forEach(KafkaCluster::followLogins);
+	}
+
 	@Override
 	public void close() {
 		this.clusters.values().forEach(KafkaCluster::close);

@@ -155,6 +155,19 @@ public final class KafkaCluster {
 		disconnect();
 	}
 
+	/**
+	 * Replaces the shared clients if a user's credentials have changed. Searches and jobs
+	 * that are running keep their clients.
+	 */
+	void followLogins() {
+		this.users.forEach((user) -> {
+			if (user.followLogin()) {
+				this.generation.incrementAndGet();
+				this.producers.reset();
+			}
+		});
+	}
+
 	void close() {
 		this.users.forEach(KafkaUser::close);
 		this.producers.close();

@@ -24,6 +24,8 @@ final class KafkaUser {
 
 	private final ClientFactory clients;
 
+	private final LoginWatch login;
+
 	/**
 	 * When the cluster first denied this user the producer id that idempotent writes
 	 * need; null if it never did.
@@ -41,6 +43,7 @@ final class KafkaUser {
 		this.properties = new HashMap<>(first);
 		this.applicationProperties = applicationProperties;
 		this.clients = clients;
+		this.login = new LoginWatch(first, applicationProperties);
 		this.requests = new AdminRequests(new AdminConnection(this::properties, clients));
 	}
 
@@ -90,6 +93,15 @@ final class KafkaUser {
 
 	GroupAdmin groups() {
 		return new GroupAdmin(this.requests);
+	}
+
+	/** Replaces the admin client if the credentials have changed, and says if so. */
+	boolean followLogin() {
+		boolean hasChanged = !this.isClosed && this.login.hasChanged();
+		if (hasChanged) {
+			this.requests.connection().retire();
+		}
+		return hasChanged;
 	}
 
 	void disconnect() {

@@ -27,8 +27,8 @@ public enum PrivateField {
 	/** Whether a consumer factory configures its deserializer instances. */
 	CONFIGURES_DESERIALIZERS("kafka.core.DefaultKafkaConsumerFactory", "configureDeserializers"),
 
-	/** Supplies the bootstrap servers of a consumer factory. */
-	SERVERS_SUPPLIER("kafka.core.DefaultKafkaConsumerFactory", "bootstrapServersSupplier"),
+	/** Supplies the bootstrap servers of a consumer or producer factory. */
+	SERVERS_SUPPLIER("kafka.core.KafkaResourceFactory", "bootstrapServersSupplier"),
 
 	/** Supplies the key deserializers of a consumer factory. */
 	KEY_DESERIALIZERS("kafka.core.DefaultKafkaConsumerFactory", "keyDeserializerSupplier"),

@@ -57,6 +57,7 @@ public final class BackgroundTasks implements AutoCloseable {
 				this.runtime.clusters().replaceClients();
 			}
 		});
+		this.scheduler.every("logins", Duration.ofSeconds(2), this.runtime.clusters()::followLogins);
 		this.scheduler.every("pauses", Duration.ofSeconds(1),
 				() -> queues.all().forEach((queue) -> QueueControl.of(queue).expireCommands()));
 		queues.onRemoval(renewal::remove);

@@ -48,6 +48,10 @@ final class ByteConsumers {
 	@GuardedBy("this")
 	private @Nullable ConsumerCreator chosen;
 
+	/** The factory's properties at that time. New credentials need another probe. */
+	@GuardedBy("this")
+	private Map<String, Object> probedProperties = Map.of();
+
 	@SuppressWarnings("unchecked")
 	ByteConsumers(ConsumerFactory<?, ?> factory, Queue queue, BooleanSupplier hasDeserializerInstances) {
 		this.factory = (ConsumerFactory<byte[], byte[]>) factory;
@@ -88,12 +92,14 @@ final class ByteConsumers {
 	}
 
 	private synchronized ConsumerCreator ofCustom(Properties properties) {
-		if (this.chosen == null) {
+		Map<String, Object> current = new HashMap<>(this.factory.getConfigurationProperties());
+		if (this.chosen == null || !current.equals(this.probedProperties)) {
 			CustomConsumerFactory custom = new CustomConsumerFactory(this.factory);
 			try {
 				this.chosen = custom.probe(this.queue.group(), properties)
 					.map((actual) -> ofProbed(custom, properties, actual))
 					.orElseGet(() -> withoutProbe(custom, properties, "insists on its own deserializers"));
+				this.probedProperties = current;
 			}
 			catch (RuntimeException ex) {
 				// The next consumer probes again, because the failure may be temporary.

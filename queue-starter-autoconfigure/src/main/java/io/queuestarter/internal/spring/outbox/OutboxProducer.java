@@ -23,6 +23,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.ClockWatch;
 import io.queuestarter.internal.spring.send.PayloadSerializer;
 import io.queuestarter.internal.spring.send.ProducerCopies;
+import io.queuestarter.internal.spring.send.ProducerLogin;
 import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
@@ -65,18 +66,25 @@ public final class OutboxProducer implements AutoCloseable {
 
 	private final Map<String, Unavailable> unavailable = new HashMap<>();
 
+	private final ProducerLogin login;
+
 	private long metadataWaitNanos = FIRST_WAIT_NANOS;
 
+	/** Volatile; read by the thread of the producer that is being closed. */
+	private volatile boolean isChangingLogin;
+
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
-		this(time, ProducerCopies.of(application, "-outbox",
+		this(time, application, ProducerCopies.of(application, "-outbox",
 				RecordSerializers.builtIn(new PayloadSerializer(null, false))));
 	}
 
 	/** Takes over a factory: changes its settings, and closes its producers. */
-	OutboxProducer(TimeSource time, DefaultKafkaProducerFactory<Object, Object> factory) {
+	OutboxProducer(TimeSource time, ProducerFactory<?, ?> application,
+			DefaultKafkaProducerFactory<Object, Object> factory) {
 		this.time = time;
 		this.clock = new ClockWatch(time);
 		this.factory = factory;
+		this.login = new ProducerLogin(application, factory, time);
 		Map<String, Object> settings = this.factory.getConfigurationProperties();
 		this.hashesKeys = settings.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) == null
 				&& !Boolean.parseBoolean(String.valueOf(settings.get(ProducerConfig.PARTITIONER_IGNORE_KEYS_CONFIG)));
@@ -102,12 +110,21 @@ public final class OutboxProducer implements AutoCloseable {
 		CompletableFuture<Optional<Exception>> result = new CompletableFuture<>();
 		try {
 			Future<?> unused = this.factory.createProducer()
-				.send(row.record(), (written, error) -> result.complete(Optional.ofNullable(error)));
+				.send(row.record(), (written, error) -> result.complete(Optional.ofNullable(error).map(this::explain)));
 		}
 		catch (RuntimeException ex) {
 			result.complete(Optional.of(ex));
 		}
 		return result;
+	}
+
+	/**
+	 * Keeps an aborted send from being repeated at once. Its row must be claimed again,
+	 * because another instance may have sent it and later rows of its key meanwhile.
+	 */
+	private Exception explain(Exception error) {
+		return this.isChangingLogin
+				? new QueueException("The producer was replaced, because its credentials have changed", error) : error;
 	}
 
 	/**
@@ -156,6 +173,22 @@ public final class OutboxProducer implements AutoCloseable {
 	void resetIfClockWasSetBack() {
 		if (this.clock.wasSetBack()) {
 			this.factory.reset();
+		}
+	}
+
+	/**
+	 * Replaces the producer if the application has changed its credentials. Sends that
+	 * stay unanswered then fail, and their rows stay in the table. Call it between
+	 * rounds.
+	 */
+	void followLogin() {
+		if (this.login.hasChanged()) {
+			this.login.applyTo(this.factory);
+			this.isChangingLogin = true;
+			this.factory.reset();
+			this.isChangingLogin = false;
+			this.unavailable.clear();
+			this.metadataWaitNanos = FIRST_WAIT_NANOS;
 		}
 	}
 

@@ -93,6 +93,7 @@ final class OutboxSends {
 	/** Sends the rows, and stores and returns all answers so far. */
 	OutboxClaims.Results round(List<OutboxRow> rows) throws InterruptedException {
 		this.producer.resetIfClockWasSetBack();
+		this.producer.followLogin();
 		this.startNanos = this.time.nanoTime();
 		this.renewedNanos = this.startNanos;
 		Map<Object, Deque<OutboxRow>> byKey = new LinkedHashMap<>();

@@ -10,14 +10,13 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
-import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.core.ProducerFactory;
-import org.springframework.kafka.support.LoggingProducerListener;
 import org.springframework.kafka.support.SendResult;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueTemplate;
+import io.queuestarter.QueueTemplate.Draft;
 import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
@@ -26,14 +25,14 @@ import io.queuestarter.internal.base.thread.QueueThreads;
  */
 public final class Sender implements QueueTemplate, AutoCloseable {
 
-	private final SingletonSupplier<KafkaTemplate<String, Object>> kafka;
+	private final SingletonSupplier<TemplateProducers> kafka;
 
 	private final LaneHeaders lanes;
 
 	private final QueueThreads threads;
 
 	/** Volatile; null before the first record. */
-	private volatile @Nullable DefaultKafkaProducerFactory<String, Object> producers;
+	private volatile @Nullable TemplateProducers producers;
 
 	/** Volatile; null before the first record. */
 	private volatile @Nullable RecordSerializers serializers;
@@ -52,14 +51,9 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 		this.kafka = SingletonSupplier.of(() -> {
 			RecordSerializers created = serializers.apply(application.get());
 			this.serializers = created;
-			DefaultKafkaProducerFactory<String, Object> own = ProducerCopies.of(application.get(), "-queues", created);
+			TemplateProducers own = new TemplateProducers(application.get(), created, preparation, threads);
 			this.producers = own;
-			KafkaTemplate<String, Object> template = new KafkaTemplate<>(own);
-			LoggingProducerListener<String, Object> failures = new LoggingProducerListener<>();
-			failures.setIncludeContents(false);
-			template.setProducerListener(failures);
-			preparation.accept(template);
-			return template;
+			return own;
 		});
 	}
 
@@ -80,9 +74,9 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 	/** Waits for the records that are not acknowledged yet. */
 	@Override
 	public void close() {
-		DefaultKafkaProducerFactory<String, Object> own = this.producers;
+		TemplateProducers own = this.producers;
 		if (own != null) {
-			own.destroy();
+			own.close();
 			Objects.requireNonNull(this.serializers).close();
 		}
 	}

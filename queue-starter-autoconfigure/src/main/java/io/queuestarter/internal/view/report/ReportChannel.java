@@ -81,7 +81,13 @@ final class ReportChannel {
 	/** Confined to the writer. */
 	private final ClockWatch clock;
 
+	private final KafkaCluster cluster;
+
+	/** The cluster's generation that the producers belong to; confined to the writer. */
+	private int generation;
+
 	ReportChannel(KafkaCluster cluster, Supplier<List<Reporter>> reporters) {
+		this.cluster = cluster;
 		this.time = cluster.time();
 		this.brokerClock = cluster.clock();
 		this.clock = new ClockWatch(this.time);
@@ -113,7 +119,8 @@ final class ReportChannel {
 	 */
 	void write(Supplier<List<JobView>> jobs) {
 		// Kafka's client would stall until the clock has caught up.
-		if (this.clock.wasSetBack()) {
+		if (this.clock.wasSetBack() || this.generation != this.cluster.generation()) {
+			this.generation = this.cluster.generation();
 			this.producers.reset();
 		}
 		this.notices.closeIfUnused();

@@ -31,12 +31,12 @@ class OutboxProducerTests {
 
 	private final ScriptedProducers kafka = new ScriptedProducers();
 
-	private final OutboxProducer producer = new OutboxProducer(this.clock, this.kafka);
+	private final OutboxProducer producer = new OutboxProducer(this.clock, this.kafka, this.kafka);
 
 	@Test
 	void applicationCannotWeakenTheAcknowledgements() {
 		this.kafka.updateConfigs(Map.of("acks", "1", "enable.idempotence", false));
-		new OutboxProducer(this.clock, this.kafka);
+		new OutboxProducer(this.clock, this.kafka, this.kafka);
 		assertThat(this.kafka.getConfigurationProperties()).containsEntry("acks", "all")
 			.containsEntry("enable.idempotence", true);
 		assertThat(this.kafka.getPhysicalCloseTimeout()).hasSeconds(1);
@@ -76,7 +76,7 @@ class OutboxProducerTests {
 		assertThat(this.producer.partitionOf(row("empty", row.key())).partition()).isNegative();
 
 		this.kafka.updateConfigs(Map.of("partitioner.ignore.keys", "true"));
-		assertThat(new OutboxProducer(this.clock, this.kafka).partitionOf(row).partition()).isNegative();
+		assertThat(new OutboxProducer(this.clock, this.kafka, this.kafka).partitionOf(row).partition()).isNegative();
 	}
 
 	@Test

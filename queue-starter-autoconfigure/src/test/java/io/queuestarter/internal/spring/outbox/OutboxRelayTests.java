@@ -51,7 +51,7 @@ class OutboxRelayTests {
 	private final Map<Integer, Runnable> afterRound = new HashMap<>();
 
 	private final OutboxRelay relay = new OutboxRelay(this.rows.table,
-			new OutboxProducer(this.database.clock, this.kafka), new SleepingClock());
+			new OutboxProducer(this.database.clock, this.kafka, this.kafka), new SleepingClock());
 
 	@BeforeEach
 	void start() {

@@ -3,6 +3,7 @@ package io.queuestarter.internal.spring.outbox;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 import org.apache.kafka.common.KafkaException;
@@ -32,8 +33,9 @@ class OutboxSendsTests {
 
 	private int wakes;
 
-	private final OutboxSends sends = new OutboxSends(this.claims, new OutboxProducer(this.database.clock, this.kafka),
-			this.unanswered, () -> this.isRunning, () -> this.wakes++, this.database.clock);
+	private final OutboxSends sends = new OutboxSends(this.claims,
+			new OutboxProducer(this.database.clock, this.kafka, this.kafka), this.unanswered, () -> this.isRunning,
+			() -> this.wakes++, this.database.clock);
 
 	@Test
 	void keysAreSentSideBySideAndTheRowsOfAKeyInTurn() throws InterruptedException {
@@ -179,6 +181,24 @@ class OutboxSendsTests {
 		this.database.pass(-60_000);
 		round();
 		assertThat(this.kafka.closed).isOne();
+	}
+
+	@Test
+	void sendThatNewCredentialsAbortIsRepeatedOnlyFromTheTable() throws InterruptedException {
+		this.kafka.refuse("a1", new KafkaException("Producer is closed forcefully."));
+		this.kafka.onClose = sendWithoutAnswer();
+		this.kafka.updateConfigs(Map.of("sasl.jaas.config", "new"));
+		this.database.pass(1_000);
+
+		this.sends.round(List.of());
+
+		assertThat(this.kafka.closed).isOne();
+		assertThat(this.kafka.sent).containsExactly("a1");
+		assertThat(this.rows.left()).containsExactly("a1", "a2");
+		this.database.pass(10_000);
+		round();
+		round();
+		assertThat(this.kafka.sent).containsExactly("a1", "a1", "a2");
 	}
 
 	/** The partition is silent already, so that the round does not wait in real time. */

@@ -35,6 +35,9 @@ final class ScriptedProducers extends DefaultKafkaProducerFactory<Object, Object
 
 	ToIntFunction<String> partitions = (topic) -> 1;
 
+	Runnable onClose = () -> {
+	};
+
 	int closed;
 
 	private final Map<String, Iterator<Exception>> refusals = new HashMap<>();
@@ -84,6 +87,7 @@ final class ScriptedProducers extends DefaultKafkaProducerFactory<Object, Object
 			@Override
 			public void close(Duration timeout) {
 				ScriptedProducers.this.closed++;
+				ScriptedProducers.this.onClose.run();
 			}
 
 		};
