@@ -18,6 +18,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
@@ -112,6 +113,23 @@ final class Cluster implements AutoCloseable {
 							List.of(new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"),
 									AlterConfigOp.OpType.SET))))
 			.all());
+	}
+
+	/** Number of a group's members that have partitions. */
+	long busyMembers(String group) {
+		try {
+			return get(this.admin.describeConsumerGroups(List.of(group)).all()).values()
+				.stream()
+				.flatMap((description) -> description.members().stream())
+				.filter((member) -> !member.assignment().topicPartitions().isEmpty())
+				.count();
+		}
+		catch (IllegalStateException ex) {
+			if (ex.getCause() instanceof GroupIdNotFoundException) {
+				return 0;
+			}
+			throw ex;
+		}
 	}
 
 	/** Sum of a group's offsets. */
