@@ -463,6 +463,9 @@ public final class LaneEngine {
 	 */
 	LimitReason limitReason() {
 		LimitReason ofSlots = this.concurrencyLimit.limit().reason();
+		if (ofSlots == LimitReason.MAX_IN_FLIGHT && isShortOfProcessors()) {
+			ofSlots = LimitReason.THROUGHPUT;
+		}
 		List<Attempt> attempts = attempts();
 		boolean waitsForPool = 4 * attempts.stream().filter(Attempt::isWaitingForPermit).count() > attempts.size();
 		return (waitsForPool && ofSlots.compareTo(LimitReason.CONNECTION_POOL) < 0) ? LimitReason.CONNECTION_POOL

@@ -139,6 +139,14 @@ public final class QueueFigures {
 							* engine.limits().maxInFlight());
 	}
 
+	/**
+	 * Whether records of some lane wait for a processor. More instances would help then,
+	 * but more slots would not.
+	 */
+	public boolean isShortOfProcessors() {
+		return this.lanes.engines().stream().anyMatch(LaneEngine::isShortOfProcessors);
+	}
+
 	public int consumerCount() {
 		return this.consumers.count();
 	}

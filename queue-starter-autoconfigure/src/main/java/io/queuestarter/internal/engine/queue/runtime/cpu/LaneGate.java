@@ -13,7 +13,7 @@ import io.queuestarter.internal.engine.dispatch.CallGate;
  */
 public final class LaneGate implements CallGate, AutoCloseable {
 
-	/** A shortage is reported for this long, because single samples miss it. */
+	/** A shorter shortage is not reported, because any first call may load classes. */
 	private static final long SHORTAGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private final ProcessorWatch watch;
@@ -29,8 +29,8 @@ public final class LaneGate implements CallGate, AutoCloseable {
 	/** Volatile; whether a call was held back since the last sample. */
 	private volatile boolean isHolding;
 
-	/** Volatile; written by the sampling thread. */
-	private volatile long shortageLeftNanos;
+	/** Volatile; rises while processors are short, and falls otherwise. */
+	private volatile long shortageNanos;
 
 	LaneGate(ProcessorWatch watch, WatchedLane lane, int processors) {
 		this.watch = watch;
@@ -73,7 +73,7 @@ public final class LaneGate implements CallGate, AutoCloseable {
 	}
 
 	boolean isActive() {
-		return this.isHolding || !this.workers.isEmpty() || this.shortageLeftNanos > 0;
+		return this.isHolding || !this.workers.isEmpty() || this.shortageNanos > 0;
 	}
 
 	boolean isHolding() {
@@ -82,7 +82,7 @@ public final class LaneGate implements CallGate, AutoCloseable {
 
 	/** Whether records wait because the lane's calls fill its share of the processors. */
 	public boolean isShortOfProcessors() {
-		return this.shortageLeftNanos > 0;
+		return this.shortageNanos > SHORTAGE_NANOS;
 	}
 
 	LaneSample sample(long nanos) {
@@ -94,8 +94,9 @@ public final class LaneGate implements CallGate, AutoCloseable {
 
 	void follow(LaneSample sample, int share, long nanos) {
 		this.limit.update(sample, share, nanos);
-		long left = Math.max(0, this.shortageLeftNanos - nanos);
-		this.shortageLeftNanos = (this.isHolding && sample.running.size() >= share) ? SHORTAGE_NANOS : left;
+		long before = this.shortageNanos;
+		boolean isShort = this.isHolding && sample.running.size() >= share;
+		this.shortageNanos = Math.max(0, Math.min(2 * SHORTAGE_NANOS, before + (isShort ? nanos : -nanos)));
 		if (this.isHolding) {
 			this.isHolding = false;
 			if (!this.lane.tryCatchUp().getAsBoolean()) {

@@ -11,7 +11,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.base.thread.QueueThreads;

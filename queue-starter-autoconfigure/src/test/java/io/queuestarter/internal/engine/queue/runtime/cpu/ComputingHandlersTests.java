@@ -50,6 +50,7 @@ class ComputingHandlersTests {
 			// A first call may wait for a moment, which lets a few more begin.
 			assertThat(app.queue("busy").figures().inFlight()).isLessThanOrEqualTo(size * (9 * PROCESSORS + 2));
 			assertThat(app.queue("busy").figures().isShortOfSlots()).isFalse();
+			QueueApp.eventually().until(app.queue("busy").figures()::isShortOfProcessors);
 			handlers.close();
 			QueueApp.eventually().until(() -> app.queue("busy").outcomes().acknowledgedCount() == RECORDS);
 			assertThat(app.queue("busy").outcomes().retriedCount()).isZero();
