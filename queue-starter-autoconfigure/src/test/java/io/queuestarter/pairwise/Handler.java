@@ -54,6 +54,7 @@ final class Handler {
 					this.instance, this.world.millis()));
 		}
 		this.world.started(runs);
+		runs.forEach((run) -> takeMemory(run.trip()));
 		Trip first = runs.get(0).trip();
 		if (first.isFiltered) {
 			first.processed = this.world.millis();
@@ -98,6 +99,18 @@ final class Handler {
 				runs.stream().anyMatch((run) -> run.trip().extendsTimeout) ? this.world.millis() + millis : 0);
 		if (!hangs) {
 			this.instance.timer.schedule(() -> answer(runs, call), millis, TimeUnit.MILLISECONDS);
+		}
+	}
+
+	private void takeMemory(Trip trip) {
+		if (trip.heapBytes > 0) {
+			this.instance.timer.schedule(() -> {
+				this.instance.timer.schedule(this.instance.heap.allocate(trip.heapBytes), trip.millis - trip.heapDelay,
+						TimeUnit.MILLISECONDS);
+				if (this.instance.heap.isExhausted()) {
+					this.world.kill(this.instance);
+				}
+			}, trip.heapDelay, TimeUnit.MILLISECONDS);
 		}
 	}
 

@@ -43,6 +43,7 @@ import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.limits.HeapShares;
 import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
@@ -80,6 +81,8 @@ final class Instance {
 	final HostClock clock;
 
 	final FakeClients clients;
+
+	final FakeHeap heap;
 
 	/** Number of Kafka consumers that it has had as members. */
 	int consumers;
@@ -139,7 +142,14 @@ final class Instance {
 		this.clients = new FakeClients(world.kafka, this.clock, () -> this.member.isCutOff || this.member.isDead);
 		this.clients.randomness = new Randomness(world.random.split());
 		this.clients.onCopy = (copy) -> world.rules.accounts.written(world.tripOf(copy), this);
-		this.runtime = new ManualRuntime(this.clients, this.timer, this::execute, world.circuitKey);
+		this.heap = new FakeHeap(world.applicationBytes);
+		HeapShares shares = new HeapShares(Long.MAX_VALUE, this.heap);
+		this.runtime = new ManualRuntime(this.clients, this.timer, this::execute, world.circuitKey) {
+			@Override
+			public HeapShares shares() {
+				return shares;
+			}
+		};
 		this.queue = this.queues
 			.prepare(new Queue(world.settings, World.GROUP, world.sources, ConsumerOverrides.NONE, this.runtime));
 		this.commands = QueueControl.of(this.queue).commands();

@@ -61,6 +61,12 @@ final class Trip {
 	/** Whether it kills the process, after its time. */
 	boolean isDeadly;
 
+	/** The memory that its call holds until it ends. */
+	long heapBytes;
+
+	/** Time before its call takes that memory. */
+	long heapDelay;
+
 	/** Whether its handler runs out of memory. */
 	boolean isHuge;
 

@@ -102,6 +102,9 @@ final class World implements TimeSource {
 
 	int crashes;
 
+	/** The heap that a new instance takes without any call. */
+	long applicationBytes = 60 * FakeHeap.MB;
+
 	/** Time at which the last call of minutes returns, even if it was cancelled. */
 	long callsEnd;
 

@@ -28,9 +28,12 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * which counts as a crash
  * @param endedSearches a counter that the operator's command {@code end-search}
  * increases; each search notes the value at its start, and ends when the value changes
+ * @param watchHeap lets the calls of the queue rise only while the heap has room, because
+ * their number may be the cause
  */
 public record CrashHost(String queue, int slots, long commitNanos, SuspectLock suspectLock,
-		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier endedSearches) {
+		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier endedSearches,
+		Runnable watchHeap) {
 
 	private static final int MIN_PORTION = 125;
 

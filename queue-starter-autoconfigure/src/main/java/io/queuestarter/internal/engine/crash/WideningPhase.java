@@ -16,7 +16,8 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * The phase of the crash search that returns from single records to full concurrency, so
  * that crashes with another cause slow a queue only briefly. A <em>suspect</em> is a
  * record that may have crashed the process. Two suspects run at first, and each that ends
- * lets one more run at a time: after ten have ended, twelve run.
+ * lets one more run at a time: after ten have ended, twelve run. They also need slots,
+ * whose number rises only while the heap has room ({@link CrashHost#watchHeap()}).
  * <p>
  * A crash in this phase usually names no record and is not counted. The next owner starts
  * with a {@link OneAtATimePhase} again, but closer to the crashing record.

@@ -45,6 +45,7 @@ import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.dispatch.limit.Heap;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
@@ -152,10 +153,17 @@ final class Consumers implements ConsumerHost {
 		this.events = queue.events();
 		this.crashHost = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
 				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(),
-				lanes::deadLetterCrashing, queue.isOutOfMemory(), this.endedSearches::get);
+				lanes::deadLetterCrashing, queue.isOutOfMemory(), this.endedSearches::get, this::watchHeap);
 		this.findings = queue.findings();
 		this.starvationGuard = new StarvationGuard(settings.id(), settings.properties().priority(), this::roleOf,
 				lanes.engines());
+	}
+
+	private void watchHeap() {
+		Heap heap = this.runtime.shares().heap();
+		if (heap != null) {
+			this.lanes.engines().forEach((engine) -> engine.concurrencyLimit().watchHeap(heap, this.time.nanoTime()));
+		}
 	}
 
 	/** Adds a consumer; {@link #closed} removes it. */
@@ -210,6 +218,7 @@ final class Consumers implements ConsumerHost {
 		int searched = (int) records().stream().filter(OpenRecords::hasSuspects).count();
 		if (searched > 0) {
 			this.endedSearches.incrementAndGet();
+			this.lanes.engines().forEach((engine) -> engine.concurrencyLimit().trustHeap());
 		}
 		return searched;
 	}

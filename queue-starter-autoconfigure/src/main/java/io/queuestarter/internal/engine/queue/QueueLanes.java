@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
@@ -148,6 +149,27 @@ public final class QueueLanes {
 	/** Describes each tenant or circuit header that no record has had. */
 	public List<String> missingHeaders() {
 		return this.headers.values().stream().flatMap((header) -> header.problem().stream()).toList();
+	}
+
+	/**
+	 * Describes the lanes whose {@code max-in-flight} does not fit into the heap, if any.
+	 */
+	public Optional<String> heapProblem() {
+		List<String> cures = new ArrayList<>();
+		for (LaneEngine engine : this.engines) {
+			int fitting = engine.concurrencyLimit().tasksThatFitHeap();
+			if (fitting > 0) {
+				QueueProperties.Batch batch = engine.settings().properties().batch();
+				cures.add("dispatch.max-in-flight"
+						+ (this.settings.lanes().served().isEmpty() ? "" : " of lane '" + engine.lane() + "'")
+						+ " from " + engine.limits().maxInFlight() + " to " + fitting
+						+ ((batch != null && batch.size() > fitting) ? " (batch.size, too)" : ""));
+			}
+		}
+		return cures.isEmpty() ? Optional.empty() : Optional
+			.of("the heap has no room for as many calls as max-in-flight allows. The queue runs fewer since its owners crashed repeatedly, "
+					+ "but the next instance to start may crash again. Lower " + String.join(" and ", cures)
+					+ ", or enlarge the heap");
 	}
 
 	public HeapShare heapShare() {

@@ -21,6 +21,17 @@ final class CrashCheck {
 	private CrashCheck() {
 	}
 
+	/** Reports if the number of calls has turned out to fill the heap. */
+	static void reportHeapLimit(Queue queue) {
+		queue.findings()
+			.report("heap",
+					queue.lanes()
+						.heapProblem()
+						.map((text) -> Finding.of(Kind.HEAP_LIMIT, null, queue.time().now(), text))
+						.stream()
+						.toList());
+	}
+
 	static List<Finding> findings(Queue queue) {
 		Set<TopicPartition> searched = queue.records()
 			.stream()

@@ -84,6 +84,7 @@ public final class Doctor {
 	public void checkClockAndHeaders() {
 		for (Queue queue : this.queues.all()) {
 			ClockCheck.report(queue);
+			CrashCheck.reportHeapLimit(queue);
 			queue.findings()
 				.report("headers",
 						queue.lanes()

@@ -9,12 +9,13 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
  * Sets how many tasks the dispatcher of a lane may have in flight, so that the queue does
- * not overload the services that its handler calls. The lower of two limits applies:
+ * not overload the services that its handler calls. The lowest of these limits applies:
  * <ul>
  * <li>The {@link OverloadLimit} falls with timeouts and rises with successes. It also
  * provides the slow start.</li>
  * <li>The target limit falls while a busy service refuses tasks. It rises again one by
  * one, or follows the search of {@link AdaptiveLimit} for the best throughput.</li>
+ * <li>After repeated crashes, the {@link HeapLimit} keeps the tasks within the heap.</li>
  * </ul>
  * <p>
  * <em>Thread-safe.</em>
@@ -32,7 +33,8 @@ public final class ConcurrencyLimit {
 
 	private final Dispatcher<?> dispatcher;
 
-	private int maxLimit;
+	/** Volatile; written under the lock. */
+	private volatile int maxLimit;
 
 	private final RecentSuccesses successes = new RecentSuccesses();
 
@@ -45,6 +47,9 @@ public final class ConcurrencyLimit {
 
 	/** The limit that applies unless the overload limit is lower. */
 	private final RefusalLimit targetLimit;
+
+	/** Null unless the heap is watched. Volatile; written under the lock. */
+	private volatile @Nullable HeapLimit heapLimit;
 
 	private LimitReason reason = LimitReason.THROUGHPUT;
 
@@ -157,6 +162,55 @@ public final class ConcurrencyLimit {
 			raise(startedNanos, nowNanos);
 		}
 		this.successes.add(startedNanos, nowNanos);
+		updateHeapLimit(nowNanos);
+	}
+
+	/** From now on, lets the limit rise only while the heap has room. */
+	public void watchHeap(Heap heap, long nowNanos) {
+		HeapLimit first = new HeapLimit(heap, this.dispatcher.inFlight(), nowNanos);
+		change(() -> {
+			if (this.heapLimit == null) {
+				this.heapLimit = first;
+			}
+		});
+	}
+
+	/** Stops watching the heap, unless tasks have filled it. */
+	public void trustHeap() {
+		change(() -> {
+			if (tasksThatFitHeap() == 0) {
+				this.heapLimit = null;
+			}
+		});
+	}
+
+	/**
+	 * Number of tasks that fit into the heap, or 0 unless the maximum is known not to.
+	 */
+	public int tasksThatFitHeap() {
+		HeapLimit heap = this.heapLimit;
+		int tasks = (heap != null) ? heap.fittingTasks() : 0;
+		return (tasks < this.maxLimit) ? tasks : 0;
+	}
+
+	/** Call it without the lock, because it may wait for a garbage collection. */
+	private void updateHeapLimit(long nowNanos) {
+		HeapLimit heap = this.heapLimit;
+		if (heap != null && heap.isDue(nowNanos)) {
+			heap.update(this.dispatcher.inFlight(), this.dispatcher.waiting() > 0, this.maxLimit,
+					this.successes.slowestNanos(nowNanos), nowNanos);
+			change(() -> {
+				if (heap.isObsolete(nowNanos)) {
+					this.heapLimit = null;
+				}
+			});
+		}
+	}
+
+	/** The lower of the limits that can override the target limit. */
+	private int protectiveLimit() {
+		HeapLimit heap = this.heapLimit;
+		return Math.min(this.overloadLimit.limit(), (heap != null) ? heap.tasks() : Integer.MAX_VALUE);
 	}
 
 	private void raise(long startedNanos, long nowNanos) {
@@ -230,11 +284,12 @@ public final class ConcurrencyLimit {
 	 * @param clockMillis time of day
 	 */
 	public void update(long clockMillis, long nowNanos) {
+		updateHeapLimit(nowNanos);
 		change(() -> {
 			this.overloadLimit.raiseIfIdleOrHanging(nowNanos, this.dispatcher.inFlight());
 			if (this.adaptiveLimit != null) {
 				boolean hasBacklog = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused();
-				int found = this.adaptiveLimit.update(clockMillis, nowNanos, hasBacklog, this.overloadLimit.limit());
+				int found = this.adaptiveLimit.update(clockMillis, nowNanos, hasBacklog, protectiveLimit());
 				if (found != this.targetLimit.tasks()) {
 					setTarget(found, LimitReason.THROUGHPUT);
 				}
@@ -249,6 +304,13 @@ public final class ConcurrencyLimit {
 	 */
 	public Limit limit() {
 		return this.lock.get(() -> {
+			if (this.limit < Math.min(this.targetLimit.tasks(), this.overloadLimit.limit())) {
+				int fitting = tasksThatFitHeap();
+				if (fitting > 0 || 2 * this.dispatcher.inFlight() >= this.limit) {
+					return new Limit(Math.max(this.limit, fitting),
+							(fitting > 0) ? LimitReason.HEAP : LimitReason.SLOW_START);
+				}
+			}
 			if (this.limit < this.targetLimit.tasks() && this.overloadLimit.isUsed(this.dispatcher.inFlight())) {
 				return new Limit(this.limit, this.overloadLimit.reason());
 			}
@@ -270,7 +332,7 @@ public final class ConcurrencyLimit {
 	}
 
 	private void apply() {
-		int lower = Math.min(this.targetLimit.tasks(), this.overloadLimit.limit());
+		int lower = Math.min(this.targetLimit.tasks(), protectiveLimit());
 		if (lower != this.limit) {
 			this.limit = lower;
 			this.dispatcher.limit(lower);

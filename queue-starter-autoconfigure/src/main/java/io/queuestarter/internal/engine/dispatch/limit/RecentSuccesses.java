@@ -105,7 +105,8 @@ final class RecentSuccesses {
 		return this.remoteCalls.sum();
 	}
 
-	private long slowestNanos(long nowNanos) {
+	/** Duration of the slowest success that is remembered, or 0. */
+	long slowestNanos(long nowNanos) {
 		Success slow = this.slowest;
 		return (slow != null && nowNanos - slow.endNanos <= RETENTION_FACTOR * slow.nanos) ? slow.nanos : 0;
 	}

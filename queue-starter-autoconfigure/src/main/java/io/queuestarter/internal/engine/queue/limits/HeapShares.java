@@ -7,9 +7,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.intake.HeapShare;
+import io.queuestarter.internal.engine.dispatch.limit.Heap;
+import io.queuestarter.internal.engine.dispatch.limit.JvmHeap;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
@@ -39,6 +42,8 @@ public final class HeapShares {
 
 	private final long heapBytes;
 
+	private final @Nullable Heap heap;
+
 	/** Volatile; the queues that deliver to an endpoint, also before they are created. */
 	private volatile Set<String> pushQueues = Set.of();
 
@@ -49,8 +54,22 @@ public final class HeapShares {
 	/** Volatile; written under this object's lock. */
 	private volatile long shareBytes;
 
+	/**
+	 * Divides the heap of this JVM.
+	 * @param heapBytes its size, or {@link Long#MAX_VALUE} if it limits nothing
+	 */
 	public HeapShares(long heapBytes) {
+		this(heapBytes, (heapBytes != Long.MAX_VALUE) ? new JvmHeap() : null);
+	}
+
+	public HeapShares(long heapBytes, @Nullable Heap heap) {
 		this.heapBytes = heapBytes;
+		this.heap = heap;
+	}
+
+	/** The heap to watch after repeated crashes, or null if it limits nothing. */
+	public @Nullable Heap heap() {
+		return this.heap;
 	}
 
 	/**
