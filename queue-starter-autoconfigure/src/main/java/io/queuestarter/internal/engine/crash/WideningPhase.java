@@ -92,7 +92,7 @@ final class WideningPhase implements CrashSearchPhase {
 
 	static boolean hasRunFor(Delivery suspect, long nanos, long nowNanos) {
 		Attempt attempt = suspect.attempt();
-		return attempt != null && suspect.isOpen(attempt) && nowNanos - attempt.startedNanos() >= nanos;
+		return attempt != null && suspect.isOpen(attempt) && attempt.elapsedNanos(nowNanos) >= nanos;
 	}
 
 	/**
