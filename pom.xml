@@ -139,6 +139,8 @@
 			Objects move to the old generation after one collection, which saves copying them.
 			Huge pages save page faults, which are slow in virtual machines -->
 		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms1g -Xmn512m -XX:MaxTenuringThreshold=1 -XX:+UseTransparentHugePages</test.jvm-options>
+		<!-- Further options of one stage of .ci/run -->
+		<test.stage-options />
 	</properties>
 
 	<dependencyManagement>
@@ -491,7 +493,7 @@
 					<configuration>
 						<!-- The fork may run on another JDK (-Djvm=...), so an option that only
 							newer ones know is offered, not demanded -->
-						<argLine>${test.jvm-options} -XX:+IgnoreUnrecognizedVMOptions -XX:+EnableDynamicAgentLoading -Dfile.encoding=UTF-8 -Duser.timezone=UTC -Duser.language=en</argLine>
+						<argLine>${test.jvm-options} ${test.stage-options} -XX:+IgnoreUnrecognizedVMOptions -XX:+EnableDynamicAgentLoading -Dfile.encoding=UTF-8 -Duser.timezone=UTC -Duser.language=en</argLine>
 						<forkCount>${test.jvms}</forkCount>
 						<excludedGroups>${test.excluded}</excludedGroups>
 						<!-- The longest classes first -->
