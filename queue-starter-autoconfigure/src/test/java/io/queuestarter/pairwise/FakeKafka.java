@@ -111,7 +111,7 @@ final class FakeKafka {
 	/** Records that compaction has removed. */
 	final Set<ConsumerRecord<byte[], byte[]>> removed = new HashSet<>();
 
-	private final Map<String, List<List<ConsumerRecord<byte[], byte[]>>>> topics = new TreeMap<>();
+	private final Map<String, List<List<ConsumerRecord<byte[], byte[]>>>> topics = new HashMap<>();
 
 	private final TimeSource time;
 

@@ -137,7 +137,8 @@ class OverloadTests {
 
 	/** The service has no limit, so fewer records in flight would prevent no timeout. */
 	@ParameterizedTest
-	@CsvSource({ "1000, 1, 5000, 0", "300, 1.5, 5000, 0", "15000, 0.6, 30000, 0", "1000, 1, 5000, 20000" })
+	@Cases(value = { "1000, 1, 5000, 0", "1000, 1, 5000, 20000" },
+			variants = { "300, 1.5, 5000, 0", "15000, 0.6, 30000, 0" })
 	@Tag("slow")
 	void serviceWithASlowTailKeepsTheLimit(long median, double spread, long timeout, long hangsUntil) {
 		World world = idle(new Setup(), 1);

@@ -5,10 +5,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.outage.CircuitState;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -54,9 +54,10 @@ class PresetRetryTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "plain,0,1", "plain,2000,1", "tenants,0,1", "tenants,0,5", "tenants,2000,5", "tenants,0,1000",
-			"circuit keys,0,50", "batches,0,1", "batches,500,1", "two instances,0,1", "two instances,2000,1",
-			"ordered,0,1", "few slots,50,1", "few slots,200,1" })
+	@Cases(value = { "plain,0,1", "plain,2000,1", "tenants,0,5", "circuit keys,0,50", "batches,0,1",
+			"two instances,0,1", "ordered,0,1", "few slots,50,1" },
+			variants = { "tenants,0,1", "tenants,2000,5", "tenants,0,1000", "batches,500,1", "two instances,2000,1",
+					"few slots,200,1" })
 	void brokenHandlerPausesTheQueueBeforeTheFirstDeadLetter(String kind, int millis, int tenants) {
 		World world = start(kind);
 		world.send(20, (trip, number) -> trip.millis = 20);

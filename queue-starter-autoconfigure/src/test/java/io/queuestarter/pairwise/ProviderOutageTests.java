@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
@@ -87,7 +86,7 @@ class ProviderOutageTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 1, 3, 40, 2_000 })
+	@Cases(value = { "1", "2000" }, variants = { "3", "40" })
 	void queuePausesIfAllTenantsFail(int tenants) {
 		start(setup(TENANTS));
 		millisToProcess(send(tenants, 20, (number) -> "up" + number));

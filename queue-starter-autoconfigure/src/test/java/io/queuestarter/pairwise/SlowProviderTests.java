@@ -29,12 +29,11 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	// by, instances, partitions, slow call, bytes, healthy tenants, slow tenants
-	@Cases(value = { "tenants, 1, 1, 2000, 1000, 1, 1", "tenants, 1, 1, 2000, 8, 1, 3",
-			"lanes, 2, 12, 2000, 1000, 1, 1" },
-			variants = { "tenants, 1, 12, 20000, 1000, 1, 1", "tenants, 1, 1, 20000, 8, 1, 1",
-					"tenants, 2, 12, 2000, 1000, 10000, 1", "tenants, 1, 12, 20000, 8, 3, 20",
-					"tenants, 1, 1, 2000, 8, 1000, 60", "lanes, 1, 1, 2000, 1000, 1, 1", "lanes, 1, 1, 20000, 8, 1, 1",
-					"both, 1, 1, 2000, 1000, 1, 5000" })
+	@Cases(value = { "tenants, 1, 1, 2000, 1000, 1, 1", "lanes, 2, 12, 2000, 1000, 1, 1" },
+			variants = { "tenants, 1, 1, 2000, 8, 1, 3", "tenants, 1, 12, 20000, 1000, 1, 1",
+					"tenants, 1, 1, 20000, 8, 1, 1", "tenants, 2, 12, 2000, 1000, 10000, 1",
+					"tenants, 1, 12, 20000, 8, 3, 20", "tenants, 1, 1, 2000, 8, 1000, 60",
+					"lanes, 1, 1, 2000, 1000, 1, 1", "lanes, 1, 1, 20000, 8, 1, 1", "both, 1, 1, 2000, 1000, 1, 5000" })
 	@Tag("slow")
 	void healthyProviderIsPromptAndTheSlowOneKeepsItsRate(String by, int instances, int partitions, int slowMillis,
 			int bytes, int healthyTenants, int slowTenants) {

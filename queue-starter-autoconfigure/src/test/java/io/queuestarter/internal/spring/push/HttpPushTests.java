@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -34,6 +33,7 @@ import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 
@@ -155,7 +155,7 @@ class HttpPushTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 400, 413, 415, 422 })
+	@Cases(value = { "400", "422" }, variants = { "413", "415" })
 	void recordAtFaultIsDeadLetteredAfterOneAttempt(int status) {
 		String topic = Broker.newTopic("push", 1);
 		Broker.send(topic, null, "bad");
@@ -189,7 +189,7 @@ class HttpPushTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 302, 401, 404, 500, 503 })
+	@Cases(value = { "302", "401", "500" }, variants = { "404", "503" })
 	void anythingElseLooksLikeAnOutage(int status) {
 		String topic = Broker.newTopic("push", 1);
 		Broker.sendNumbers(topic, 1, 60);
