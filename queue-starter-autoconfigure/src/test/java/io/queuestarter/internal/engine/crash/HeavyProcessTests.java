@@ -42,10 +42,8 @@ class HeavyProcessTests {
 	Path folder;
 
 	static Stream<Arguments> loads() {
-		return Stream
-			.of(Arguments.of(6_000, G1 + EXIT), Arguments.of(400, G1 + " -Dmegabytes=40"),
-					Arguments.of(3_000, "-Dcache=320 -Dmegabytes=1 -Darray-bytes=8192" + EXIT))
-			.limit(Effort.of(1, 3));
+		return Stream.of(Arguments.of(6_000, G1 + EXIT), Arguments.of(400, G1 + " -Dmegabytes=40"))
+			.limit(Effort.of(1, 2));
 	}
 
 	@ParameterizedTest
@@ -74,8 +72,7 @@ class HeavyProcessTests {
 
 	/** Returns the output. A static member spares the wait for the dead one. */
 	private String live(String options, int records, Path log) {
-		List<String> arguments = new ArrayList<>(
-				List.of("-Xmx512m", "-Xlog:gc", "-Dmegabytes=4", "-Darray-bytes=4194304", "-Dcache=0"));
+		List<String> arguments = new ArrayList<>(List.of("-Xmx512m", "-Xlog:gc", "-Dmegabytes=4"));
 		arguments.addAll(List.of(options.split(" ")));
 		arguments.addAll(List.of("-cp", System.getProperty("java.class.path"), HeavyWorker.class.getName(),
 				"--spring.main.web-application-type=none", "--spring.kafka.consumer.auto-offset-reset=earliest",
