@@ -10,7 +10,7 @@ import { duration, number, plain, seconds, some, time, upTo, waits } from './wor
 
 /** @type {Record<string, string>} */
 const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy',
-  CONNECTION_POOL: 'calls wait for the connection pool' };
+  CONNECTION_POOL: 'calls wait for the connection pool', HEAP: 'more calls would fill the heap' };
 
 /**
  * @param {string} name

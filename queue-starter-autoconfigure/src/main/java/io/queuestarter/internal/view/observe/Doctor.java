@@ -100,8 +100,12 @@ public final class Doctor {
 	 * estimates the concurrency that autoscaling should provide.
 	 */
 	public void sampleDemand() {
-		this.queues.all()
-			.forEach((queue) -> demand(queue).sample(queue.figures().inFlight(), queue.figures().isShortOfSlots()));
+		for (Queue queue : this.queues.all()) {
+			// An instance without a free processor is full, however few slots it uses.
+			boolean computes = queue.figures().isShortOfProcessors();
+			demand(queue).sample(computes ? queue.figures().maxInFlight() : queue.figures().inFlight(),
+					computes || queue.figures().isShortOfSlots());
+		}
 	}
 
 	/**

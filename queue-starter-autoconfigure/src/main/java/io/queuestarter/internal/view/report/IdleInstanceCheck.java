@@ -37,7 +37,7 @@ public final class IdleInstanceCheck {
 	public void check() {
 		List<Queue> behind = this.reports.queues()
 			.stream()
-			.filter((queue) -> queue.figures().isShortOfSlots())
+			.filter((queue) -> queue.figures().isShortOfSlots() || queue.figures().isShortOfProcessors())
 			.filter(IdleInstanceCheck::hasFewPartitions)
 			.toList();
 		List<Group> groups = this.reports.of(behind);
@@ -71,12 +71,17 @@ public final class IdleInstanceCheck {
 			.count() <= (long) sources.size() * queue.figures().consumerCount();
 	}
 
+	private static String cureOnOneInstance(Queue queue) {
+		if (queue.figures().limitReason() == LimitReason.CONNECTION_POOL) {
+			return "Enlarge the connection pool";
+		}
+		return queue.figures().isShortOfProcessors() ? "Add processors" : "Raise dispatch.max-in-flight";
+	}
+
 	private static Finding finding(Queue queue, long instances, int partitions) {
 		return Finding.of(Finding.Kind.TOO_FEW_PARTITIONS, null, queue.time().now(),
 				"records wait for a slot, but only " + partitions + " of " + instances
-						+ " instances can work, because each needs a partition. "
-						+ ((queue.figures().limitReason() == LimitReason.CONNECTION_POOL)
-								? "Enlarge the connection pool" : "Raise dispatch.max-in-flight")
+						+ " instances can work, because each needs a partition. " + cureOnOneInstance(queue)
 						+ ", add partitions, or relay the records to a topic with more partitions");
 	}
 
