@@ -156,11 +156,22 @@ class HeavyCallTests {
 		assertThat(findings()).isEmpty();
 	}
 
+	@Test
+	void rareSlowCallsDoNotSlowTheRise() {
+		killTwice(60, 800, 20_000);
+		this.world.runUntil(MINUTE, () -> owner().queue.figures().inFlight() == 250);
+		assertThat(owner().queue.figures().inFlight()).isEqualTo(250);
+	}
+
 	private void killTwice(int applicationMb, int callKb) {
+		killTwice(applicationMb, callKb, 1_000);
+	}
+
+	private void killTwice(int applicationMb, int callKb, int rareMillis) {
 		start(new Setup());
 		this.world.applicationBytes = applicationMb * FakeHeap.MB;
 		this.world.send(6_000, (trip, number) -> {
-			trip.millis = 1_000;
+			trip.millis = (number % 100 == 30) ? rareMillis : 1_000;
 			trip.heapBytes = callKb * 1_024L;
 		});
 		for (int kill = 0; kill < FIRST_CRASHES; kill++) {

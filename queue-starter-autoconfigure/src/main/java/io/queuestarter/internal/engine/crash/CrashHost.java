@@ -28,12 +28,12 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * which counts as a crash
  * @param endedSearches a counter that the operator's command {@code end-search}
  * increases; each search notes the value at its start, and ends when the value changes
- * @param watchHeap lets the calls of the queue rise only while the heap has room, because
+ * @param heapWatch lets the calls of the queue rise only while the heap has room, because
  * their number may be the cause
  */
 public record CrashHost(String queue, int slots, long commitNanos, SuspectLock suspectLock,
 		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier endedSearches,
-		Runnable watchHeap) {
+		HeapWatch heapWatch) {
 
 	private static final int MIN_PORTION = 125;
 
@@ -86,6 +86,19 @@ public record CrashHost(String queue, int slots, long commitNanos, SuspectLock s
 	 */
 	private long maxSuspects() {
 		return this.slots + 2L * portion();
+	}
+
+	/** Starts to limit the calls of a queue by the heap. */
+	@FunctionalInterface
+	public interface HeapWatch {
+
+		/**
+		 * Begins to watch.
+		 * @param startsLow whether the limit begins with a few calls; otherwise it
+		 * changes only if the heap fills
+		 */
+		void start(boolean startsLow);
+
 	}
 
 }

@@ -106,6 +106,11 @@ final class MarkedRunPhase implements CrashSearchPhase {
 			.toList());
 		this.checkedNanos = nowNanos;
 		partition.limitIntake(0);
+		// Calls may fill the heap so slowly that this step ends first, and no search
+		// begins.
+		if (isRepeat()) {
+			host.heapWatch().start(false);
+		}
 	}
 
 	private static OffsetRanges possiblyStarted(Progress progress, int slots) {

@@ -117,7 +117,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		this.busyNanos = nowNanos;
 		this.suspects.mark(this.markWithoutSuspect);
 		this.suspects.suspect((offset) -> true);
-		host.watchHeap().run();
+		host.heapWatch().start(true);
 		if (isAlone()) {
 			host.suspectLock().requestExclusive(partition);
 		}

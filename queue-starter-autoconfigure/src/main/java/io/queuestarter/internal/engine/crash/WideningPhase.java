@@ -17,7 +17,7 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * that crashes with another cause slow a queue only briefly. A <em>suspect</em> is a
  * record that may have crashed the process. Two suspects run at first, and each that ends
  * lets one more run at a time: after ten have ended, twelve run. They also need slots,
- * whose number rises only while the heap has room ({@link CrashHost#watchHeap()}).
+ * whose number rises only while the heap has room ({@link CrashHost#heapWatch()}).
  * <p>
  * A crash in this phase usually names no record and is not counted. The next owner starts
  * with a {@link OneAtATimePhase} again, but closer to the crashing record.

@@ -286,7 +286,7 @@ final class SlotAllocator<T> {
 
 	/** Whether a worker may take a task, or the first task of a batch. */
 	boolean mayCall() {
-		return mayTake() && this.workers.mayCall();
+		return mayTake() && this.workers.mayCall(this.waitingTasks.extraCalls());
 	}
 
 	/** A call has thrown, which ends its worker. Takes the lock. */
@@ -392,7 +392,7 @@ final class SlotAllocator<T> {
 	 * lock
 	 */
 	int reserveWorkers() {
-		return isStoppedOrPaused() ? 0 : this.workers.reserve(workersWanted());
+		return isStoppedOrPaused() ? 0 : this.workers.reserve(workersWanted(), this.waitingTasks.extraCalls());
 	}
 
 	/**

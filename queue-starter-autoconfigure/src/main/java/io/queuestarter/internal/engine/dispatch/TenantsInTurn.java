@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TenantsInTurn<T> extends WaitingTasks<T> {
 
+	private static final int CALLS_FOR_IDLE_TENANTS = 2;
+
 	private final Tenancy<T> tenancy;
 
 	private final Slots<T> slots;
@@ -65,6 +67,17 @@ final class TenantsInTurn<T> extends WaitingTasks<T> {
 		this.tenancy = tenancy;
 		this.slots = slots;
 		this.tenantSlots = new TenantSlots(slots, tenancy.nanoTime());
+	}
+
+	/** A tenant without a call does not wait for the long computations of another. */
+	@Override
+	int extraCalls() {
+		for (TenantOrder<T> order : this.orders.values()) {
+			if (order.fewestSlots() == 0) {
+				return CALLS_FOR_IDLE_TENANTS;
+			}
+		}
+		return 0;
 	}
 
 	TenantSlots tenantSlots() {

@@ -165,6 +165,11 @@ abstract sealed class WaitingTasks<T> permits QueuesInTurn, TenantsInTurn {
 		return before > this.lowMark && this.buffered <= this.lowMark;
 	}
 
+	/** Number of calls that may run beyond those that the {@link CallGate} allows. */
+	int extraCalls() {
+		return 0;
+	}
+
 	/** Whether the last task taken brought the queue or the total to its low mark. */
 	boolean isAtLowMark(TaskQueue<T> queue) {
 		return sizeBelowLimit(queue) == queue.lowMark

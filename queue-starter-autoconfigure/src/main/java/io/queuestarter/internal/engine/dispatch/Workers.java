@@ -44,10 +44,11 @@ final class Workers {
 	/**
 	 * Reserves workers, which are started later without the lock.
 	 * @param wanted number of workers needed
+	 * @param extra number of calls that may run beyond those that the gate allows
 	 * @return number of workers to start
 	 */
-	int reserve(int wanted) {
-		int count = this.gate.allowed(Math.min(MAX_RESERVED, wanted), this.calls) - this.reserved;
+	int reserve(int wanted, int extra) {
+		int count = this.gate.allowed(Math.min(MAX_RESERVED, wanted), this.calls - extra) - this.reserved;
 		if (count <= 0) {
 			return 0;
 		}
@@ -70,8 +71,8 @@ final class Workers {
 		}
 	}
 
-	boolean mayCall() {
-		return this.gate.allowed(1, this.calls) > 0;
+	boolean mayCall(int extra) {
+		return this.gate.allowed(1, this.calls - extra) > 0;
 	}
 
 	void callBegins() {

@@ -159,10 +159,11 @@ final class Consumers implements ConsumerHost {
 				lanes.engines());
 	}
 
-	private void watchHeap() {
+	private void watchHeap(boolean startsLow) {
 		Heap heap = this.runtime.shares().heap();
 		if (heap != null) {
-			this.lanes.engines().forEach((engine) -> engine.concurrencyLimit().watchHeap(heap, this.time.nanoTime()));
+			this.lanes.engines()
+				.forEach((engine) -> engine.concurrencyLimit().watchHeap(heap, startsLow, this.time.nanoTime()));
 		}
 	}
 
@@ -218,8 +219,8 @@ final class Consumers implements ConsumerHost {
 		int searched = (int) records().stream().filter(OpenRecords::hasSuspects).count();
 		if (searched > 0) {
 			this.endedSearches.incrementAndGet();
-			this.lanes.engines().forEach((engine) -> engine.concurrencyLimit().trustHeap());
 		}
+		this.lanes.engines().forEach((engine) -> engine.concurrencyLimit().trustHeap());
 		return searched;
 	}
 

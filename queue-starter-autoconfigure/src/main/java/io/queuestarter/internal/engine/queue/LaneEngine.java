@@ -229,18 +229,19 @@ public final class LaneEngine {
 	}
 
 	/**
-	 * Limits the calls that compute, unless the application or an operator has chosen a
-	 * number of platform threads. Virtual threads are always limited, because without
-	 * added carriers, no more of them could compute either.
+	 * Limits the calls that compute, unless the application has chosen their number, or
+	 * an operator has raised it. For virtual threads, it must also have chosen the number
+	 * of carriers, because no more calls can compute than there are carriers.
 	 */
 	private @Nullable LaneGate newGate() {
 		boolean isVirtual = this.settings.isVirtual();
-		if (!isVirtual && (configuredCalls() > 0 || this.settings.adopted() != null)) {
+		if (configuredCalls() > 0
+				&& (!isVirtual || System.getProperty("jdk.virtualThreadScheduler.parallelism") != null)) {
 			return null;
 		}
 		int slots = this.limits.maxInFlight();
 		return this.runtime.newGate(this.settings,
-				new WatchedLane(isVirtual, () -> !isVirtual && this.limits.maxInFlight() != slots,
+				new WatchedLane(isVirtual, () -> !isVirtual && this.limits.maxInFlight() > slots,
 						() -> this.limits.timeout(), this.dispatcher::tryCatchUp));
 	}
 

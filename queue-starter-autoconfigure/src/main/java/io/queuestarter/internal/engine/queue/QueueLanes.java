@@ -167,7 +167,7 @@ public final class QueueLanes {
 			}
 		}
 		return cures.isEmpty() ? Optional.empty() : Optional
-			.of("the heap has no room for as many calls as max-in-flight allows. The queue runs fewer since its owners crashed repeatedly, "
+			.of("the heap has no room for as many calls as max-in-flight allows. The queue runs fewer since a former owner has crashed,  "
 					+ "but the next instance to start may crash again. Lower " + String.join(" and ", cures)
 					+ ", or enlarge the heap");
 	}

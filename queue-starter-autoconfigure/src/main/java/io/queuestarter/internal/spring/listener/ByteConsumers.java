@@ -103,7 +103,12 @@ final class ByteConsumers {
 			}
 			catch (RuntimeException ex) {
 				// The next consumer probes again, because the failure may be temporary.
-				return withoutProbe(custom, properties, "failed to create a consumer of bytes: " + ex);
+				if (this.chosen == null) {
+					return withoutProbe(custom, properties, "failed to create a consumer of bytes: " + ex);
+				}
+				LOGGER.warn(
+						"The consumer factory of queue '{}' has new properties, but failed to create a consumer; the queue uses the earlier properties: {}",
+						this.queue.id(), ex.toString());
 			}
 		}
 		return this.chosen;

@@ -31,6 +31,8 @@ final class TemplateProducers implements AutoCloseable {
 	 */
 	private static final long ORDER_WAIT_SECONDS = 5;
 
+	private static final String NETWORK_THREAD = "kafka-producer-network-thread";
+
 	private final ProducerLogin login;
 
 	private final Consumer<KafkaTemplate<?, ?>> preparation;
@@ -64,7 +66,10 @@ final class TemplateProducers implements AutoCloseable {
 	CompletableFuture<SendResult<String, Object>> send(ProducerRecord<String, Object> record) {
 		Generation generation = acquire(this.login.hasChanged());
 		try {
-			generation.ready.join();
+			// In a callback, the wait would keep the former producer from finishing.
+			if (!Thread.currentThread().getName().startsWith(NETWORK_THREAD)) {
+				generation.ready.join();
+			}
 			return generation.template.send(record).whenComplete((result, error) -> generation.release());
 		}
 		catch (RuntimeException ex) {

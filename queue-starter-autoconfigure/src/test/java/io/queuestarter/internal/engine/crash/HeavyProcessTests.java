@@ -42,8 +42,11 @@ class HeavyProcessTests {
 	Path folder;
 
 	static Stream<Arguments> loads() {
-		return Stream.of(Arguments.of(6_000, G1 + EXIT), Arguments.of(400, G1 + " -Dmegabytes=40"))
-			.limit(Effort.of(1, 2));
+		return Stream
+			.of(Arguments.of(6_000, G1 + EXIT), Arguments.of(6_000, G1 + EXIT + " -Dmillis=200"),
+					Arguments.of(6_000, EXIT.strip()), Arguments.of(400, G1 + " -Dmegabytes=40"),
+					Arguments.of(3_000, "-Dcache=320 -Dmegabytes=1 -Darray-bytes=8192" + EXIT))
+			.limit(Effort.of(1, 5));
 	}
 
 	@ParameterizedTest
@@ -58,7 +61,8 @@ class HeavyProcessTests {
 			lives.add(live(options, records, this.folder.resolve(lives.size() + ".log")));
 		}
 
-		assertThat(lives.stream().filter((life) -> life.contains("crashed repeatedly")).count()).as("searches").isOne();
+		assertThat(lives.subList(0, lives.size() - 1)).as("processes that crashed")
+			.noneMatch((life) -> life.contains("crashed repeatedly"));
 		assertThat(lives.get(lives.size() - 1).lines().filter((line) -> line.contains("HEAP_LIMIT"))).first()
 			.asString()
 			.contains("dispatch.max-in-flight");
@@ -72,7 +76,8 @@ class HeavyProcessTests {
 
 	/** Returns the output. A static member spares the wait for the dead one. */
 	private String live(String options, int records, Path log) {
-		List<String> arguments = new ArrayList<>(List.of("-Xmx512m", "-Xlog:gc", "-Dmegabytes=4"));
+		List<String> arguments = new ArrayList<>(
+				List.of("-Xmx512m", "-Xlog:gc", "-Dmegabytes=4", "-Darray-bytes=4194304", "-Dcache=0"));
 		arguments.addAll(List.of(options.split(" ")));
 		arguments.addAll(List.of("-cp", System.getProperty("java.class.path"), HeavyWorker.class.getName(),
 				"--spring.main.web-application-type=none", "--spring.kafka.consumer.auto-offset-reset=earliest",

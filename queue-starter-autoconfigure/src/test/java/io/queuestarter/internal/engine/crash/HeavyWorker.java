@@ -16,10 +16,23 @@ import io.queuestarter.testkit.KafkaBasics;
 @KafkaBasics
 public class HeavyWorker {
 
-	private static final int ARRAY_MEGABYTES = 4;
+	private static final int MB = 1 << 20;
 
 	@Value("${megabytes}")
 	private int megabytes;
+
+	@Value("${array-bytes}")
+	private int arrayBytes;
+
+	@Value("${millis:500}")
+	private int millis;
+
+	/** What the application holds anyway. */
+	final byte[][] cache;
+
+	HeavyWorker(@Value("${cache}") int cacheMegabytes) {
+		this.cache = new byte[cacheMegabytes * 128][MB / 128];
+	}
 
 	public static void main(String[] args) {
 		ChildJvm.endWithParent();
@@ -28,8 +41,8 @@ public class HeavyWorker {
 
 	@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}")
 	void handle(String value) throws InterruptedException {
-		byte[][] memory = new byte[this.megabytes / ARRAY_MEGABYTES][ARRAY_MEGABYTES << 20];
-		Thread.sleep(1_000);
+		byte[][] memory = new byte[this.megabytes * MB / this.arrayBytes][this.arrayBytes];
+		Thread.sleep(this.millis);
 		Reference.reachabilityFence(memory);
 		System.out.println("processed " + value);
 	}

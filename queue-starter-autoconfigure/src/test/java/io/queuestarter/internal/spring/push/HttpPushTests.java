@@ -189,7 +189,7 @@ class HttpPushTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "302", "401", "500" }, variants = { "404", "503" })
+	@Cases(value = { "302", "401", "503" }, variants = { "404", "500" })
 	void anythingElseLooksLikeAnOutage(int status) {
 		String topic = Broker.newTopic("push", 1);
 		Broker.sendNumbers(topic, 1, 60);

@@ -162,14 +162,22 @@ public final class ConcurrencyLimit {
 			raise(startedNanos, nowNanos);
 		}
 		this.successes.add(startedNanos, nowNanos);
-		updateHeapLimit(nowNanos);
+		HeapLimit heap = this.heapLimit;
+		if (heap != null) {
+			heap.succeeded(nowNanos - startedNanos);
+			updateHeapLimit(nowNanos);
+		}
 	}
 
-	/** From now on, lets the limit rise only while the heap has room. */
-	public void watchHeap(Heap heap, long nowNanos) {
-		HeapLimit first = new HeapLimit(heap, this.dispatcher.inFlight(), nowNanos);
+	/**
+	 * From now on, lets the limit rise only while the heap has room.
+	 * @param startsLow whether to begin with a few tasks instead of the maximum
+	 */
+	public void watchHeap(Heap heap, boolean startsLow, long nowNanos) {
+		HeapLimit first = new HeapLimit(heap, this.dispatcher.inFlight(), startsLow, nowNanos);
 		change(() -> {
-			if (this.heapLimit == null) {
+			HeapLimit current = this.heapLimit;
+			if (current == null || (startsLow && current.tasks() == Integer.MAX_VALUE)) {
 				this.heapLimit = first;
 			}
 		});

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,9 @@ final class HeapLimit {
 	/** Length of a round, in durations of a slow call. */
 	private static final double ROUND_CALLS = 1.25;
 
+	/** A round does not wait for the rare calls that take this many times the mean. */
+	private static final int RARE_FACTOR = 4;
+
 	private static final long MIN_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	/** Length of a round while no task has succeeded. */
@@ -80,6 +84,10 @@ final class HeapLimit {
 	/** When a number of tasks was last on trial. Volatile; written under the lock. */
 	private volatile long triedNanos;
 
+	private final LongAdder successes = new LongAdder();
+
+	private final LongAdder successMillis = new LongAdder();
+
 	private long baseBytes;
 
 	/** The most tasks that have run for a round without filling the heap. */
@@ -91,9 +99,9 @@ final class HeapLimit {
 
 	private Round round;
 
-	HeapLimit(Heap heap, int inFlight, long nowNanos) {
+	HeapLimit(Heap heap, int inFlight, boolean startsLow, long nowNanos) {
 		this.heap = heap;
-		this.tasks = Math.max(INITIAL_TASKS, inFlight);
+		this.tasks = startsLow ? Math.max(INITIAL_TASKS, inFlight) : Integer.MAX_VALUE;
 		this.firstTasks = inFlight;
 		this.round = new Round(heap.usage(), nowNanos);
 		this.baseBytes = this.round.start.keptBytes();
@@ -120,6 +128,15 @@ final class HeapLimit {
 		return this.fittingTasks == 0 && nowNanos - this.triedNanos >= WATCH_NANOS;
 	}
 
+	void succeeded(long nanos) {
+		this.successMillis.add(TimeUnit.NANOSECONDS.toMillis(nanos) + 1);
+		this.successes.increment();
+	}
+
+	private long meanCallNanos() {
+		return TimeUnit.MILLISECONDS.toNanos(this.successMillis.sum()) / Math.max(1, this.successes.sum());
+	}
+
 	boolean isDue(long nowNanos) {
 		return nowNanos - this.readNanos >= READING_NANOS;
 	}
@@ -136,7 +153,7 @@ final class HeapLimit {
 			this.readNanos = nowNanos;
 			Usage usage = this.heap.usage();
 			this.round.addHeap(usage, load(usage));
-			this.round.addTasks(inFlight, this.tasks, callNanos, nowNanos);
+			this.round.addTasks(inFlight, this.tasks, Math.min(callNanos, RARE_FACTOR * meanCallNanos()), nowNanos);
 			this.round.hasBacklog |= hasBacklog;
 			// A heap that fills while no more tasks run than before is none of our doing.
 			boolean isOnTrial = this.round.tasks > this.provenTasks

@@ -104,8 +104,7 @@ final class ComputeLimit {
 		int next = Math.max(this.limit, least + (isTrial ? Math.min(2 * waiting, SURPLUS * share) : 2 * waiting));
 		if (sample.computing >= least) {
 			// By Little's law, so many calls wait on average. Calls tend to move in step,
-			// so
-			// one sample may show none of them.
+			// so one sample may show none of them.
 			double usual = (cost >= MIN_PACED_NANOS) ? (double) share * this.costs.waitNanos() / cost : 0;
 			double others = Math.max(usual, sample.workers - sample.computing);
 			double surplus = Math.min(SURPLUS_PER_WAITING * Math.max(usual, waiting), (double) SURPLUS * share);

@@ -127,8 +127,7 @@ public final class ProcessorWatch implements AutoCloseable {
 			}
 			catch (Throwable ex) {
 				// It is logged in the next round, because logging can fail, too, if
-				// memory
-				// has run out.
+				// memory has run out.
 				failure = ex;
 			}
 		}
