@@ -51,6 +51,23 @@ class DispatcherTenantTests {
 	}
 
 	@Test
+	void onlyATenantWithoutACallPassesAFullGate() {
+		TaskQueue<String> queue = open(250, 999);
+		this.dispatcher.gate(new CallGate() {
+
+			@Override
+			public int allowed(int wanted, int running) {
+				return Math.min(wanted, Math.max(0, -running));
+			}
+
+		});
+		submit(queue, "slow", 10);
+		submit(queue, "quick", 10);
+
+		assertThat(this.started).containsExactly("slow:0", "quick:10");
+	}
+
+	@Test
 	void equalTenantsTakeTurns() {
 		TaskQueue<String> queue = open(1, 99);
 		List.of("a", "b", "c").forEach((tenant) -> submit(queue, tenant, 3));
