@@ -18,6 +18,10 @@ final class SlowRecordCheck {
 	}
 
 	static List<Finding> findings(Queue queue) {
+		// A full pool makes some calls slow, and more slots would make that worse.
+		if (queue.findings().all().stream().anyMatch((finding) -> finding.kind() == Finding.Kind.POOL_EXHAUSTED)) {
+			return List.of();
+		}
 		for (LaneEngine lane : queue.engines()) {
 			Instant since = lane.slowRecordsSince();
 			if (since != null && !lane.hasTenants()) {

@@ -164,7 +164,7 @@ final class PartitionStatuses {
 	private long collectSpans(OpenRecords open, List<Span> spans) {
 		AtomicLong firstMissing = new AtomicLong(Long.MAX_VALUE);
 		open.forEach((delivery) -> {
-			WaitReason reason = delivery.waitsFor();
+			WaitReason reason = OpenRecord.waitOf(delivery);
 			if (reason != null) {
 				this.waiting.merge(reason, 1, Integer::sum);
 			}
@@ -172,7 +172,9 @@ final class PartitionStatuses {
 				firstMissing.accumulateAndGet(delivery.offset(), Math::min);
 			}
 			else {
-				add(spans, new Span(delivery.offset(), delivery.offset(), reason, until(delivery)));
+				// For a search, a record whose handler has started is running.
+				WaitReason outsideHandler = (reason != WaitReason.CONNECTION) ? reason : null;
+				add(spans, new Span(delivery.offset(), delivery.offset(), outsideHandler, until(delivery)));
 			}
 		});
 		return firstMissing.get();

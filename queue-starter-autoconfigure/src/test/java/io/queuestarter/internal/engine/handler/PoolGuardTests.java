@@ -263,10 +263,16 @@ class PoolGuardTests {
 		for (int index = 0; index < 30; index++) {
 			start(this.lane, () -> lazy.executeWithoutResult((transaction) -> hold()));
 		}
-		for (int ended = 0; ended <= 10; ended++) {
-			awaitCalls(7 + ended, 23 - 2 * ended);
+		awaitCalls(7, 23);
+		for (int ended = 1; ended <= 3; ended++) {
 			this.proceed.release();
+			awaitCalls(7 + 3 * ended, 23 - 4 * ended);
 		}
+		// The second connection of another lane takes nothing away.
+		assertThat(start(laneWith(0), () -> inTransaction(() -> inTransaction(Thread::yield))).end)
+			.succeedsWithin(TIMEOUT);
+		this.proceed.release();
+		awaitCalls(19, 7);
 	}
 
 	private void advanceUntilEndOf(Call call) {

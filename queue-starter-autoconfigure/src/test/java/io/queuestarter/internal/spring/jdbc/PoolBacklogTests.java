@@ -29,6 +29,7 @@ import org.springframework.transaction.event.TransactionalEventListener;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.LaneEngine;
@@ -54,6 +55,7 @@ class PoolBacklogTests {
 		try (QueueApp app = start(CallingService.class, Jpa.class)) {
 			awaitAllSlots(app);
 			assertThat(app.queue("a").figures().limitReason()).isEqualTo(LimitReason.CONNECTION_POOL);
+			assertThat(app.queue("a").figures().waiting()).containsEntry(WaitReason.CONNECTION, 243);
 			awaitConnections(app, 7);
 			assertBooksAll(app, RECORDS);
 			assertThat(app.queue("a").figures().limitReason()).isNotEqualTo(LimitReason.CONNECTION_POOL);

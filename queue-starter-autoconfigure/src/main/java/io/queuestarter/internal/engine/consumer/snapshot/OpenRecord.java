@@ -25,7 +25,8 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
  * @param record the record; without key, value and headers while its content is dropped
  * @param age time since the record entered the ledger
  * @param waitsFor what the record waits for, or {@code null} while it runs
- * @param running time since its handler was called, or {@code null} if none runs
+ * @param running time since its handler was called, without waits for permits, or
+ * {@code null} if none runs
  * @param attempt number of the last attempt, or 0 before the first
  * @param error failure of the last attempt, or {@code null}
  * @param decision why the record is retried or dead-lettered, or {@code null}
@@ -58,13 +59,13 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 				? time.now().plusNanos(end - nowNanos) : null;
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
 				delivery.state().reportedName(), waitOf(delivery),
-				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.openedNanos()) : null,
+				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next, (attempt != null)
 						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);
 	}
 
 	/** What a record waits for, also within its handler; null if it does not wait. */
-	static @Nullable WaitReason waitOf(Delivery delivery) {
+	public static @Nullable WaitReason waitOf(Delivery delivery) {
 		Attempt attempt = delivery.attempt();
 		return (attempt != null && attempt.isWaitingForPermit() && !attempt.isDecided()) ? WaitReason.CONNECTION
 				: delivery.waitsFor();

@@ -22,7 +22,7 @@ final class Permit {
 	/** Whether the transaction has begun. Usually it then has its connection. */
 	boolean hasBegun;
 
-	/** Whether the transaction has begun, and is not read-only. */
+	/** Whether it is an outermost transaction that has begun, and is not read-only. */
 	boolean isWriting;
 
 	Permit(CallPermits call, ConnectionPool pool, boolean isInner, Condition granted) {

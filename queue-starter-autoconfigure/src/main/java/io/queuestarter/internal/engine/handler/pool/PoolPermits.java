@@ -91,6 +91,7 @@ public final class PoolPermits {
 	private void enqueue(Permit permit) {
 		if (permit.call.holdsAnyOf(this)) {
 			this.limit.secondConnectionRequested();
+			this.turns.secondConnectionRequested(permit.call.lane());
 		}
 		if (!permit.isInner) {
 			this.turns.add(permit);
@@ -127,7 +128,7 @@ public final class PoolPermits {
 
 	@GuardedBy("lock")
 	private int heldWithinLimit() {
-		return this.held.size() - ((this.aboveLimit != null) ? 1 : 0);
+		return this.held.size() - this.turns.uncounted() - ((this.aboveLimit != null) ? 1 : 0);
 	}
 
 	@GuardedBy("lock")
@@ -212,7 +213,9 @@ public final class PoolPermits {
 		this.lock.lock();
 		try {
 			permit.hasBegun = true;
-			permit.isWriting = !isReadOnly;
+			if (!isReadOnly && !permit.isInner) {
+				this.turns.beginsWriting(permit);
+			}
 			this.totalBegun++;
 		}
 		finally {
@@ -232,10 +235,6 @@ public final class PoolPermits {
 			}
 			if (this.aboveLimit == permit) {
 				this.aboveLimit = null;
-			}
-			if (permit.hasBegun) {
-				this.limit.transactionEnds(permit.pool, this.held.stream().filter((each) -> each.isWriting).count(),
-						this.turns.hasWaiters());
 			}
 			this.held.remove(permit);
 			grantFreePermits(permit.pool.size());

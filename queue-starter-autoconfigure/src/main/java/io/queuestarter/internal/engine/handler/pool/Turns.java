@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.function.BiPredicate;
 
@@ -28,8 +29,21 @@ final class Turns {
 		lane.tenants.computeIfAbsent(waiter.call.tenant(), (first) -> new TenantShare()).waiters.add(waiter);
 	}
 
-	boolean hasWaiters() {
-		return this.lanes.values().stream().anyMatch((lane) -> lane.waiting > 0);
+	/** Number of permits that the lanes hold within their {@link LazyAllowance}. */
+	int uncounted() {
+		return this.lanes.values()
+			.stream()
+			.mapToInt((lane) -> Math.min(lane.held, lane.allowance.transactions()))
+			.sum();
+	}
+
+	void secondConnectionRequested(PoolUser user) {
+		Optional.ofNullable(this.lanes.get(user)).ifPresent((lane) -> lane.allowance.secondConnectionRequested());
+	}
+
+	void beginsWriting(Permit permit) {
+		permit.isWriting = true;
+		Objects.requireNonNull(this.lanes.get(permit.call.lane())).writing++;
 	}
 
 	/**
@@ -39,9 +53,10 @@ final class Turns {
 	@Nullable Permit next(BiPredicate<PoolUser, Integer> mayTake) {
 		return this.lanes.entrySet()
 			.stream()
-			.filter((lane) -> lane.getValue().waiting > 0 && mayTake.test(lane.getKey(), lane.getValue().held))
+			.filter((lane) -> lane.getValue().waiting > 0
+					&& (lane.getValue().counted() < 0 || mayTake.test(lane.getKey(), lane.getValue().held)))
 			.map(Map.Entry::getValue)
-			.min(Comparator.comparingInt((lane) -> lane.held))
+			.min(Comparator.comparingInt(LaneShare::counted))
 			.flatMap((lane) -> lane.tenants.values()
 				.stream()
 				.filter((tenant) -> !tenant.waiters.isEmpty())
@@ -69,6 +84,9 @@ final class Turns {
 	void remove(Permit permit) {
 		LaneShare lane = Objects.requireNonNull(this.lanes.get(permit.call.lane()));
 		TenantShare tenant = Objects.requireNonNull(lane.tenants.get(permit.call.tenant()));
+		if (permit.isWriting) {
+			lane.allowance.transactionEnds(permit.pool, lane.writing--, lane.waiting > 0, permit.call.nanoTime());
+		}
 		if (permit.isGranted) {
 			tenant.held--;
 			lane.held--;
@@ -93,9 +111,18 @@ final class Turns {
 
 		final Map<String, TenantShare> tenants = new LinkedHashMap<>();
 
+		final LazyAllowance allowance = new LazyAllowance();
+
 		int held;
 
 		int waiting;
+
+		int writing;
+
+		/** Negative while a part of the allowance is unused. */
+		int counted() {
+			return this.held - this.allowance.transactions();
+		}
 
 	}
 
