@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.internal.control.browse.SearchSettings;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.view.observe.DoctorSettings;
@@ -56,6 +58,15 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 
 	public Set<String> listenerKeys() {
 		return (this.listeners != null) ? this.listeners.keySet() : Set.of();
+	}
+
+	/**
+	 * Resolves {@code send.type-mapping} with the preset.
+	 * @param environment knows where the preset is set
+	 * @return the value in effect
+	 */
+	public boolean sendTypeMapping(Environment environment) {
+		return Preset.of(this.preset, environment).flag("send.type-mapping", this.send.typeMapping());
 	}
 
 	/** Whether any queue has lanes. */
@@ -224,8 +235,10 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * @param applicationSerializers Whether QueueTemplate and QueueOutbox write keys and
 	 * payloads with the serializers of the application's ProducerFactory, such as those
 	 * for Avro.
+	 * @param typeMapping Whether QueueTemplate and QueueOutbox name a payload's type by
+	 * its alias in the producer's 'spring.json.type.mapping'.
 	 */
-	public record Send(@DefaultValue("false") boolean applicationSerializers) {
+	public record Send(@DefaultValue("false") boolean applicationSerializers, @Nullable Boolean typeMapping) {
 	}
 
 	/**

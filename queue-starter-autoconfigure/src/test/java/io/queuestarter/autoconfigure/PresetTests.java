@@ -9,6 +9,7 @@ import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -43,14 +44,14 @@ class PresetTests {
 	void releasedPresetNeverChanges() {
 		assertThat(Preset.of("2027", new MockEnvironment()).rows()).isEqualTo(Map.of("defaults.retry.max-attempts",
 				"10", "defaults.retry.initial-interval", "200ms", "defaults.retry.multiplier", "1.5",
-				"defaults.retry.jitter", "0.3", "defaults.startup.ready-timeout", "1m"));
+				"defaults.retry.jitter", "0.3", "defaults.startup.ready-timeout", "1m", "send.type-mapping", "true"));
 	}
 
 	@Test
 	void eachRowAppliesAndNamesItsOrigin() {
 		this.billing.run((context) -> {
 			assertThat(fromPreset(settings(context, "billing"))).map((key) -> "defaults." + key)
-				.containsExactlyInAnyOrderElementsOf(Preset.LATEST.rows().keySet());
+				.containsExactlyInAnyOrderElementsOf(rowsOfQueues());
 			assertThat(fromPreset(settings(context, "billing-letters"))).containsExactlyInAnyOrder(
 					"retry.initial-interval", "retry.multiplier", "retry.jitter", "startup.ready-timeout");
 		});
@@ -86,6 +87,17 @@ class PresetTests {
 			});
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "'','',false", "none,true,true", "2027,'',true", "2027,false,false" })
+	void globalFlagFollowsThePresetUnlessItIsSet(String preset, String value, boolean expected) {
+		MockEnvironment environment = new MockEnvironment().withProperty("kafka-queue.preset", preset)
+			.withProperty("kafka-queue.send.type-mapping", value);
+		KafkaQueueProperties properties = Binder.get(environment)
+			.bindOrCreate("kafka-queue", KafkaQueueProperties.class);
+
+		assertThat(properties.sendTypeMapping(environment)).isEqualTo(expected);
+	}
+
 	@Test
 	void smallMaxIntervalCapsEachDelay() {
 		Backoff backoff = Settings.of(Map.of("preset", 2027, "retry.max-interval", "100ms"), false).retry().backoff();
@@ -110,7 +122,7 @@ class PresetTests {
 					.withProperty("kafka-queue.listeners.pushed.push.url", "http://localhost/trips"));
 
 		assertThat(fromPreset(reload.settings(List.of("pushed"), null)
-			.settingsOf(reload.configuration().definitions().get("pushed")))).hasSize(Preset.LATEST.rows().size());
+			.settingsOf(reload.configuration().definitions().get("pushed")))).hasSameSizeAs(rowsOfQueues());
 	}
 
 	@Test
@@ -131,6 +143,10 @@ class PresetTests {
 			assertThat(lines.texts(Level.INFO)).filteredOn((line) -> line.contains("kafka-queue.preset"))
 				.hasSize(count);
 		}
+	}
+
+	private static List<String> rowsOfQueues() {
+		return Preset.LATEST.rows().keySet().stream().filter((key) -> key.startsWith("defaults.")).toList();
 	}
 
 	private static QueueSettings settings(ApplicationContext context, String id) {

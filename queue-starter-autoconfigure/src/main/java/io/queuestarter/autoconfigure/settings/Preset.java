@@ -32,7 +32,8 @@ public record Preset(String name, Map<String, String> rows) {
 			"defaults.retry.initial-interval", "200ms",
 			"defaults.retry.multiplier", "1.5",
 			"defaults.retry.jitter", "0.3",
-			"defaults.startup.ready-timeout", "1m"));
+			"defaults.startup.ready-timeout", "1m",
+			"send.type-mapping", "true"));
 			// @formatter:on
 
 	/** The preset for new applications. */
@@ -60,6 +61,16 @@ public record Preset(String name, Map<String, String> rows) {
 					KeyOrigins.of("kafka-queue.preset", environment) + " is '" + name
 							+ "', but this version has no such preset.",
 					"Set it to " + ALL.stream().map(Preset::name).collect(Collectors.joining(" or ")) + "."));
+	}
+
+	/**
+	 * Resolves a global flag whose built-in default is {@code false}.
+	 * @param key its key below {@code kafka-queue}
+	 * @param explicit the application's value, which wins, or {@code null}
+	 * @return whether the flag is on
+	 */
+	public boolean flag(String key, @Nullable Boolean explicit) {
+		return (explicit != null) ? explicit : Boolean.parseBoolean(this.rows.get(key));
 	}
 
 	/** The default for a setting of queues, or null if the built-in one applies. */
