@@ -64,11 +64,31 @@ final class SpareCarriers {
 		if (!this.isPossible) {
 			return;
 		}
-		int needed = (running > 0 && isCanaryLate()) ? 2 * Math.min(running, this.added + 1)
-				: Math.min(running, this.added);
+		boolean isShort = running > 0 && isCanaryLate();
+		int needed = isShort ? 2 * Math.min(running, this.added + 1) : Math.min(running, this.added);
 		if (needed >= this.added || nowNanos - this.neededNanos > KEEP_NANOS) {
 			this.neededNanos = nowNanos;
 			set(Math.min(needed, MAX_ADDED));
+		}
+		if (isShort && this.isPossible) {
+			wakeUnusedCarrier();
+		}
+	}
+
+	/**
+	 * The scheduler starts or wakes a carrier only when a task enters an empty queue. The
+	 * queue of this thread holds the canary, but a new thread gets another queue at
+	 * random. If that one is not empty either, the next sample tries again.
+	 */
+	private void wakeUnusedCarrier() {
+		try {
+			if (figure("getMountedVirtualThreadCount") < figure("getParallelism")) {
+				QueueThreads.SHARED.create("queue-carrier-starter", () -> start(() -> {
+				})).start();
+			}
+		}
+		catch (ReflectiveOperationException ex) {
+			giveUp(ex);
 		}
 	}
 
@@ -109,25 +129,30 @@ final class SpareCarriers {
 			this.added = count;
 		}
 		catch (ReflectiveOperationException | RuntimeException ex) {
-			this.isPossible = false;
-			LOGGER.warn("Could not change the number of carrier threads by {}, so handlers that compute can delay "
-					+ "other virtual threads; set dispatch.mode: platform for their queues", change, ex);
-			return;
+			giveUp(ex);
 		}
-		// The scheduler starts a carrier only when it gets a task.
-		for (int carrier = 0; carrier < change; carrier++) {
-			start(() -> {
-			});
-		}
+	}
+
+	private void giveUp(Exception error) {
+		this.isPossible = false;
+		LOGGER.warn("Could not change the number of carrier threads, so handlers that compute can delay "
+				+ "other virtual threads; set dispatch.mode: platform for their queues", error);
 	}
 
 	/** Applies a difference, because other application contexts may do the same. */
 	private static synchronized void changeParallelism(int change) throws ReflectiveOperationException {
-		Class<? extends PlatformManagedObject> type = Class.forName("jdk.management.VirtualThreadSchedulerMXBean")
-			.asSubclass(PlatformManagedObject.class);
-		Object scheduler = ManagementFactory.getPlatformMXBean(type);
-		int current = (Integer) type.getMethod("getParallelism").invoke(scheduler);
-		type.getMethod("setParallelism", int.class).invoke(scheduler, Math.max(1, current + change));
+		Class<? extends PlatformManagedObject> type = schedulerType();
+		type.getMethod("setParallelism", int.class)
+			.invoke(ManagementFactory.getPlatformMXBean(type), Math.max(1, figure("getParallelism") + change));
+	}
+
+	private static int figure(String getter) throws ReflectiveOperationException {
+		Class<? extends PlatformManagedObject> type = schedulerType();
+		return (Integer) type.getMethod(getter).invoke(ManagementFactory.getPlatformMXBean(type));
+	}
+
+	private static Class<? extends PlatformManagedObject> schedulerType() throws ClassNotFoundException {
+		return Class.forName("jdk.management.VirtualThreadSchedulerMXBean").asSubclass(PlatformManagedObject.class);
 	}
 
 }
