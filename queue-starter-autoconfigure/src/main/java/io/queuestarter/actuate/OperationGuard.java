@@ -44,6 +44,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 	 */
 	private static final String CHECK = "check";
 
+	/** The answer to that action. */
+	static final Map<String, Boolean> ALLOWED = Map.of("allowed", true);
+
 	/**
 	 * Parameters that may be omitted, but not be blank. An empty variable in a script
 	 * must not make a command apply to the whole queue, or for ever.
@@ -94,7 +97,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 
 		private @Nullable Object answer(InvocationContext context) {
 			if (CHECK.equals(context.getArguments().get("action"))) {
-				return new WebEndpointResponse<>(Map.of("allowed", true));
+				return new WebEndpointResponse<>(ALLOWED);
 			}
 			try {
 				return this.invoker.invoke(context);

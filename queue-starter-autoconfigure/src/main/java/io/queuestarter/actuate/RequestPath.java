@@ -27,7 +27,7 @@ final class RequestPath {
 	 */
 	static final String PARAMETER = UUID.randomUUID().toString();
 
-	private static final boolean HAS_SERVLETS = Stream
+	static final boolean HAS_SERVLETS = Stream
 		.of("jakarta.servlet.http.HttpServletRequest", "org.springframework.web.context.request.RequestContextHolder")
 		.allMatch((name) -> ClassUtils.isPresent(name, RequestPath.class.getClassLoader()));
 

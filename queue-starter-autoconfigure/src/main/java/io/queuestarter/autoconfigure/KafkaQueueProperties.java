@@ -41,6 +41,7 @@ import io.queuestarter.setting.QueueProperties;
  * @param metrics Sampling and names of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
+ * @param endpoints Answers of the queue endpoints.
  * @param security Roles that may use the endpoints and the page.
  * @param compatibility Choices where releases behave differently.
  */
@@ -49,8 +50,8 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
-		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,
-		@NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
+		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Endpoints endpoints,
+		@DefaultValue Security security, @NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
 
 	public @Nullable QueueProperties listener(String id) {
 		return (this.listeners != null) ? this.listeners.get(id) : null;
@@ -67,6 +68,11 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 */
 	public boolean sendTypeMapping(Environment environment) {
 		return Preset.of(this.preset, environment).flag("send.type-mapping", this.send.typeMapping());
+	}
+
+	/** Resolves {@code endpoints.standard-json} with the preset. */
+	boolean standardJson(Environment environment) {
+		return Preset.of(this.preset, environment).flag("endpoints.standard-json", this.endpoints.standardJson());
 	}
 
 	/** Whether any queue has lanes. */
@@ -273,6 +279,16 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 			return this.dlqDepthInterval;
 		}
 
+	}
+
+	/**
+	 * Answers of the queue endpoints.
+	 *
+	 * @param standardJson Whether the queue endpoints answer all HTTP clients with the
+	 * documented JSON, whatever the application's mapper is. The page always gets that
+	 * form.
+	 */
+	public record Endpoints(@Nullable Boolean standardJson) {
 	}
 
 	/**

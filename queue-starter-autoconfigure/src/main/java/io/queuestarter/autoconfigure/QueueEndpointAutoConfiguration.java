@@ -18,6 +18,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.actuate.DeadLetterActions;
@@ -31,6 +32,7 @@ import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueueUiEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.actuate.RequestPathFilter;
+import io.queuestarter.actuate.StandardJson;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
@@ -124,6 +126,13 @@ public final class QueueEndpointAutoConfiguration {
 	@Bean
 	JobFilterMask queueStarterJobFilterMask(ObjectProvider<Queues> queues, ObjectProvider<PayloadAccess> access) {
 		return new JobFilterMask(queues::getObject, access::getObject);
+	}
+
+	// Applied after the guard and the mask, because it writes their results.
+	@Bean
+	@ConditionalOnWebApplication
+	StandardJson queueStarterStandardJson(KafkaQueueProperties properties, Environment environment) {
+		return new StandardJson(properties.standardJson(environment));
 	}
 
 	@Bean

@@ -34,7 +34,7 @@ class QueueUiTests extends BrowserVisits {
 		Broker.sendAll(IntStream.range(0, 100)
 			.mapToObj((number) -> new ProducerRecord<>(topic, 0, null,
 					Broker.bytes((number % 10 == 0) ? "expired " + number : "declined " + number))));
-		try (QueueApp app = app(topic).web().start()) {
+		try (QueueApp app = app(topic).web().with("spring.jackson.property-naming-strategy", "SNAKE_CASE").start()) {
 			Handler handler = app.bean(Handler.class);
 			DeadLetter.await(topic, 100);
 			Broker.send(new ProducerRecord<>(topic, 1, null, Broker.bytes("stuck")));
@@ -101,7 +101,9 @@ class QueueUiTests extends BrowserVisits {
 		String topic = Broker.newTopic("trips", 1);
 		Broker.send(topic, null, "stuck");
 		Broker.send(topic, null, "declined");
-		try (QueueApp app = app(topic).web().start()) {
+		// This mapper refuses each body, so the page must use the query.
+		this.refusals = "400";
+		try (QueueApp app = app(topic).web().with("spring.jackson.deserialization.unwrap-root-value", true).start()) {
 			Handler handler = app.bean(Handler.class);
 			handler.hold.awaitArrived(1);
 			visit(app, "", null, (page) -> {

@@ -21,6 +21,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("broker")
 class RequestPathTests {
 
+	static final String REACTIVE_SECURITY = Stream
+		.of("ReactiveUserDetailsServiceAutoConfiguration", "web.reactive.ReactiveWebSecurityAutoConfiguration",
+				"actuate.web.reactive.ReactiveManagementWebSecurityAutoConfiguration")
+		.map("org.springframework.boot.security.autoconfigure."::concat)
+		.collect(Collectors.joining(","));
+
 	@Test
 	void servletApplicationRefusesAnotherId() {
 		refusesAnotherId(Map.of());
@@ -36,13 +42,7 @@ class RequestPathTests {
 	@Tag("slow")
 	void reactiveApplicationRefusesAnotherIdOnItsManagementPort() {
 		refusesAnotherId(Map.of("spring.main.web-application-type", "reactive", "management.server.port", "0",
-				"spring.autoconfigure.exclude",
-				Stream
-					.of("ReactiveUserDetailsServiceAutoConfiguration",
-							"web.reactive.ReactiveWebSecurityAutoConfiguration",
-							"actuate.web.reactive.ReactiveManagementWebSecurityAutoConfiguration")
-					.map("org.springframework.boot.security.autoconfigure."::concat)
-					.collect(Collectors.joining(","))));
+				"spring.autoconfigure.exclude", REACTIVE_SECURITY));
 	}
 
 	private static void refusesAnotherId(Map<String, String> properties) {

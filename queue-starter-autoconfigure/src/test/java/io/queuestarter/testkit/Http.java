@@ -68,6 +68,13 @@ public final class Http {
 		return send(HttpRequest.newBuilder().GET(), path);
 	}
 
+	/** Posts no body, so the parameters are those of the query. */
+	public Answer post(String path) {
+		return send(HttpRequest.newBuilder()
+			.header("Content-Type", "application/json")
+			.POST(HttpRequest.BodyPublishers.noBody()), path);
+	}
+
 	/** Posts a body of JSON. */
 	public Answer post(String path, Map<String, ?> body) {
 		return send(HttpRequest.newBuilder()

@@ -1,5 +1,8 @@
 // Calls the actuator endpoints beside this page, and explains their errors.
 
+/** The second type asks for the documented JSON, whatever the application's mapper would write. */
+const ACCEPT = 'application/json, application/vnd.queue-starter.page';
+
 export class Failure extends Error {
 
   /**
@@ -64,7 +67,7 @@ async function answer(parts, response, isRead) {
  * @param {Record<string, string>} query
  */
 export async function get(parts, query = {}) {
-  const ask = () => request(parts, { headers: { Accept: 'application/json' } }, query);
+  const ask = () => request(parts, { headers: { Accept: ACCEPT } }, query);
   return answer(parts, await ask().then((response) => response.status === 502 || response.status === 504 ? ask() : response, ask), true);
 }
 
@@ -74,13 +77,34 @@ export async function get(parts, query = {}) {
  * @param {Record<string, string | boolean> | null} body null for DELETE
  */
 export async function send(parts, body) {
-  return answer(parts, await request(parts, { method: body ? 'POST' : 'DELETE', headers: headers(Boolean(body)), body: body && JSON.stringify(body) }), false);
+  return answer(parts, await (body ? post(parts, body, { headers: headers(true) }) : request(parts, { method: 'DELETE', headers: headers(false) })), false);
+}
+
+/**
+ * The application's mapper reads the body, and refuses it if it expects a root name or type ids.
+ * Nothing was done in that case, so the parameters are sent again as a query.
+ * @param {string[]} parts of the path
+ * @param {Record<string, string | boolean>} body
+ * @param {RequestInit} options
+ */
+async function post(parts, body, options) {
+  const json = JSON.stringify(body);
+  const response = await request(parts, { ...options, method: 'POST', body: json });
+  if (response.status !== 400 || (await response.clone().text()).includes('"queue/')) {
+    return response;
+  }
+  // Addresses are logged, so they must not contain an edited record.
+  if (parts[0] === 'queuedlq' && ('value' in body || 'headers' in body)) {
+    throw new Failure(400, parts[0], false, { type: 'queue/unreadable-body', detail: 'The server could not read the edited record.',
+      hint: "Is it too long, or does the application's JSON mapper expect a root name or type ids?" });
+  }
+  return request(parts, { ...options, method: 'POST' }, JSON.parse(json));
 }
 
 /** @param {boolean} hasBody */
 function headers(hasBody) {
   const secret = token();
-  return { Accept: 'application/json', ...(secret && { 'X-XSRF-TOKEN': decodeURIComponent(secret) }), ...(hasBody && { 'Content-Type': 'application/json' }) };
+  return { Accept: ACCEPT, ...(secret && { 'X-XSRF-TOKEN': decodeURIComponent(secret) }), ...(hasBody && { 'Content-Type': 'application/json' }) };
 }
 
 /**
@@ -89,7 +113,7 @@ function headers(hasBody) {
  */
 export async function tryAction(parts) {
   // With this header, Spring Security asks for no password if it refuses.
-  const response = await request(parts, { method: 'POST', redirect: 'manual', headers: { ...headers(true), 'X-Requested-With': 'XMLHttpRequest' }, body: '{"action":"check"}' });
+  const response = await post(parts, { action: 'check' }, { redirect: 'manual', headers: { ...headers(true), 'X-Requested-With': 'XMLHttpRequest' } });
   return response.type === 'opaqueredirect' ? 401 : response.status;
 }
 
