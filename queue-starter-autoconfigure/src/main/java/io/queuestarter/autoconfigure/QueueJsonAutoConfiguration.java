@@ -24,6 +24,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
+import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 
 /**
@@ -58,7 +59,18 @@ public final class QueueJsonAutoConfiguration {
 	private static JsonPayloads payloads(JsonMapper mapper, ObjectReader strict) {
 		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
 		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
+		DroppedFields droppedFields = new DroppedFields(JacksonType.sourceOf(mapper));
 		return new JsonPayloads() {
+
+			@Override
+			public Object mapper() {
+				return mapper;
+			}
+
+			@Override
+			public DroppedFields droppedFields() {
+				return droppedFields;
+			}
 
 			@Override
 			public @Nullable Object read(byte[] json, Type type) {

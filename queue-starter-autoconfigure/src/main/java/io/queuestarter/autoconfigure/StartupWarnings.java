@@ -9,6 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -55,9 +56,13 @@ record StartupWarnings(QueueDefinitions definitions, KafkaQueueProperties proper
 			logPlainListenerSettings();
 			warnOfIgnoredAutoStartup(queues);
 			warnOfSendTransaction();
-			new IgnoredFactorySettings(this.beans).warn(queues.stream()
+			List<QueueDefinition> annotated = queues.stream()
 				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
-				.toList());
+				.toList();
+			new IgnoredFactorySettings(this.beans).warn(annotated);
+			if (this.beans instanceof ConfigurableListableBeanFactory factory) {
+				new PayloadMapperNotice(factory).log(annotated);
+			}
 		}
 		InvisibleCharacters.inKeys(this.environment)
 			.ifPresent((problem) -> LOGGER.warn("{} {}", problem, InvisibleCharacters.FIX));

@@ -26,6 +26,7 @@ import org.springframework.core.env.Environment;
 
 import io.queuestarter.autoconfigure.JacksonSettings;
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
+import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 
 /**
@@ -61,7 +62,18 @@ public final class QueueJsonAutoConfiguration {
 	private static JsonPayloads payloads(ObjectMapper mapper, ObjectReader strict) {
 		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
 		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
+		DroppedFields droppedFields = new DroppedFields(JacksonType.sourceOf(mapper));
 		return new JsonPayloads() {
+
+			@Override
+			public Object mapper() {
+				return mapper;
+			}
+
+			@Override
+			public DroppedFields droppedFields() {
+				return droppedFields;
+			}
 
 			@Override
 			public @Nullable Object read(byte[] json, Type type) throws IOException {

@@ -44,6 +44,16 @@ public interface JsonPayloads {
 		return null;
 	}
 
+	/** The application's mapper bean, or null if it is unknown. */
+	default @Nullable Object mapper() {
+		return null;
+	}
+
+	/** The check of this mapper's payloads, or null if it cannot describe its types. */
+	default @Nullable DroppedFields droppedFields() {
+		return null;
+	}
+
 	/** Writes a payload as JSON in UTF-8. */
 	byte[] write(Object payload) throws Exception;
 

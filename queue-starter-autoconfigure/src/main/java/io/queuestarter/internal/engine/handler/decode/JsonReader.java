@@ -31,6 +31,15 @@ record JsonReader(JsonPayloads json) {
 			"\"(?:[^\"\\\\]++|\\\\.)*+\"?|(?<![\\d.])(\\d{1,40}+(?:\\.\\d{1,40}+)?+(?:[eE][+-]?\\d{1,2}+)?+)(?![\\d.eE])");
 
 	@Nullable Object read(byte[] bytes, Type type) throws Exception {
+		Object payload = readKeepingFractions(bytes, type);
+		DroppedFields fields = this.json.droppedFields();
+		if (fields != null && payload != null) {
+			fields.check(bytes, type, payload);
+		}
+		return payload;
+	}
+
+	private @Nullable Object readKeepingFractions(byte[] bytes, Type type) throws Exception {
 		try {
 			return this.json.readStrictly(bytes, type);
 		}
@@ -80,7 +89,10 @@ record JsonReader(JsonPayloads json) {
 		StringBuilder path = new StringBuilder();
 		field.forEach((step) -> path
 			.append((step instanceof Integer) ? "[" + step + "]" : (path.isEmpty() ? "" : ".") + step));
-		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'");
+		DroppedFields fields = this.json.droppedFields();
+		String hint = (fields != null) ? fields.explain(text.getBytes(StandardCharsets.UTF_8), type) : null;
+		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'")
+				+ ((hint != null) ? ". " + hint : "");
 	}
 
 }

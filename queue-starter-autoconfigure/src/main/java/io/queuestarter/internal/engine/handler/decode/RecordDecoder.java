@@ -4,7 +4,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
@@ -61,6 +64,15 @@ public final class RecordDecoder {
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), key, value, headers,
 				record.leaderEpoch());
+	}
+
+	/**
+	 * Whether the deserializer of values is one that may leave JSON to the application's
+	 * mapper.
+	 */
+	public boolean mayLeaveJson() {
+		return this.values.uses(StringDeserializer.class) || this.values.uses(ByteArrayDeserializer.class)
+				|| this.values.uses(ErrorHandlingDeserializer.class);
 	}
 
 	PartDecoder keys() {
