@@ -19,7 +19,7 @@
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
 		<!-- The smoke test of mvn -Pslow verify: the main job, and the JSON and health of this module -->
-		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,ContainerSettingsTests,RetryTopicAndReplyTests,OutboxTestKitTests,ExecutableJarTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
+		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,ContainerSettingsTests,RetryTopicAndReplyTests,OutboxTestKitTests,ExecutableJarTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,TypeHeaderTests,DroppedFieldsTests,StandardJsonTests#pageGets*,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
 		<skipTests>true</skipTests>
 	</properties>
 

@@ -113,7 +113,7 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 				new ElementConverter(converters),
 				(manager != null) ? new SendTransactionLimiter(manager.getProducerFactory()) : null,
 				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
-				this.properties.mdc().enabled(), compatibility);
+				this.properties.mdc().enabled(), compatibility, this::producerProperties);
 	}
 
 	private MessageHandlerMethodFactory handlerMethods() {

@@ -242,7 +242,8 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * payloads with the serializers of the application's ProducerFactory, such as those
 	 * for Avro.
 	 * @param typeMapping Whether QueueTemplate and QueueOutbox name a payload's type by
-	 * its alias in the producer's 'spring.json.type.mapping'.
+	 * its alias in the producer's 'spring.json.type.mapping', and also name the type of a
+	 * value such as a UUID.
 	 */
 	public record Send(@DefaultValue("false") boolean applicationSerializers, @Nullable Boolean typeMapping) {
 	}

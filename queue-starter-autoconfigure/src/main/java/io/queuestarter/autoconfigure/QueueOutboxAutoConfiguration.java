@@ -141,9 +141,9 @@ public final class QueueOutboxAutoConfiguration {
 
 		@Bean
 		RecordSerializers queueStarterOutboxSerializers(ObjectProvider<ProducerFactory<?, ?>> factories,
-				ObjectProvider<JsonPayloads> json) {
+				ObjectProvider<JsonPayloads> json, Environment environment) {
 			return RecordSerializers.of(ApplicationLookup.required(factories, PRODUCERS), json.getIfUnique(),
-					this.properties.send().applicationSerializers());
+					this.properties.send().applicationSerializers(), this.properties.sendTypeMapping(environment));
 		}
 
 		@Bean

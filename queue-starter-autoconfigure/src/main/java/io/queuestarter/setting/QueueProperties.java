@@ -27,6 +27,9 @@ import io.queuestarter.context.Foreign;
  * 'none', duplicates run again.
  * @param ordering Processing order of records. By default, records are processed
  * concurrently, in no particular order.
+ * @param followTypeHeader Whether the class in the header '__TypeId__' counts. A known
+ * subtype of the handler's parameter is then created, and a known other type is
+ * dead-lettered.
  * @param dispatch Threads and concurrency of handlers.
  * @param batch Batches for handlers that take a list.
  * @param buffer Memory limits for polled records.
@@ -49,8 +52,8 @@ import io.queuestarter.context.Foreign;
  * method.
  */
 public record QueueProperties(@Nullable String group, @Setting(builtIn = "none", attribute = "inbox") String inbox,
-		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering, Dispatch dispatch,
-		@Nullable Batch batch, Buffer buffer,
+		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering,
+		@Setting(builtIn = "false") Boolean followTypeHeader, Dispatch dispatch, @Nullable Batch batch, Buffer buffer,
 		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay, Priority priority,
 		FreshFirst freshFirst,
 		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,

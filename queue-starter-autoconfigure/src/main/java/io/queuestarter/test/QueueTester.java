@@ -21,6 +21,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -33,6 +34,7 @@ import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
@@ -102,9 +104,18 @@ public final class QueueTester implements AutoCloseable {
 	}
 
 	static RecordSerializers serializersOf(BeanFactory beans) {
-		return beans.getBean(KafkaQueueProperties.class).send().applicationSerializers()
-				? RecordSerializers.of(beans.getBean(ProducerFactory.class), null, true) : RecordSerializers
-					.builtIn(new PayloadSerializer(beans.getBeanProvider(JsonPayloads.class).getIfUnique(), true));
+		KafkaQueueProperties properties = beans.getBean(KafkaQueueProperties.class);
+		if (properties.send().applicationSerializers()) {
+			return RecordSerializers.of(beans.getBean(ProducerFactory.class), null, true, false);
+		}
+		TypeMapping mapping = null;
+		if (properties.sendTypeMapping(beans.getBean(Environment.class))) {
+			ProducerFactory<?, ?> producers = beans.getBeanProvider(ProducerFactory.class).getIfUnique();
+			mapping = TypeMapping.of((producers != null) ? producers.getConfigurationProperties() : Map.of(),
+					"the producer");
+		}
+		return RecordSerializers
+			.builtIn(new PayloadSerializer(beans.getBeanProvider(JsonPayloads.class).getIfUnique(), true, mapping));
 	}
 
 	private String topicOf(String queue) {

@@ -45,7 +45,7 @@ class PresetTests {
 		assertThat(Preset.of("2027", new MockEnvironment()).rows()).isEqualTo(Map.of("defaults.retry.max-attempts",
 				"10", "defaults.retry.initial-interval", "200ms", "defaults.retry.multiplier", "1.5",
 				"defaults.retry.jitter", "0.3", "defaults.startup.ready-timeout", "1m", "endpoints.standard-json",
-				"true", "send.type-mapping", "true"));
+				"true", "defaults.follow-type-header", "true", "send.type-mapping", "true"));
 	}
 
 	@Test

@@ -33,6 +33,7 @@ public record Preset(String name, Map<String, String> rows) {
 			"defaults.retry.multiplier", "1.5",
 			"defaults.retry.jitter", "0.3",
 			"defaults.startup.ready-timeout", "1m",
+			"defaults.follow-type-header", "true",
 			"endpoints.standard-json", "true",
 			"send.type-mapping", "true"));
 			// @formatter:on

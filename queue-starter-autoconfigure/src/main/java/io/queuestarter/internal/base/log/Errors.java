@@ -39,6 +39,7 @@ public final class Errors {
 				+ "|(POST [^ ]{1,200}|[\\w./-]{1,300} on [^ ]{1,100}) (failed|answered \\w{1,30})"
 				+ "|The value (is not valid \\w+ for|does not fit) [\\w.$<>,? \\[\\]]{1,200}('[\\w.\\[\\]-]{1,100}')?"
 				+ "|The value (is not valid UTF-8|is a JSON array)[^\\n]{1,400}"
+				+ "|The record's type is [^ ]{1,500}, but the handler takes [^\\n]{1,700}"
 				+ "|Lane '[^']{1,100}' is not served here(: header '[^']{1,100}')?"
 				+ "|The record is a tombstone[^.]{1,200}|No @KafkaHandler method of [^,]{1,200}|An interceptor changed [^.]{1,200}");
 

@@ -1,11 +1,13 @@
 package io.queuestarter.internal.engine.handler;
 
+import java.util.Arrays;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +64,8 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	@Override
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
 		HandlerCall call = callAmong(providedArgs);
+		// No handler takes the consumer, but its proxy would fit a Serializable payload.
+		Arrays.setAll(providedArgs, (index) -> (providedArgs[index] instanceof Consumer) ? null : providedArgs[index]);
 		if (this.records != null) {
 			this.records.convert(providedArgs, message);
 		}

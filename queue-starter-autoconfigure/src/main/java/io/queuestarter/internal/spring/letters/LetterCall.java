@@ -3,6 +3,7 @@ package io.queuestarter.internal.spring.letters;
 import java.lang.reflect.Type;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -21,6 +22,7 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.converter.MessageConversionException;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.internal.base.log.Errors;
@@ -35,6 +37,7 @@ import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PortableConverter;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 import io.queuestarter.internal.spring.listener.BoundQueue;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 
@@ -55,6 +58,8 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 
 	private final RecordDecoder decoder;
 
+	private final RecordMessageConverter converter;
+
 	private final LogLimit unreadableWarnings;
 
 	/** Letters that are being decoded, or whose attempt was cut off while decoding. */
@@ -69,6 +74,8 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	LetterCall(LetterMethod listener, BoundQueue sourceQueue, String lane) {
 		this.sourceQueue = sourceQueue;
 		this.payload = listener.signature().payload();
+		this.converter = OnDemandMessageConverter.withRule(sourceQueue.converter(), SingletonSupplier
+			.of(() -> new TypeRule(sourceQueue.types().get(), List.of(listener.signature().valueType())))::obtain);
 		this.decoder = sourceQueue.decoders()
 			.apply("letters of " + lane,
 					listener.signature().isBinary() && sourceQueue.converter() instanceof OnDemandMessageConverter);
@@ -147,8 +154,8 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 		Iterator<ConsumerRecord<Object, Object>> changed = this.sourceQueue.interceptors()
 			.apply(RecordFiltering.asPollResult(decoded), false)
 			.iterator();
-		return PortableConverter.call(this.sourceQueue.converter(), changed.hasNext() ? changed.next() : decoded, null,
-				null, this.payload);
+		return PortableConverter.call(this.converter, changed.hasNext() ? changed.next() : decoded, null, null,
+				this.payload);
 	}
 
 	/**

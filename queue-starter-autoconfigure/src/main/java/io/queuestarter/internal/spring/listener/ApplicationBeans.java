@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.listener;
 
+import java.util.Map;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
@@ -31,13 +32,14 @@ import io.queuestarter.setting.Compatibility;
  * @param inbox creates the inbox; it returns {@code null} without a database
  * @param hasMdc whether the MDC identifies the record being processed
  * @param compatibility where the application keeps the behaviour of an earlier release
+ * @param producerProperties those of the application's producer factory
  * @since 0.1.0
  */
 public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFactory, String isolationLevel,
 		MessageHandlerMethodFactory handlerMethods, @Nullable PayloadValidation validation,
 		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactionLimiter transactions,
 		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
-		Compatibility compatibility) {
+		Compatibility compatibility, Supplier<Map<String, Object>> producerProperties) {
 
 	/** Looks up the beans. */
 	public interface Source {

@@ -2,12 +2,14 @@ package io.queuestarter.internal.spring.listener;
 
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -16,6 +18,7 @@ import io.queuestarter.internal.engine.queue.Queue;
  *
  * @param beans the application's beans that it uses
  * @param converter converts its records
+ * @param types what is configured about the types of its records
  * @param decoders returns a decoder, given a name under which its deserializers are kept
  * apart from others, and whether the payload is binary
  * @param interceptors its interceptors for decoded records
@@ -24,7 +27,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * failed records, which are then not dead-lettered
  */
 public record BoundQueue(Queue queue, MessageListenerContainer container, ApplicationBeans beans,
-		RecordMessageConverter converter, BiFunction<String, Boolean, RecordDecoder> decoders,
-		RecordFiltering.Interception interceptors, Set<String> ownLanes, boolean hasRecoverer) {
+		RecordMessageConverter converter, Supplier<TypeSettings> types,
+		BiFunction<String, Boolean, RecordDecoder> decoders, RecordFiltering.Interception interceptors,
+		Set<String> ownLanes, boolean hasRecoverer) {
 
 }

@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotationUtils;
@@ -21,19 +23,23 @@ import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Headers;
+import org.springframework.messaging.support.MessageBuilder;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Names;
-import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.Protobufs;
+import io.queuestarter.internal.engine.handler.decode.Signature;
+import io.queuestarter.internal.engine.handler.decode.type.SentType;
+import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
+import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 
 /**
  * Chooses the payload type of each record for a {@code @QueueListener} class, which has
- * one {@link KafkaHandler} method for each type. Text and bytes are converted to the type
- * that the record's type header names. Only the parameter types of these methods count,
- * so no record can make the queue load another class.
+ * one {@link KafkaHandler} method for each type. The record's type header selects a
+ * method, and the {@link TypeRule} then reads the record for that method's parameter.
  */
 final class ClassPayloadTypes implements PayloadTypes {
 
@@ -41,7 +47,17 @@ final class ClassPayloadTypes implements PayloadTypes {
 
 	private final List<ResolvableType> types;
 
+	private final Supplier<TypeRule> rule;
+
+	private final ElementConverter elements;
+
 	private final boolean hasDefault;
+
+	/** Whether a method gets other records as text or bytes, and may read them itself. */
+	private final boolean takesText;
+
+	/** {@code Object} if a method gets other records of any type, or else null. */
+	private final @Nullable Type typeOfOthers;
 
 	/** The supertype that {@link #parentOf} has found, or null. */
 	private final @Nullable Class<?> parent;
@@ -51,18 +67,35 @@ final class ClassPayloadTypes implements PayloadTypes {
 	 */
 	private final @Nullable Type typeWithoutHeader;
 
-	ClassPayloadTypes(List<Method> methods, Class<?> bean) {
+	ClassPayloadTypes(List<Method> methods, Class<?> bean, Supplier<TypeRule> rule, ElementConverter elements) {
 		this.bean = bean;
+		this.rule = rule;
+		this.elements = elements;
 		this.types = methods.stream().flatMap((method) -> payloadOf(method, bean).stream()).toList();
-		this.hasDefault = methods.stream()
-			.map((method) -> AnnotationUtils.findAnnotation(method, KafkaHandler.class))
-			.anyMatch((handler) -> handler != null && handler.isDefault());
+		Optional<Signature> fallback = methods.stream()
+			.filter(ClassPayloadTypes::isDefault)
+			.findFirst()
+			.map((method) -> new Signature(method, bean, false));
+		this.hasDefault = fallback.isPresent();
+		this.takesText = !matching(ClassPayloadTypes::isText).isEmpty()
+				|| fallback.filter((method) -> isText(Signature.classOf(method.valueType()))).isPresent();
+		this.typeOfOthers = (fallback.filter(Signature::takesAnyValue).isPresent()
+				|| (!this.hasDefault && !matching(Object.class::equals).isEmpty())) ? Object.class : null;
 		List<ResolvableType> payloads = this.types.stream()
 			.filter((type) -> type.toClass() != Object.class && type.toClass() != KafkaNull.class)
 			.toList();
 		this.parent = parentOf(payloads);
 		this.typeWithoutHeader = (this.parent == null && payloads.size() == 1 && !this.hasDefault)
 				? typeOf(payloads.get(0)) : this.parent;
+	}
+
+	private static boolean isDefault(Method method) {
+		KafkaHandler handler = AnnotationUtils.findAnnotation(method, KafkaHandler.class);
+		return handler != null && handler.isDefault();
+	}
+
+	private static boolean isText(Class<?> type) {
+		return type == String.class || type == CharSequence.class || type == byte[].class;
 	}
 
 	/**
@@ -106,7 +139,42 @@ final class ClassPayloadTypes implements PayloadTypes {
 
 	@Override
 	public @Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
-		String name = LenientHeaders.text(record.headers(), JsonPayloads.TYPE_HEADER);
+		TypeRule current = this.rule.get();
+		SentType sent = current.sentTypeOf(record);
+		Type byClass = (sent != null) ? byClass(sent.known()) : null;
+		if (sent != null && current.followsHeader() && (byClass != null || sent.isSpecific())) {
+			return (byClass != null) ? byClass : this.typeOfOthers;
+		}
+		if (sent != null && byClass != null && sent.isAlias() && !this.takesText) {
+			return byClass;
+		}
+		Type byName = byName(LenientHeaders.text(record.headers(), TypeMapping.HEADER));
+		// The records of the method for text include values such as a UUID.
+		boolean keepsText = this.takesText && !current.followsHeader();
+		if (byName != null
+				&& !(keepsText && byName != String.class && BeanUtils.isSimpleValueType(Signature.classOf(byName)))) {
+			return byName;
+		}
+		if (sent != null && byClass != null) {
+			current.warnOfText(sent);
+		}
+		return keepsText ? null : this.typeOfOthers;
+	}
+
+	/** The most specific parameter that takes a class, not counting {@code Object}. */
+	private @Nullable Type byClass(@Nullable Class<?> sent) {
+		if (sent == null) {
+			return null;
+		}
+		List<ResolvableType> takers = matching((type) -> type != Object.class && type.isAssignableFrom(sent));
+		if (takers.isEmpty()) {
+			// An alias may name the supertype, and leave the subtype to the JSON.
+			return (this.parent != null && sent.isAssignableFrom(this.parent)) ? this.parent : null;
+		}
+		return typeOf(takers.stream().reduce((one, other) -> one.isAssignableFrom(other) ? other : one).orElseThrow());
+	}
+
+	private @Nullable Type byName(@Nullable String name) {
 		if (name == null) {
 			return this.typeWithoutHeader;
 		}
@@ -114,7 +182,8 @@ final class ClassPayloadTypes implements PayloadTypes {
 		if (named.isEmpty()) {
 			// The producer's class may be in another package.
 			String simple = Names.fold(name.substring(Math.max(name.lastIndexOf('.'), name.lastIndexOf('$')) + 1));
-			named = matching((type) -> Names.fold(type.getSimpleName()).equals(simple));
+			named = matching((type) -> Names.fold(type.getSimpleName()).equals(simple)
+					&& (type.isArray() || !name.startsWith("[L")));
 		}
 		return (named.size() == 1) ? typeOf(named.get(0)) : this.parent;
 	}
@@ -133,10 +202,16 @@ final class ClassPayloadTypes implements PayloadTypes {
 		if (this.hasDefault || !matching((type) -> type.isInstance(message.getPayload())).isEmpty()) {
 			return message;
 		}
-		String name = LenientHeaders.text(record.headers(), JsonPayloads.TYPE_HEADER);
-		String what = (record.value() == null) ? "a tombstone" : (name != null)
-				? "the type '" + Text.printable(name) + "'"
-				: message.getPayload().getClass().getSimpleName() + " without the header " + JsonPayloads.TYPE_HEADER;
+		String name = LenientHeaders.text(record.headers(), TypeMapping.HEADER);
+		Class<?> named = Signature.classOf(byName(name));
+		if (BeanUtils.isSimpleValueType(named) && ElementConverter.isNeeded(message.getPayload(), named)) {
+			// Spring selects the method before it converts bare text, such as a number.
+			return MessageBuilder.createMessage(this.elements.convert(message.getPayload(), named),
+					message.getHeaders());
+		}
+		String what = (record.value() == null) ? "a tombstone"
+				: (name != null) ? "the type '" + Text.printable(name) + "'"
+						: message.getPayload().getClass().getSimpleName() + " without the header " + TypeMapping.HEADER;
 		throw new ConversionException("No @KafkaHandler method of " + this.bean.getSimpleName() + " takes " + what
 				+ ", only " + this.types.stream().map((type) -> type.toClass().getSimpleName()).sorted().toList()
 				+ ". Add a method, or one with isDefault = true", null);

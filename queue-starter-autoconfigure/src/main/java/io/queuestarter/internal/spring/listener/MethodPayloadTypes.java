@@ -28,12 +28,20 @@ final class MethodPayloadTypes implements PayloadTypes {
 
 	private final ElementConverter elements;
 
+	/**
+	 * Spring does not see the type of a batch's elements, or that of a
+	 * {@code Message<T>}.
+	 */
+	private final boolean isHiddenFromSpring;
+
 	MethodPayloadTypes(Signature signature, boolean isBuiltInConverter, ElementConverter elements) {
 		this.signature = signature;
-		this.payload = signature.payload();
+		boolean takesAny = isBuiltInConverter && signature.takesAnyValue();
+		this.payload = takesAny ? Object.class : signature.payload();
 		this.payloadClass = Signature.classOf(this.payload);
 		this.isBuiltInConverter = isBuiltInConverter;
 		this.elements = elements;
+		this.isHiddenFromSpring = signature.takesBatch() || (isBuiltInConverter && signature.takesMessageOfVariable());
 	}
 
 	@Override
@@ -61,12 +69,11 @@ final class MethodPayloadTypes implements PayloadTypes {
 	}
 
 	/**
-	 * Converts an element of a batch that is still text or bytes, although the method's
-	 * list has another element type.
+	 * Converts a payload that is still text or bytes, where Spring would not.
 	 */
 	@Override
 	public Message<?> fitToHandler(Message<?> message, ConsumerRecord<?, ?> record) {
-		return (this.signature.takesBatch() && ElementConverter.isNeeded(message.getPayload(), this.payloadClass))
+		return (this.isHiddenFromSpring && ElementConverter.isNeeded(message.getPayload(), this.payloadClass))
 				? MessageBuilder.createMessage(this.elements.convert(message.getPayload(), this.payloadClass),
 						message.getHeaders())
 				: message;

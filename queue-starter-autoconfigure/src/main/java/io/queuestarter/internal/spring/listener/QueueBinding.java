@@ -23,6 +23,7 @@ import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.RecordInterception;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
@@ -109,7 +110,12 @@ final class QueueBinding implements AutoCloseable {
 		return new BoundQueue(queue(), container, beans,
 				(converter != null) ? converter
 						: Objects.requireNonNullElse(this.ownHandler.converter(), beans.converter()),
-				this.consumers.decoders()::of, this.consumers.interceptors(), ownLanes, this.ownHandler.hasRecoverer());
+				this::typeSettings, this.consumers.decoders()::of, this.consumers.interceptors(), ownLanes,
+				this.ownHandler.hasRecoverer());
+	}
+
+	TypeSettings typeSettings() {
+		return this.consumers.typeSettings();
 	}
 
 	int fetchMinBytes() {

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -23,6 +24,7 @@ import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -43,7 +45,7 @@ public final class QueueBuilder {
 
 	private final Queues queues;
 
-	private final Map<String, QueueBinding> bindings = new HashMap<>();
+	private final Map<String, QueueBinding> bindings = new ConcurrentHashMap<>();
 
 	private final Map<String, MessageListenerContainer> containers = new HashMap<>();
 
@@ -205,6 +207,11 @@ public final class QueueBuilder {
 			.collect(Collectors.toSet());
 		return (binding != null) ? binding.describe(Objects.requireNonNull(this.containers.get(id)), converter,
 				ownLanes, this.application) : null;
+	}
+
+	/** Any thread may call this while the queue runs. */
+	TypeSettings typeSettingsOf(String id) {
+		return Objects.requireNonNull(this.bindings.get(id)).typeSettings();
 	}
 
 	void remove(Queue queue) {

@@ -18,8 +18,10 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
+import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.spread.GroupMembership;
@@ -51,6 +53,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final Decoders decoders;
 
+	/** Read on first use, because only the built-in converter needs them. */
+	private final SingletonSupplier<TypeSettings> typeSettings;
+
 	private final ByteConsumers byteConsumers;
 
 	private final Interceptors interceptors;
@@ -68,6 +73,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + queue.group() + "-" + escape(queue.id()));
 		this.consumerSettings = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
 		this.decoders = new Decoders(this.application, this.consumerSettings, queue.settings().adopted() != null);
+		this.typeSettings = SingletonSupplier
+			.of(() -> TypeSettings.of(queue.id(), queue.settings().properties().followTypeHeader(),
+					this.consumerSettings.all(), beans.producerProperties().get()));
 		this.byteConsumers = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
 		this.interceptors = new Interceptors(this.consumerSettings, queue,
 				beans.compatibility().interceptorsSeeBytes());
@@ -120,6 +128,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	Decoders decoders() {
 		return this.decoders;
+	}
+
+	TypeSettings typeSettings() {
+		return this.typeSettings.obtain();
 	}
 
 	Interceptors interceptors() {

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +28,7 @@ import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.BatchMessageConverter;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
@@ -36,6 +38,8 @@ import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
 import io.queuestarter.internal.engine.handler.decode.Signature;
 import io.queuestarter.internal.engine.handler.decode.TypedRecords;
+import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
+import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -123,7 +127,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		if (factory != null) {
 			copyFilterAndAutoStartup(factory, definition.annotation(), methodEndpoint);
 		}
-		boolean needsBytes = prepareConversion(methodEndpoint, definition.methods(), beans, factory);
+		boolean needsBytes = prepareConversion(methodEndpoint, definition.methods(), beans, factory,
+				consumers::typeSettings);
 		this.currentConsumers = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
@@ -159,7 +164,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		endpoint.setBatchListener(handler.takesBatch());
 		QueueDefinition queue = this.definitions.find(handler.queue());
 		boolean needsBytes = prepareConversion(endpoint, List.of(handler.method()), this.builder.beansOf(queue),
-				(queue != null) ? queue.factory() : null);
+				(queue != null) ? queue.factory() : null, () -> this.builder.typeSettingsOf(handler.queue()));
 		this.currentLane = handler;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
@@ -186,17 +191,24 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 * Sets up the conversion of arguments. Returns whether the handler needs bytes, which
 	 * is so if it takes binary payloads and the converter is the built-in
 	 * {@link OnDemandMessageConverter}.
+	 * @param settings is not called before the first record, because a lane handler may
+	 * be created before its queue
 	 */
 	private boolean prepareConversion(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods,
-			ApplicationBeans beans, @Nullable ApplicationFactory factory) {
+			ApplicationBeans beans, @Nullable ApplicationFactory factory, Supplier<TypeSettings> settings) {
 		boolean takesBatch = endpoint.isBatchListener();
-		RecordMessageConverter chosen = (this.converter != null && factory == null) ? this.converter
-				: beans.converter();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
+		Supplier<TypeRule> rule = SingletonSupplier.of(() -> new TypeRule(settings.get(),
+				methods.stream()
+					.map((method) -> new Signature(method, bean, takesBatch).valueType())
+					.toList()))::obtain;
+		RecordMessageConverter chosen = OnDemandMessageConverter
+			.withRule((this.converter != null && factory == null) ? this.converter : beans.converter(), rule);
+		boolean isBuiltIn = chosen instanceof OnDemandMessageConverter;
 		Signature first = new Signature(methods.get(0), bean, takesBatch);
 		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint)
-				? new ClassPayloadTypes(methods, bean)
-				: new MethodPayloadTypes(first, chosen instanceof OnDemandMessageConverter, beans.values());
+				? new ClassPayloadTypes(methods, bean, rule, beans.values())
+				: new MethodPayloadTypes(first, isBuiltIn, beans.values());
 		endpoint.setMessageHandlerMethodFactory(
 				new AnsweringHandlerMethodFactory(beans.handlerMethods(), beans.transactions(),
 						(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), chosen, beans.values())));
@@ -207,9 +219,9 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		RecordMessageConverter records = PayloadConverter.of(chosen, types);
 		super.setRecordMessageConverter(records);
 		BatchMessageConverter custom = (factory != null) ? factory.customBatchConverter() : null;
-		setBatchMessageConverter(
-				(custom != null) ? custom : new StrictBatchConverter(records, Signature.classOf(first.payload())));
-		return types.areBinary() && chosen instanceof OnDemandMessageConverter;
+		setBatchMessageConverter((custom != null) ? custom
+				: new StrictBatchConverter(records, Signature.classOf(first.payload()), isBuiltIn));
+		return types.areBinary() && isBuiltIn;
 	}
 
 	@Override

@@ -22,8 +22,12 @@ final class StrictBatchConverter extends BatchMessagingMessageConverter {
 
 	private final Class<?> element;
 
-	StrictBatchConverter(RecordMessageConverter records, Class<?> element) {
+	/** The built-in converter also gets text that fits, because of its type header. */
+	private final boolean isBuiltIn;
+
+	StrictBatchConverter(RecordMessageConverter records, Class<?> element, boolean isBuiltIn) {
 		super(records);
+		this.isBuiltIn = isBuiltIn;
 		this.records = records;
 		this.element = element;
 	}
@@ -31,7 +35,7 @@ final class StrictBatchConverter extends BatchMessagingMessageConverter {
 	/** Called if Spring Kafka has inferred no type, as for a {@code @Valid} list. */
 	@Override
 	protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, Type type) {
-		return ElementConverter.isNeeded(record.value(), this.element)
+		return (this.isBuiltIn || ElementConverter.isNeeded(record.value(), this.element))
 				? PortableConverter.call(this.records, record, null, null, this.element).getPayload()
 				: super.extractAndConvertValue(record, type);
 	}

@@ -75,7 +75,7 @@ public final class OutboxProducer implements AutoCloseable {
 
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
 		this(time, application, ProducerCopies.of(application, "-outbox",
-				RecordSerializers.builtIn(new PayloadSerializer(null, false))));
+				RecordSerializers.builtIn(new PayloadSerializer(null, false, null))));
 	}
 
 	/** Takes over a factory: changes its settings, and closes its producers. */

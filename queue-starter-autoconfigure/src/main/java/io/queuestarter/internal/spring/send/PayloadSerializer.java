@@ -10,6 +10,7 @@ import org.springframework.messaging.Message;
 
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.handler.decode.Protobufs;
+import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
 
 /**
  * The built-in serializer, whose output a queue reads without any setting. Bytes stay as
@@ -18,8 +19,10 @@ import io.queuestarter.internal.engine.handler.decode.Protobufs;
  *
  * @param json the application's JSON mapper, or {@code null}
  * @param addsTypeHeader whether objects get a header with their class
+ * @param mapping the producer's aliases; {@code null} without {@code send.type-mapping}
  */
-public record PayloadSerializer(@Nullable JsonPayloads json, boolean addsTypeHeader) implements Serializer<Object> {
+public record PayloadSerializer(@Nullable JsonPayloads json, boolean addsTypeHeader,
+		@Nullable TypeMapping mapping) implements Serializer<Object> {
 
 	@Override
 	public byte @Nullable [] serialize(String topic, @Nullable Object payload) {
@@ -29,13 +32,26 @@ public record PayloadSerializer(@Nullable JsonPayloads json, boolean addsTypeHea
 	@Override
 	public byte @Nullable [] serialize(String topic, Headers headers, @Nullable Object payload) {
 		boolean isObject = payload != null && !(payload instanceof byte[] || payload instanceof String);
-		// JDK classes get no type header, because a JSON deserializer cannot create the
-		// hidden ones, such as the class of List.of.
-		if (payload != null && isObject && this.addsTypeHeader && !payload.getClass().getName().startsWith("java.")
-				&& headers.lastHeader(JsonPayloads.TYPE_HEADER) == null) {
-			headers.add(JsonPayloads.TYPE_HEADER, bytes(payload.getClass().getName()));
+		String type = (payload != null && isObject && this.addsTypeHeader) ? typeOf(payload) : null;
+		if (type != null && headers.lastHeader(TypeMapping.HEADER) == null) {
+			headers.add(TypeMapping.HEADER, bytes(type));
 		}
 		return serialize(topic, payload);
+	}
+
+	/**
+	 * The value of the type header, or null for none. Collections get none, because it
+	 * would not name their elements, and because a deserializer cannot create the class
+	 * of {@code List.of}.
+	 */
+	private @Nullable String typeOf(Object payload) {
+		Class<?> type = (payload instanceof Enum<?> constant) ? constant.getDeclaringClass() : payload.getClass();
+		String alias = (this.mapping != null) ? this.mapping.aliasOf(type) : null;
+		if (alias != null) {
+			return alias;
+		}
+		boolean isNamedValue = this.mapping != null && TypeMapping.isValue(type);
+		return (isNamedValue || !type.getName().startsWith("java.")) ? type.getName() : null;
 	}
 
 	private byte[] bytes(Object payload) {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.core.ProducerFactory;
 
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
 
 /**
  * How {@code QueueTemplate} and {@code QueueOutbox} write keys and payloads.
@@ -29,14 +30,15 @@ public record RecordSerializers(Serializer<Object> keys, Serializer<Object> valu
 	 * @param json the application's JSON mapper, or {@code null}
 	 */
 	public static RecordSerializers of(ProducerFactory<?, ?> factory, @Nullable JsonPayloads json,
-			boolean usesApplicationSerializers) {
+			boolean usesApplicationSerializers, boolean usesTypeMapping) {
 		Map<String, Object> settings = factory.getConfigurationProperties();
 		if (usesApplicationSerializers) {
 			return new RecordSerializers(ApplicationSerializer.of(factory.getKeySerializer(), settings, true),
 					ApplicationSerializer.of(factory.getValueSerializer(), settings, false));
 		}
 		return builtIn(new PayloadSerializer(json,
-				!String.valueOf(settings.get("spring.json.add.type.headers")).equalsIgnoreCase("false")));
+				!String.valueOf(settings.get("spring.json.add.type.headers")).equalsIgnoreCase("false"),
+				usesTypeMapping ? TypeMapping.of(settings, "the producer") : null));
 	}
 
 	/** The serializers may add to the headers. */

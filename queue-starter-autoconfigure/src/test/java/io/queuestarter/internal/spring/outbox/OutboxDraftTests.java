@@ -34,7 +34,7 @@ class OutboxDraftTests {
 	private final LastRecord stored = new LastRecord();
 
 	private final QueueOutbox outbox = new Outbox(this.stored,
-			RecordSerializers.builtIn(new PayloadSerializer(null, false)),
+			RecordSerializers.builtIn(new PayloadSerializer(null, false, null)),
 			new LaneHeaders(new Queues(), new QueueProperties.Lanes("lane", "default", Map.of(), null, null, null)),
 			true, (record) -> record.headers().add("trace", Broker.bytes("7")), 1_000);
 

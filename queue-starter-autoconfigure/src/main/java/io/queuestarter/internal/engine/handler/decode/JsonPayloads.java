@@ -12,11 +12,6 @@ import org.jspecify.annotations.Nullable;
 public interface JsonPayloads {
 
 	/**
-	 * Header with the class of a payload, as Spring Kafka writes it.
-	 */
-	String TYPE_HEADER = "__TypeId__";
-
-	/**
 	 * Reads a payload.
 	 * @param json bytes in UTF-8
 	 * @param type parameter type of a handler

@@ -1,12 +1,8 @@
 package io.queuestarter.internal.engine.handler.decode;
 
-import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -14,23 +10,20 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanUtils;
-import org.springframework.core.ResolvableType;
 import org.springframework.core.convert.ConversionService;
 import org.springframework.core.convert.support.GenericConversionService;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaderMapper;
 import org.springframework.kafka.support.KafkaHeaders;
-import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.KafkaUtils;
-import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.converter.KafkaMessageHeaders;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.support.MessageBuilder;
 
-import io.queuestarter.QueueContext;
+import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 
 /**
  * Converts records like Spring Kafka's {@link MessagingMessageConverter}, with two
@@ -52,7 +45,9 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 
 	private final @Nullable JsonPayloads json;
 
-	private final Supplier<ConversionService> converters;
+	private final ValueReader values;
+
+	private final @Nullable Supplier<TypeRule> rule;
 
 	/**
 	 * Creates a converter.
@@ -68,8 +63,22 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 	 * @param converters the application's converters
 	 */
 	public OnDemandMessageConverter(@Nullable JsonPayloads json, Supplier<ConversionService> converters) {
-		this.json = json;
-		this.converters = converters;
+		this(new ValueReader(json, converters), null);
+	}
+
+	private OnDemandMessageConverter(ValueReader values, @Nullable Supplier<TypeRule> rule) {
+		this.json = values.json();
+		this.values = values;
+		this.rule = rule;
+	}
+
+	/**
+	 * Returns the converter for one handler. A converter of the application stays as it
+	 * is, because it has its own rules for type headers.
+	 */
+	public static RecordMessageConverter withRule(RecordMessageConverter converter, Supplier<TypeRule> rule) {
+		return (converter instanceof OnDemandMessageConverter builtIn)
+				? new OnDemandMessageConverter(builtIn.values, rule) : converter;
 	}
 
 	@Override
@@ -124,71 +133,11 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 
 	@Override
 	protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, @Nullable Type type) {
-		Object value = record.value();
-		if (value instanceof byte[] bytes && type instanceof Class<?> message && Protobufs.isGenerated(message)) {
-			return fromProtobuf(bytes, message, record);
+		if (type == null || !(record.value() instanceof String || record.value() instanceof byte[])) {
+			return super.extractAndConvertValue(record, type);
 		}
-		return (type != null && isJson(value, type)) ? fromJson(Objects.requireNonNull(value), type, record)
-				: super.extractAndConvertValue(record, type);
-	}
-
-	/**
-	 * Reads a Protobuf message. If the application has a converter for the class, the
-	 * value is left to that converter. A value that looks like JSON is first tried with
-	 * the JSON mapper, which may have a module for Protobuf.
-	 */
-	private Object fromProtobuf(byte[] bytes, Class<?> type, ConsumerRecord<?, ?> record) {
-		if (this.converters.get().canConvert(byte[].class, type)) {
-			return bytes;
-		}
-		if (this.converters.get().canConvert(String.class, type)) {
-			return new String(bytes, StandardCharsets.UTF_8);
-		}
-		Object payload = (this.json != null && bytes.length > 0 && bytes[0] == '{') ? fromJson(bytes, type, record)
-				: null;
-		// Without such a module, Jackson ignores all fields and returns an empty
-		// message.
-		boolean isRead = payload != null && (bytes.length == "{}".length() || Protobufs.write(payload).length > 0);
-		return (payload != null && isRead) ? payload : Protobufs.read(bytes, type);
-	}
-
-	private Object fromJson(Object value, Type type, ConsumerRecord<?, ?> record) {
-		if (this.json == null) {
-			return value;
-		}
-		JsonReader reader = new JsonReader(this.json);
-		try {
-			Object payload = reader.read(bytesOf(value, record), type);
-			return (payload != null) ? payload : KafkaNull.INSTANCE;
-		}
-		catch (Exception ex) {
-			if (this.converters.get().canConvert(value.getClass(), ResolvableType.forType(type).toClass())) {
-				return value;
-			}
-			throw new ConversionException(reader.problem(ex, type, value), record, ex);
-		}
-	}
-
-	private static byte[] bytesOf(Object value, ConsumerRecord<?, ?> record) throws CharacterCodingException {
-		if (record instanceof TextRecord text) {
-			return text.utf8();
-		}
-		return (value instanceof String text) ? text.getBytes(StandardCharsets.UTF_8) : (byte[]) value;
-	}
-
-	/**
-	 * Whether to read a value as JSON: it is text or bytes, and the handler takes an
-	 * object. Simple types such as numbers are left to Spring's conversion. The context
-	 * and the headers are no payloads.
-	 */
-	private static boolean isJson(@Nullable Object value, Type type) {
-		if (!(value instanceof String || value instanceof byte[])) {
-			return false;
-		}
-		Class<?> raw = (type instanceof ParameterizedType parameterized) ? (Class<?>) parameterized.getRawType()
-				: (type instanceof Class<?> plain) ? plain : Object.class;
-		return !raw.isInstance(value) && !BeanUtils.isSimpleValueType(raw) && raw != byte[].class
-				&& raw != QueueContext.class && raw != MessageHeaders.class;
+		return (this.rule != null) ? this.rule.get().read(record, type, this.values)
+				: this.values.read(record, type, false);
 	}
 
 	private static <K, V> ConsumerRecord<K, V> withHeaders(Header[] headers, ConsumerRecord<K, V> record) {

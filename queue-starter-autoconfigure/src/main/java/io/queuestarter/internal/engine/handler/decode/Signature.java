@@ -7,6 +7,7 @@ import java.lang.reflect.TypeVariable;
 import java.lang.reflect.WildcardType;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -18,6 +19,7 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.handler.annotation.Headers;
 import org.springframework.messaging.handler.annotation.Payload;
 
 import io.queuestarter.QueueContext;
@@ -68,6 +70,42 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 			.map((type) -> argument(type, 1))
 			.findFirst()
 			.orElse(null);
+	}
+
+	/**
+	 * The type of the payload, or else of a record's value; {@code Object} if the method
+	 * declares none.
+	 */
+	public Type valueType() {
+		Type payload = payload();
+		return (payload != null) ? payload : Objects.requireNonNullElse(recordValue(), Object.class);
+	}
+
+	/**
+	 * Whether the method gets the value, but none of its parameters declares a type for
+	 * it.
+	 */
+	public boolean takesAnyValue() {
+		List<Type> values = parameters()
+			.filter((parameter) -> !parameter.hasParameterAnnotation(Header.class)
+					&& !parameter.hasParameterAnnotation(Headers.class))
+			.flatMap((parameter) -> Stream.ofNullable(valueIn(typePerRecord(parameter))))
+			.toList();
+		return !values.isEmpty() && values.stream().allMatch((type) -> type == Object.class);
+	}
+
+	/** Whether a parameter is a {@code Message<T>} of a generic base class. */
+	public boolean takesMessageOfVariable() {
+		return Stream.of(this.method.getGenericParameterTypes())
+			.anyMatch((type) -> classOf(type) == Message.class && type instanceof ParameterizedType generic
+					&& generic.getActualTypeArguments()[0] instanceof TypeVariable);
+	}
+
+	private @Nullable Type valueIn(Type type) {
+		if (classOf(type) == ConsumerRecord.class) {
+			return argument(type, 1);
+		}
+		return (classOf(type) == Message.class) ? argument(type, 0) : payloadIn(type);
 	}
 
 	/**

@@ -30,6 +30,8 @@ public final class TypedRecords {
 
 	private final boolean takesBatch;
 
+	private final boolean declaresRecord;
+
 	private final RecordMessageConverter messages;
 
 	private final ElementConverter values;
@@ -37,8 +39,9 @@ public final class TypedRecords {
 	private TypedRecords(Type type, Signature signature, RecordMessageConverter messages, ElementConverter values) {
 		this.type = type;
 		this.raw = Signature.classOf(type);
-		this.hasPayload = signature.payload() != null;
+		this.hasPayload = signature.payload() != null && type != Object.class;
 		this.takesBatch = signature.takesBatch();
+		this.declaresRecord = signature.recordValue() != null;
 		this.messages = messages;
 		this.values = values;
 	}
@@ -48,11 +51,16 @@ public final class TypedRecords {
 	 * @param messages reads JSON
 	 * @param values converts values that are not JSON
 	 * @return {@code null} if the handler has no {@code ConsumerRecord} parameter, or
-	 * accepts any value in it
+	 * only wants its headers
 	 */
 	public static @Nullable TypedRecords of(Signature signature, RecordMessageConverter messages,
 			ElementConverter values) {
 		Type type = signature.recordValue();
+		// Spring passes the whole record to a parameter of the type Object.
+		if (messages instanceof OnDemandMessageConverter && signature.takesAnyValue()
+				&& (type != null || signature.payload() != null)) {
+			return new TypedRecords(Object.class, signature, messages, values);
+		}
 		return (type != null && type != Object.class) ? new TypedRecords(type, signature, messages, values) : null;
 	}
 
@@ -60,7 +68,9 @@ public final class TypedRecords {
 	 * Replaces the record or the batch among the arguments that Spring Kafka provides.
 	 */
 	public void convert(@Nullable Object[] arguments, Message<?> message) {
-		for (int index = 0; index < arguments.length; index++) {
+		// A parameter of the type Object gets the first argument.
+		int count = this.declaresRecord ? arguments.length : 1;
+		for (int index = 0; index < count; index++) {
 			if (arguments[index] instanceof ConsumerRecord<?, ?> record) {
 				arguments[index] = convert(record, message);
 			}
@@ -73,14 +83,22 @@ public final class TypedRecords {
 	}
 
 	private ConsumerRecord<?, ?> convert(ConsumerRecord<?, ?> record, Message<?> message) {
-		if (!ElementConverter.isNeeded(record.value(), this.raw)) {
+		Object value = valueOf(record, message);
+		if (value == record.value()) {
 			return record;
 		}
-		Object value = (this.hasPayload && this.raw.isInstance(message.getPayload())) ? message.getPayload()
-				: read(record);
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
 				(value instanceof KafkaNull) ? null : value, record.headers(), record.leaderEpoch());
+	}
+
+	private @Nullable Object valueOf(ConsumerRecord<?, ?> record, Message<?> message) {
+		if (ElementConverter.isNeeded(record.value(), this.raw)) {
+			return (this.hasPayload && this.raw.isInstance(message.getPayload())) ? message.getPayload() : read(record);
+		}
+		// The text would fit, but the type header may name a class that fits, too.
+		return (!this.hasPayload && record.value() != null && this.messages instanceof OnDemandMessageConverter builtIn)
+				? builtIn.extractAndConvertValue(record, this.type) : record.value();
 	}
 
 	private Object read(ConsumerRecord<?, ?> record) {

@@ -1,0 +1,69 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.convert.ConversionFailedException;
+import org.springframework.core.convert.ConversionService;
+
+/**
+ * Reads values such as a {@code UUID}, a date or an enum, if they were sent as JSON.
+ * Spring converts only their bare text. <em>Thread-safe.</em>
+ *
+ * @param converters the application's converters, which come first
+ */
+record SimpleValues(JsonPayloads json, Supplier<ConversionService> converters) {
+
+	private static final Pattern NUMBER = Pattern.compile("-?\\d[\\d.E+-]*");
+
+	/**
+	 * Reads text or bytes.
+	 * @param isSentType whether the type header names this type
+	 * @return the object, or the unchanged value if it is no JSON of that type; Spring
+	 * then converts or refuses it
+	 */
+	Object read(Object value, Class<?> type, boolean isSentType) {
+		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : (String) value;
+		boolean isJson = isSentType || (!CharSequence.class.isAssignableFrom(type)
+				&& Stream.of("\"", "[", "{").anyMatch(text.stripLeading()::startsWith));
+		if (!isJson && !mayBeEncodedAsNumber(text, type)) {
+			return value;
+		}
+		Object converted = byApplication(value, type);
+		if (converted != null) {
+			return converted;
+		}
+		try {
+			byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+			Object read = new JsonReader(this.json).read(bytes, type);
+			// Jackson would take 20261224 for a count of days, and 1 for the second
+			// constant of an enum. So a number counts only if the mapper writes it that
+			// way.
+			return (read != null && (isJson || Arrays.equals(this.json.write(read), bytes))) ? read : value;
+		}
+		catch (Exception ex) {
+			return value;
+		}
+	}
+
+	private static boolean mayBeEncodedAsNumber(String text, Class<?> type) {
+		return !type.isPrimitive() && !Number.class.isAssignableFrom(type) && NUMBER.matcher(text).matches();
+	}
+
+	/** Returns null if the application has no converter that accepts the value. */
+	private @Nullable Object byApplication(Object value, Class<?> type) {
+		ConversionService own = this.converters.get();
+		try {
+			return (!type.isInstance(value) && own.canConvert(value.getClass(), type)) ? own.convert(value, type)
+					: null;
+		}
+		catch (ConversionFailedException ex) {
+			return null;
+		}
+	}
+
+}

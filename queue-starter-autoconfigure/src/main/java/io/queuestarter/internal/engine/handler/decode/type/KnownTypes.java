@@ -1,0 +1,131 @@
+package io.queuestarter.internal.engine.handler.decode.type;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.PatternMatchUtils;
+
+import io.queuestarter.internal.base.context.LenientHeaders;
+
+/**
+ * Finds the class for a record's type header. It loads only classes in trusted packages:
+ * those that Spring's JSON deserializer would trust, and those of the handler's
+ * parameters. <em>Thread-safe.</em>
+ */
+final class KnownTypes {
+
+	/** Further names are looked up each time, because senders choose them freely. */
+	private static final int MAX_CACHED = 1000;
+
+	private static final int MAX_NAME_LENGTH = 500;
+
+	private static final List<String> GENERAL_PACKAGES = List.of("java.", "kotlin.", "tools.jackson.",
+			"com.fasterxml.jackson.");
+
+	private static final List<Class<?>> CONTAINERS = List.of(Map.class, Set.class, List.class);
+
+	private final TypeSettings settings;
+
+	private final List<Class<?>> parameters;
+
+	private final String[] trustedPackages;
+
+	private final @Nullable SentType defaultType;
+
+	private final Map<String, SentType> cache = new ConcurrentHashMap<>();
+
+	KnownTypes(TypeSettings settings, List<Class<?>> parameters) {
+		this.settings = settings;
+		this.parameters = parameters;
+		List<Class<?>> own = new ArrayList<>(parameters);
+		own.addAll(settings.mapping().classes().values());
+		Class<?> fallback = settings.defaultType();
+		if (fallback != null) {
+			own.add(fallback);
+		}
+		List<String> packages = new ArrayList<>(List.of("java.lang", "java.util"));
+		packages.addAll(settings.trustedPackages());
+		own.stream()
+			.filter((type) -> !isGeneral(type))
+			.map(Class::getPackageName)
+			.forEach((name) -> packages.addAll(List.of(name, name + ".*")));
+		this.trustedPackages = packages.toArray(String[]::new);
+		this.defaultType = (fallback != null) ? new SentType(fallback.getName(), fallback, SentType.Source.DEFAULT_TYPE)
+				: null;
+	}
+
+	/**
+	 * Whether a class says nothing about the kind of message, as a map or a JSON tree.
+	 */
+	static boolean isGeneral(Class<?> type) {
+		return GENERAL_PACKAGES.stream().anyMatch((type.getPackageName() + ".")::startsWith);
+	}
+
+	/** Returns null if there is neither a header nor a default type. */
+	@Nullable SentType of(Headers headers) {
+		String name = this.settings.usesHeader() ? LenientHeaders.text(headers, TypeMapping.HEADER) : null;
+		if (name == null) {
+			return this.defaultType;
+		}
+		if (name.length() > MAX_NAME_LENGTH) {
+			return new SentType(name.substring(0, MAX_NAME_LENGTH), null, SentType.Source.CLASS_NAME);
+		}
+		SentType sent = this.cache.get(name);
+		if (sent == null) {
+			sent = find(name);
+			if (this.cache.size() < MAX_CACHED) {
+				this.cache.put(name, sent);
+			}
+		}
+		return sent;
+	}
+
+	private SentType find(String name) {
+		Class<?> mapped = this.settings.mapping().classes().get(name);
+		if (mapped != null) {
+			return new SentType(name, mapped, SentType.Source.CONSUMER_ALIAS);
+		}
+		Class<?> own = this.settings.sentMapping().classes().get(name);
+		if (own != null) {
+			return new SentType(name, own, SentType.Source.PRODUCER_ALIAS);
+		}
+		return new SentType(name,
+				this.parameters.stream()
+					.filter((type) -> type.getName().equals(name))
+					.findFirst()
+					.orElseGet(() -> loadTrusted(name)),
+				SentType.Source.CLASS_NAME);
+	}
+
+	private @Nullable Class<?> loadTrusted(String name) {
+		// The name of an array begins with its dimensions, as in [Lcom.acme.Trip;
+		String packageName = ClassUtils.getPackageName(name).replaceFirst("^\\[++L", "");
+		Class<?> type = PatternMatchUtils.simpleMatch(this.trustedPackages, packageName) ? TypeMapping.load(name)
+				: null;
+		return (type != null) ? readable(type) : null;
+	}
+
+	/**
+	 * The class to ask the mapper for. It cannot create anonymous classes or that of
+	 * {@code List.of}. Of the JDK's other classes, a record may only name values.
+	 */
+	private static @Nullable Class<?> readable(Class<?> type) {
+		if (type.isArray()) {
+			return (readable(type.getComponentType()) != null) ? type : null;
+		}
+		if (!type.getPackageName().startsWith("java.")) {
+			return type.isAnonymousClass() ? readable(type.getSuperclass()) : type;
+		}
+		if (TypeMapping.isValue(type)) {
+			return type;
+		}
+		return CONTAINERS.stream().filter((container) -> container.isAssignableFrom(type)).findFirst().orElse(null);
+	}
+
+}

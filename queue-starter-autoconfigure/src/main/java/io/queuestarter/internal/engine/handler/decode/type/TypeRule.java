@@ -1,0 +1,212 @@
+package io.queuestarter.internal.engine.handler.decode.type;
+
+import java.io.Serializable;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ResolvableType;
+import org.springframework.kafka.support.converter.ConversionException;
+
+/**
+ * Decides whether a record is read as the handler's parameter, as the type that it was
+ * sent as, or not at all. <em>Thread-safe.</em>
+ * <p>
+ * With {@code follow-type-header}, a known subtype of the parameter is created, and a
+ * known other type is refused. Without it, only the consumer's type mapping has that
+ * effect, and the other cases cause a warning.
+ */
+public final class TypeRule {
+
+	private final TypeSettings settings;
+
+	private final KnownTypes known;
+
+	private final TypeWarnings warnings;
+
+	/**
+	 * Creates the rule of one handler.
+	 * @param parameters the payload types of its methods
+	 */
+	public TypeRule(TypeSettings settings, List<Type> parameters) {
+		this.settings = settings;
+		this.known = new KnownTypes(settings, parameters.stream().<Class<?>>map(TypeRule::expectedBy).toList());
+		this.warnings = new TypeWarnings(settings);
+	}
+
+	public boolean followsHeader() {
+		return this.settings.followsHeader();
+	}
+
+	/**
+	 * Returns null if nothing names the record's type, or if a deserializer has already
+	 * created its object.
+	 */
+	public @Nullable SentType sentTypeOf(ConsumerRecord<?, ?> record) {
+		Object value = record.value();
+		SentType sent = (value instanceof String || value instanceof byte[]) ? this.known.of(record.headers()) : null;
+		// Text without a header may be just text, or come from a JSON deserializer, which
+		// removes the header.
+		boolean mayBeText = sent != null && sent.source() == SentType.Source.DEFAULT_TYPE
+				&& value instanceof String text && !text.stripLeading().startsWith("{")
+				&& !text.stripLeading().startsWith("[");
+		return mayBeText ? null : sent;
+	}
+
+	/**
+	 * Warns that a handler gets text, but would get an object with
+	 * {@code follow-type-header}.
+	 */
+	public void warnOfText(SentType sent) {
+		this.warnings.notCreated(sent, String.class);
+	}
+
+	/**
+	 * Reads the value of a record.
+	 * @param parameter the type that the handler takes
+	 * @throws ConversionException if the record is of another type
+	 */
+	public Object read(ConsumerRecord<?, ?> record, Type parameter, Reader reader) {
+		SentType sent = (parameter != byte[].class) ? sentTypeOf(record) : null;
+		if (sent == null) {
+			return reader.read(record, parameter, false);
+		}
+		Class<?> expected = expectedBy(parameter);
+		Class<?> type = sent.known();
+		if (type == null) {
+			if (expected == Object.class || expected == Serializable.class) {
+				this.warnings.unknown(sent);
+			}
+		}
+		else if (type == String.class && expected.isAssignableFrom(type)) {
+			return readString(record, parameter, sent, reader);
+		}
+		else if (isSubtype(type, expected)) {
+			return readSubtype(record, parameter, sent, reader);
+		}
+		else if (isOther(type, expected) && sent.isSpecific()) {
+			refuseOrWarn(record, sent, expected);
+		}
+		return reader.read(record, parameter, type == expected && type != Object.class);
+	}
+
+	private static Class<?> expectedBy(Type parameter) {
+		if (parameter instanceof Class<?> plain) {
+			return plain;
+		}
+		ResolvableType type = ResolvableType.forType(parameter);
+		return ((type.toClass() == Optional.class) ? type.getGeneric() : type).toClass();
+	}
+
+	/**
+	 * A parameter such as {@code Collection<Trip>} says more than the header of a list.
+	 */
+	private static boolean isSubtype(Class<?> type, Class<?> expected) {
+		return type != expected && expected.isAssignableFrom(type)
+				&& (expected.isAssignableFrom(String.class) || !KnownTypes.isGeneral(type));
+	}
+
+	/**
+	 * A map or a JSON tree takes any type. If an alias names an abstract supertype, the
+	 * JSON names the class.
+	 */
+	private static boolean isOther(Class<?> type, Class<?> expected) {
+		return !expected.isAssignableFrom(type) && !KnownTypes.isGeneral(expected)
+				&& !(type.isAssignableFrom(expected) && Modifier.isAbstract(type.getModifiers()));
+	}
+
+	/**
+	 * A JSON serializer writes a string in quotes. Other text has only inherited the
+	 * header.
+	 */
+	private Object readString(ConsumerRecord<?, ?> record, Type parameter, SentType sent, Reader reader) {
+		if (record.value() instanceof String text && text.startsWith("\"")
+				&& sent.source() != SentType.Source.DEFAULT_TYPE) {
+			if (followsHeader()) {
+				return reader.read(record, String.class, true);
+			}
+			this.warnings.quoted(sent);
+		}
+		return reader.read(record, parameter, false);
+	}
+
+	private Object readSubtype(ConsumerRecord<?, ?> record, Type parameter, SentType sent, Reader reader) {
+		Class<?> type = Objects.requireNonNull(sent.known());
+		Class<?> expected = expectedBy(parameter);
+		// Bytes are not the default, so a handler that takes them has asked for them.
+		boolean wantsBytes = record.value() instanceof byte[] && expected.isInstance(record.value());
+		if (followsHeader() || (sent.source() == SentType.Source.CONSUMER_ALIAS && !wantsBytes)) {
+			return reader.read(record, withArgumentsOf(parameter, type), true);
+		}
+		Object payload = null;
+		try {
+			payload = reader.read(record, parameter, false);
+			return payload;
+		}
+		finally {
+			// The mapper may find the subtype by itself, as with @JsonTypeInfo.
+			if (!type.isInstance(payload)) {
+				this.warnings.notCreated(sent, (payload != null) ? payload.getClass() : expected);
+			}
+		}
+	}
+
+	/**
+	 * For the parameter {@code Change<Trip>}, turns the subtype {@code Added} into
+	 * {@code Added<Trip>}.
+	 */
+	private static Type withArgumentsOf(Type parameter, Class<?> subtype) {
+		if (!(parameter instanceof ParameterizedType) || subtype.getTypeParameters().length == 0) {
+			return subtype;
+		}
+		ResolvableType declared = ResolvableType.forType(parameter);
+		List<Type> inherited = Stream.of(ResolvableType.forClass(subtype).as(declared.toClass()).getGenerics())
+			.map(ResolvableType::getType)
+			.toList();
+		if (!inherited.containsAll(List.of(subtype.getTypeParameters()))) {
+			// Only the mapper can relate the arguments.
+			return parameter;
+		}
+		return ResolvableType
+			.forClassWithGenerics(subtype,
+					Stream.of(subtype.getTypeParameters())
+						.map((variable) -> declared.getGeneric(inherited.indexOf(variable)))
+						.toArray(ResolvableType[]::new))
+			.getType();
+	}
+
+	/**
+	 * The mapping alone refuses a record only if it also names the parameter. Otherwise,
+	 * the parameter may be the handler's own view of that type.
+	 */
+	private void refuseOrWarn(ConsumerRecord<?, ?> record, SentType sent, Class<?> expected) {
+		if (followsHeader() || (sent.source() == SentType.Source.CONSUMER_ALIAS && this.settings.maps(expected))) {
+			throw new ConversionException(
+					"The record's type is " + Objects.requireNonNull(sent.known()).getTypeName()
+							+ ", but the handler takes " + expected.getTypeName()
+							+ ". Add a @KafkaHandler method or a filter for it. "
+							+ "To read it anyway, set the consumer property " + TypeSettings.USE_HEADERS + "=false",
+					record, null);
+		}
+		this.warnings.notRefused(sent, expected);
+	}
+
+	/** Reads the value of a record as one type. */
+	public interface Reader {
+
+		/**
+		 * Returns the payload.
+		 * @param isSentType whether the record was sent as this type, so that even a
+		 * string or a number is JSON
+		 */
+		Object read(ConsumerRecord<?, ?> record, Type type, boolean isSentType);
+
+	}
+
+}

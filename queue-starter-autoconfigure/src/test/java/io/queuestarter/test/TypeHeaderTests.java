@@ -1,0 +1,498 @@
+package io.queuestarter.test;
+
+import java.io.Serializable;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+import ch.qos.logback.classic.Level;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.messaging.Message;
+
+import io.queuestarter.QueueDeadLetter;
+import io.queuestarter.QueueDeadLetterListener;
+import io.queuestarter.QueueLaneListener;
+import io.queuestarter.QueueListener;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.LogLines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Which class a handler gets for a type header, without and with the preset.
+ */
+class TypeHeaderTests {
+
+	private static final String OWN = "io.queuestarter.test.TypeHeaderTests$";
+
+	private static final String NO_MAPPING = "spring.json.type.mapping=";
+
+	private static final String JSON = "{\"id\":\"t-1\"}";
+
+	private static final List<Object> RECEIVED = new ArrayList<>();
+
+	private static final QueueSimulator BUILT_IN = simulator("none");
+
+	private static final QueueSimulator PRESET = simulator("2027");
+
+	private final LogLines log = LogLines.of("io.queuestarter.internal.engine.handler.decode.type", Level.WARN);
+
+	private static QueueSimulator simulator(String preset) {
+		return QueueSimulator.of(
+				new SimulatorProperties(Map.of("kafka-queue.preset", preset,
+						"spring.kafka.consumer.properties.spring.json.type.mapping",
+						"ride:$Trip, back : $Refund,\n tip:$Tip,pool:$Pooled,event:$Event".replace("$", OWN),
+						"spring.kafka.producer.properties.spring.json.type.mapping", "sent:" + OWN + "Refund",
+						"kafka-queue.listeners.laned.lanes.header", "lane",
+						"kafka-queue.listeners.laned.lanes.named.test.values", "test")),
+				new EarlyLane(), new Handlers(), new WithoutDefault(), new DefaultTakesAny(), new DefaultTakesText());
+	}
+
+	@AfterEach
+	void forget() {
+		RECEIVED.clear();
+		this.log.close();
+	}
+
+	@AfterAll
+	static void close() {
+		BUILT_IN.close();
+		PRESET.close();
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			# The mapping applies without the preset.
+			class-any     | ride    | Trip           | Trip           |
+			class-any     | back    | Refund         | Refund         |
+			class-any     | tip     | default Tip    | default Tip    |
+			class-any     | pool    | Pooled         | Pooled         |
+			class-only    | ride    | Trip           | Trip           |
+			class-only    | tip     | refused        | refused        |
+			any           | ride    | Trip           | Trip           |
+			any-record    | ride    | Trip           | Trip           |
+			any-message   | back    | Refund         | Refund         |
+			any-batch     | back    | Refund         | Refund         |
+			any-records   | back    | Refund         | Refund         |
+			any-messages  | back    | Refund         | Refund         |
+			serializable  | ride    | Trip           | Trip           |
+			event         | back    | Refund         | Refund         |
+			trip          | pool    | Pooled         | Pooled         |
+			trip          | back    | refused        | refused        |
+			trip          | event   | Trip           | Trip           |
+			trip-record   | back    | refused        | refused        |
+			trip-batch    | back    | refused        | refused        |
+			trip-optional | back    | refused        | refused        |
+			own-mapping   | ride    | Refund         | Refund         |
+			# A method that takes text keeps its records.
+			class-text    | ride    | default String | Trip           | $Trip as java.lang.String
+			class-text    | tip     | default String | default String |
+			class-text    | $Refund | Refund         | Refund         |
+			text          | ride    | String         | String         |
+			text-record   | ride    | String         | String         |
+			beside-text   | ride    | String         | String         |
+			any-bytes     | ride    | byte[]         | Trip           | $Trip as byte[]
+			# The names of classes need the preset.
+			trip          | $Refund | Trip           | refused        | dead-letter them instead
+			trip          | $Pooled | Trip           | Pooled         | get their own type
+			trip-record   | $Pooled | Trip           | Pooled         | get their own type
+			trip-batch    | $Refund | Trip           | refused        | dead-letter them instead
+			view          | ride    | View           | refused        | dead-letter them instead
+			event         | $Tip    | refused        | Tip            | get their own type
+			unmapped-trip | $Refund | Trip           | refused        | dead-letter them instead
+			trusting      | $Refund | String         | Refund         | get their own type
+			class-any     | $Pooled | default String | Pooled         | get their own type
+			class-any     | $Tip    | default String | default Tip    | get their own type
+			any-record    | java.util.ImmutableCollections$MapN | String         | LinkedHashMap  | get their own type
+			default-type  |         | String         | Trip           | get their own type
+			# The alias of the application's own producer.
+			class-only    | sent    | Refund         | Refund         |
+			any-record    | sent    | String         | Refund         | get their own type
+			# Unknown and untrusted names, maps and trees say nothing.
+			trip          | com.sender.Journey | Trip           | Trip           |
+			trip          | org.apache.kafka.common.TopicPartition | Trip           | Trip           |
+			trip          | java.util.HashMap | Trip           | Trip           |
+			trip          | [Ljava.lang. | Trip           | Trip           |
+			trip          |         | Trip           | Trip           |
+			class-only    | com.sender.Trip | Trip           | Trip           |
+			map           | back    | LinkedHashMap  | LinkedHashMap  |
+			ignoring      | back    | Trip           | Trip           |
+			any-record    | journey | String         | String         | knows no class for the type 'journey'
+			any-record    | java.lang.ProcessBuilder | String         | String         | knows no class
+			untrusting    | $Trip   | String         | String         | spring.json.trusted.packages
+			class-any     | journey | default String | default String | knows no class
+			""")
+	void handlerGetsTheClassThatTheRulesChoose(String queue, String header, String builtIn, String preset,
+			String warning) {
+		assertThat(outcome(BUILT_IN, queue, header)).isEqualTo(builtIn);
+		assertThat(outcome(BUILT_IN, queue, header)).isEqualTo(builtIn);
+
+		assertThat(this.log.texts(Level.WARN)).hasSize((warning != null) ? 1 : 0)
+			.allSatisfy((line) -> assertThat(line).contains(warning,
+					"kafka-queue.listeners." + queue + ".follow-type-header"));
+		assertThat(outcome(PRESET, queue, header)).isEqualTo(preset);
+	}
+
+	private static String outcome(QueueSimulator queues, String queue, String header) {
+		RECEIVED.clear();
+		TestRecord sent = queues.send(record(queue, header, JSON));
+		if (RECEIVED.isEmpty()) {
+			assertThat(sent.awaitDeadLettered().reason()).isEqualTo("unprocessable");
+			return "refused";
+		}
+		Object payload = RECEIVED.get(RECEIVED.size() - 1);
+		if (payload instanceof Event) {
+			assertThat(payload).hasFieldOrPropertyWithValue("id", "t-1");
+		}
+		return ((RECEIVED.size() > 1) ? RECEIVED.get(0) + " " : "") + payload.getClass().getSimpleName();
+	}
+
+	private static ProducerRecord<byte[], byte[]> record(String topic, String type, String value) {
+		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, Broker.bytes(value));
+		if (type != null) {
+			record.headers().add("__TypeId__", Broker.bytes(type.startsWith("$") ? OWN + type.substring(1) : type));
+		}
+		return record;
+	}
+
+	@Test
+	void refusalNamesBothTypesAndTheLetterListenerGetsNoWrongOne() {
+		try (LogLines failures = LogLines.of("io.queuestarter.failures", Level.WARN)) {
+			TestRecord refund = PRESET.send(record("watched", "$Refund", JSON)).awaitDeadLettered();
+
+			assertThat(refund.exceptionMessage()).contains("$Refund, but the handler takes " + OWN + "Trip",
+					"spring.json.use.type.headers=false");
+			assertThat(failures.textsFrom(Level.WARN)).anyMatch((line) -> line.contains(refund.exceptionMessage()));
+			assertThat(RECEIVED).containsExactly("letter of null");
+		}
+	}
+
+	@Test
+	void laneHandlerUsesTheMappingOfItsQueue() {
+		ProducerRecord<byte[], byte[]> record = record("laned", "laned", JSON);
+		record.headers().add("lane", Broker.bytes("test"));
+
+		BUILT_IN.send(record).awaitProcessed();
+
+		assertThat(RECEIVED).singleElement().isInstanceOf(Tip.class);
+	}
+
+	@Test
+	void subtypeKeepsTheTypeArgumentsOfTheParameter() {
+		for (QueueSimulator queues : List.of(BUILT_IN, PRESET)) {
+			queues.send("change", new Added<>(new Trip())).awaitProcessed();
+		}
+
+		assertThat(RECEIVED).extracting("item").hasExactlyElementsOfTypes(Trip.class, Trip.class);
+		assertThat(this.log.texts(Level.WARN)).isEmpty();
+	}
+
+	@Test
+	void stringOfAJsonSerializerLosesItsQuotesWithThePreset() {
+		BUILT_IN.send(record("text", "java.lang.String", "\"a\""));
+		PRESET.send(record("text", "java.lang.String", "\"b\""));
+		PRESET.send(record("text", "java.lang.String", "\"c\" or d"));
+		PRESET.send(record("text", null, "\"e\""));
+
+		assertThat(RECEIVED).containsExactly("\"a\"", "b", "\"c\" or d", "\"e\"");
+		assertThat(this.log.texts(Level.WARN)).singleElement().asString().contains("with its quotes");
+	}
+
+	@Test
+	void bareNumberIsNoDate() {
+		BUILT_IN.send("day", "20261224").awaitDeadLettered();
+		BUILT_IN.send("day", "[2026,12,24]").awaitProcessed();
+
+		assertThat(RECEIVED).containsExactly(LocalDate.of(2026, 12, 24));
+	}
+
+	@Test
+	void tombstoneHasNoType() {
+		PRESET.send(record("trip-record", "back", null)).awaitProcessed();
+		PRESET.send(record("any-record", "back", null)).awaitProcessed();
+
+		assertThat(RECEIVED).containsExactly(null, null);
+	}
+
+	@Test
+	void wrongEntriesOfAMappingAreNamedAndTheOthersApply() {
+		assertThat(outcome(BUILT_IN, "wrong-mapping", "ride")).isEqualTo("Trip");
+		assertThat(this.log.texts(Level.WARN)).satisfiesExactly(
+				(line) -> assertThat(line).contains("'old:com.gone.Trip'", "queue 'wrong-mapping'"),
+				(line) -> assertThat(line).contains("'alone'"));
+	}
+
+	@Test
+	void endlessNamesCauseFewWarnings() {
+		IntStream.range(0, 50)
+			.forEach((number) -> PRESET.send(record("any-message", number + "x".repeat(number * 100), JSON))
+				.awaitProcessed());
+
+		assertThat(this.log.texts(Level.WARN)).hasSizeBetween(1, 20).allMatch((line) -> line.length() < 1000);
+	}
+
+	interface Event extends Serializable {
+
+	}
+
+	static class Trip implements Event {
+
+		public String id;
+
+	}
+
+	static class Pooled extends Trip {
+
+	}
+
+	static class Refund implements Event {
+
+		public String id;
+
+	}
+
+	static class Tip implements Event {
+
+		public String id;
+
+	}
+
+	static class View {
+
+		public String id;
+
+	}
+
+	@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+	@JsonSubTypes(@JsonSubTypes.Type(Added.class))
+	interface Change<T> {
+
+	}
+
+	record Added<T>(T item) implements Change<T> {
+	}
+
+	static class EarlyLane {
+
+		@QueueLaneListener(queue = "laned", lane = "test")
+		void test(Event value) {
+			RECEIVED.add(value);
+		}
+
+	}
+
+	static class Handlers {
+
+		@QueueListener(id = "any", topics = "any", groupId = "any")
+		void any(Object value) {
+			RECEIVED.add(((ConsumerRecord<?, ?>) value).value());
+		}
+
+		@QueueListener(id = "any-record", topics = "any-record", groupId = "any-record")
+		void anyRecord(ConsumerRecord<String, Object> value) {
+			RECEIVED.add(value.value());
+		}
+
+		@QueueListener(id = "any-message", topics = "any-message", groupId = "any-message")
+		void anyMessage(Message<?> value) {
+			RECEIVED.add(value.getPayload());
+		}
+
+		@QueueListener(id = "any-batch", topics = "any-batch", groupId = "any-batch", batchSize = "1")
+		void anyBatch(List<Object> value) {
+			RECEIVED.add(((ConsumerRecord<?, ?>) value.get(0)).value());
+		}
+
+		@QueueListener(id = "any-records", topics = "any-records", groupId = "any-records", batchSize = "1")
+		void anyRecords(List<ConsumerRecord<?, ?>> value) {
+			RECEIVED.add(value.get(0).value());
+		}
+
+		@QueueListener(id = "any-messages", topics = "any-messages", groupId = "any-messages", batchSize = "1")
+		void anyMessages(List<Message<?>> value) {
+			RECEIVED.add(value.get(0).getPayload());
+		}
+
+		@QueueListener(id = "any-bytes", topics = "any-bytes", groupId = "any-bytes",
+				properties = "value.deserializer=org.apache.kafka.common.serialization.ByteArrayDeserializer")
+		void anyBytes(Message<?> value) {
+			RECEIVED.add(value.getPayload());
+		}
+
+		@QueueListener(id = "serializable", topics = "serializable", groupId = "serializable")
+		void serializable(Serializable value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "event", topics = "event", groupId = "event")
+		void event(Event value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "trip", topics = "trip", groupId = "trip")
+		void trip(Trip value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "trip-record", topics = "trip-record", groupId = "trip-record")
+		void tripRecord(ConsumerRecord<String, Trip> value) {
+			RECEIVED.add(value.value());
+		}
+
+		@QueueListener(id = "trip-batch", topics = "trip-batch", groupId = "trip-batch", batchSize = "1")
+		void tripBatch(List<Trip> value) {
+			RECEIVED.add(value.get(0));
+		}
+
+		@QueueListener(id = "trip-optional", topics = "trip-optional", groupId = "trip-optional")
+		void tripOptional(Optional<Trip> value) {
+			RECEIVED.add(value.orElseThrow());
+		}
+
+		@QueueListener(id = "view", topics = "view", groupId = "view")
+		void view(View value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "map", topics = "map", groupId = "map")
+		void map(Map<String, Object> value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "text", topics = "text", groupId = "text")
+		void text(String value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "text-record", topics = "text-record", groupId = "text-record")
+		void textRecord(ConsumerRecord<String, String> value) {
+			RECEIVED.add(value.value());
+		}
+
+		@QueueListener(id = "beside-text", topics = "beside-text", groupId = "beside-text")
+		void besideText(String text, ConsumerRecord<?, ?> value) {
+			RECEIVED.add(value.value());
+		}
+
+		@QueueListener(id = "change", topics = "change", groupId = "change")
+		void change(Change<Trip> value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "day", topics = "day", groupId = "day")
+		void day(LocalDate value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "own-mapping", topics = "own-mapping", groupId = "own-mapping",
+				properties = "spring.json.type.mapping=ride:" + OWN + "Refund")
+		void ownMapping(Event value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "wrong-mapping", topics = "wrong-mapping", groupId = "wrong-mapping",
+				properties = "spring.json.type.mapping=old:com.gone.Trip,alone,ride:" + OWN + "Trip")
+		void wrongMapping(Event value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "laned", topics = "laned", groupId = "laned",
+				properties = "spring.json.type.mapping=laned:" + OWN + "Tip")
+		void laned(String value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "unmapped-trip", topics = "unmapped-trip", groupId = "unmapped-trip",
+				properties = NO_MAPPING)
+		void unmappedTrip(Trip value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "trusting", topics = "trusting", groupId = "trusting",
+				properties = { NO_MAPPING, "spring.json.trusted.packages=com.acme, io.queuestarter.*" })
+		void trusting(Message<?> value) {
+			RECEIVED.add(value.getPayload());
+		}
+
+		@QueueListener(id = "untrusting", topics = "untrusting", groupId = "untrusting", properties = NO_MAPPING)
+		void untrusting(Message<?> value) {
+			RECEIVED.add(value.getPayload());
+		}
+
+		@QueueListener(id = "default-type", topics = "default-type", groupId = "default-type",
+				properties = "spring.json.value.default.type=" + OWN + "Trip")
+		void defaultType(Message<?> value) {
+			RECEIVED.add(value.getPayload());
+		}
+
+		@QueueListener(id = "ignoring", topics = "ignoring", groupId = "ignoring",
+				properties = "spring.json.use.type.headers=false")
+		void ignoring(Trip value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "watched", topics = "watched", groupId = "watched")
+		void watched(Trip value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueDeadLetterListener(queue = "watched")
+		void letter(@Nullable Trip value, QueueDeadLetter letter) {
+			RECEIVED.add("letter of " + value);
+		}
+
+	}
+
+	abstract static class TripsAndRefunds {
+
+		@KafkaHandler
+		void on(Trip value) {
+			RECEIVED.add(value);
+		}
+
+		@KafkaHandler
+		void on(Refund value) {
+			RECEIVED.add(value);
+		}
+
+	}
+
+	@QueueListener(id = "class-only", topics = "class-only", groupId = "class-only")
+	static class WithoutDefault extends TripsAndRefunds {
+
+	}
+
+	@QueueListener(id = "class-any", topics = "class-any", groupId = "class-any")
+	static class DefaultTakesAny extends TripsAndRefunds {
+
+		@KafkaHandler(isDefault = true)
+		void other(Object value) {
+			RECEIVED.addAll(List.of("default", value));
+		}
+
+	}
+
+	@QueueListener(id = "class-text", topics = "class-text", groupId = "class-text")
+	static class DefaultTakesText extends TripsAndRefunds {
+
+		@KafkaHandler(isDefault = true)
+		void other(String value) {
+			RECEIVED.addAll(List.of("default", value));
+		}
+
+	}
+
+}
