@@ -64,9 +64,13 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 
 	public EnvironmentVariables(ConfigurableEnvironment environment) {
 		this(environment.getPropertySources());
-		this.unknown.forEach((variable) -> LOGGER
-			.warn("Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it. "
-					+ "A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT", variable));
+		for (String variable : this.unknown) {
+			String suggestion = KeySuggestion.forVariable(Objects.requireNonNull(VariableNames.words(variable)));
+			LOGGER.warn(
+					"Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it.{}",
+					variable, suggestion.isEmpty() ? " A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT"
+							: suggestion);
+		}
 	}
 
 	private EnvironmentVariables(MutablePropertySources sources) {

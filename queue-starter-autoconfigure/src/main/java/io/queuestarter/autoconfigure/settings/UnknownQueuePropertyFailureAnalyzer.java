@@ -1,10 +1,12 @@
 package io.queuestarter.autoconfigure.settings;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -12,9 +14,8 @@ import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.convert.ConverterNotFoundException;
 
-import io.queuestarter.autoconfigure.KafkaQueueProperties;
-import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -31,6 +32,26 @@ public final class UnknownQueuePropertyFailureAnalyzer
 
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
 
+	/**
+	 * Also covers a setting in the place of a queue's id or a lane's name, which Spring
+	 * Boot fails to convert.
+	 */
+	@Override
+	public @Nullable FailureAnalysis analyze(Throwable failure) {
+		BindException binding = findCause(failure, BindException.class);
+		if (binding != null && binding.getCause() instanceof ConverterNotFoundException
+				&& List.of(QueueProperties.class, QueueProperties.Lane.class)
+					.contains(binding.getTarget().getType().toClass())) {
+			String suggestion = KeySuggestion.forKey(binding.getName());
+			if (!suggestion.isEmpty()) {
+				return new FailureAnalysis(
+						binding.getName() + " has a value, but stands where the name of a queue or lane belongs.",
+						"Correct or remove it." + suggestion, binding);
+			}
+		}
+		return super.analyze(failure);
+	}
+
 	@Override
 	protected @Nullable FailureAnalysis analyze(Throwable rootFailure, UnboundConfigurationPropertiesException cause) {
 		for (ConfigurationProperty property : cause.getUnboundProperties()) {
@@ -42,8 +63,8 @@ public final class UnknownQueuePropertyFailureAnalyzer
 	}
 
 	/**
-	 * Suggests a similar global key, such as {@code doctor.interval}. If there is none,
-	 * it suggests and lists the keys of a queue or lane.
+	 * Suggests similar keys. It also lists those of a queue or lane, unless the key
+	 * stands outside of them and has a suggestion.
 	 */
 	private static FailureAnalysis analyze(ConfigurationProperty property, Throwable cause) {
 		String key = keyOf(property.getName());
@@ -54,19 +75,16 @@ public final class UnknownQueuePropertyFailureAnalyzer
 			.map(SettingKey::name)
 			.sorted()
 			.toList();
-		String common = Spelling.suggestion(property.getName().subName(1).toString(),
-				SettingKey.allOf(KafkaQueueProperties.class)
-					.stream()
-					.map(SettingKey::name)
-					.filter((name) -> !name.matches("defaults.*|listeners"))
-					.toList());
+		String suggestion = KeySuggestion.forKey(property.getName());
+		boolean isOfQueue = property.getName()
+			.getElement(1, ConfigurationPropertyName.Form.UNIFORM)
+			.matches("defaults|listeners");
 		return new FailureAnalysis(
 				property.getName() + " is set to '" + property.getValue() + "' (" + property.getOrigin()
 						+ "), but there is no such setting" + (ofLane.matches() ? " of a lane." : "."),
-				!common.isEmpty() ? "Correct or remove it." + common
-						: "Correct or remove it." + Spelling.suggestion(ofLane.matches() ? ofLane.group(1) : key, known)
-								+ " Settings of a " + (ofLane.matches() ? "lane" : "queue") + " are: "
-								+ String.join(", ", known)
+				(!isOfQueue && !suggestion.isEmpty()) ? "Correct or remove it." + suggestion
+						: "Correct or remove it." + suggestion + " Settings of a "
+								+ (ofLane.matches() ? "lane" : "queue") + " are: " + String.join(", ", known)
 								+ ". A queue id with other characters than letters, digits and '-' needs brackets: "
 								+ "\"[orders.v1]\".",
 				cause);

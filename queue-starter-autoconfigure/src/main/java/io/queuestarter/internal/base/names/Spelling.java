@@ -19,10 +19,24 @@ public final class Spelling {
 	 */
 	public static String suggestion(String word, Collection<String> candidates) {
 		return candidates.stream()
-			.filter((candidate) -> distance(word, candidate) <= Math.max(2, word.length() / 3))
+			.filter((candidate) -> distance(word, candidate) <= allowedEdits(word))
 			.min(Comparator.comparingInt((candidate) -> distance(word, candidate)))
 			.map((candidate) -> " Did you mean '" + candidate + "'?")
 			.orElse("");
+	}
+
+	/**
+	 * Rates how well a word matches a candidate. A long match counts more than a short
+	 * one, and each edit costs three characters.
+	 * @return 0 if they are not close, or if half of the word differs
+	 */
+	public static int similarity(String word, String candidate) {
+		int edits = distance(word, candidate);
+		return (edits <= allowedEdits(word) && 2 * edits < word.length()) ? Math.max(1, word.length() - 3 * edits) : 0;
+	}
+
+	private static int allowedEdits(String word) {
+		return Math.max(2, word.length() / 3);
 	}
 
 	/** Number of single-character edits between two words (Levenshtein). */

@@ -1,0 +1,135 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.Map;
+import java.util.Optional;
+
+import ch.qos.logback.classic.Level;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.autoconfigure.settings.MisplacedKeys;
+import io.queuestarter.autoconfigure.settings.SettingKey;
+import io.queuestarter.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
+import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.testkit.LogLines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * The setting that is suggested for a key in the wrong group, or on the wrong level.
+ */
+class KeySuggestionTests {
+
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			listeners.billing.max-in-flight, dispatch.max-in-flight
+			defaults.maxInFlight, dispatch.max-in-flight
+			defaults.max_in_fligth, dispatch.max-in-flight
+			defaults.max.in.flight, dispatch.max-in-flight
+			defaults.retry.max-in-flight, dispatch.max-in-flight
+			defaults.dispatch.timeout, timeout
+			defaults.batchSize, batch.size
+			defaults.retry.attempts, retry.max-attempts
+			defaults.dlq-for[0], retry.dlq-for
+			defaults.topic, dlq.topic' or 'reports.topic
+			listeners[orders.v1].max-attempts, retry.max-attempts
+			listeners.lanes.max-attempts, retry.max-attempts
+			listeners.retry.max-attempts, kafka-queue.listeners.<id>.retry.max-attempts
+			max-in-flight, kafka-queue.defaults.dispatch.max-in-flight
+			dispatch.max-in-flight, kafka-queue.defaults.dispatch.max-in-flight
+			timeout, kafka-queue.defaults.timeout
+			dlq.enabled, kafka-queue.defaults.dlq.enabled
+			default.timeout, kafka-queue.defaults.timeout
+			retry.max-in-flight, kafka-queue.defaults.dispatch.max-in-flight
+			billing.timeout, kafka-queue.listeners.<id>.timeout
+			listener.billing.timeout, kafka-queue.listeners.billing.timeout
+			listeners.max-in-flight, kafka-queue.listeners.<id>.dispatch.max-in-flight
+			show-payloads, dlq.show-payloads
+			defaults.preset, kafka-queue.preset
+			listeners.billing.dlq.max-merges, kafka-queue.dlq.max-merges
+			defaults.lanes.named.test.max-in-flight, dispatch.max-in-flight
+			defaults.lanes.named.test.push.url, push-url
+			defaults.lanes.named.timeout, kafka-queue.defaults.lanes.named.<lane>.timeout
+			defaults.lanes.test.timeout, kafka-queue.defaults.lanes.named.test.timeout
+			defaults.lanes.pattern, kafka-queue.defaults.lanes.named.<lane>.pattern
+			listeners[orders.v1].lanes.named.test.ordering, kafka-queue.listeners[orders.v1].ordering
+			""")
+	void misplacedKeyIsSuggested(String key, String expected) {
+		assertThat(actionFor(key)).contains("Did you mean '" + expected + "'?");
+	}
+
+	@Test
+	void everySettingIsFoundInAnotherGroup() {
+		assertThat(SettingKey.allOf(QueueProperties.class))
+			.allSatisfy((key) -> assertThat(actionFor("defaults.other." + key.name().replaceAll(".*\\.", "")))
+				.contains("'" + key.name() + "'"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "defaults.ttl", "defaults.concurrency", "colour", "listeners.billing.retry.x" })
+	void keyLikeNoSettingGetsTheList(String key) {
+		assertThat(actionFor(key)).doesNotContain("Did you mean").contains("Settings of a queue are");
+	}
+
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			MAX_IN_FLIGHT, DEFAULTS_DISPATCH_MAX_IN_FLIGHT
+			DEFAULTS_MAXATTEMPTS, DEFAULTS_RETRY_MAX_ATTEMPTS
+			LISTENERS_BILLING_RETRY_MAX_IN_FLIGHT, LISTENERS_BILLING_DISPATCH_MAX_IN_FLIGHT
+			LISTENERS_TRIP_BILLING_MAX_ATEMPTS, LISTENERS_TRIP_BILLING_RETRY_MAX_ATTEMPTS
+			DEFAULTS_LANES_NAMED_TEST_JITTER, DEFAULTS_LANES_NAMED_TEST_RETRY_JITTER
+			SERVICE_HOST,
+			PORT_9092_TCP_ADDR,
+			""")
+	void variableIsSuggested(String variable, String expected) {
+		StandardEnvironment environment = new StandardEnvironment();
+		environment.getPropertySources()
+			.addFirst(new SystemEnvironmentPropertySource("systemEnvironment", Map.of("KAFKA_QUEUE_" + variable, "4")));
+
+		try (LogLines log = LogLines.of(EnvironmentVariables.class.getName(), Level.WARN)) {
+			new EnvironmentVariables(environment);
+
+			assertThat(log.texts(Level.WARN)).singleElement()
+				.asString()
+				.contains((expected != null) ? "Did you mean 'KAFKA_QUEUE_" + expected + "'?" : "A valid one is");
+		}
+	}
+
+	@Test
+	void systemPropertyIsSuggested() {
+		StandardEnvironment environment = new StandardEnvironment();
+		environment.getPropertySources()
+			.addFirst(new MapPropertySource("systemProperties", Map.of("kafka-queue.defaults.max-in-flight", "4",
+					"kafka-queue.listeners[a.b].dispatch.maxInFlight", "4", "kafka-queue.adopt[0]", "a")));
+
+		assertThat(MisplacedKeys.in(environment)).singleElement()
+			.asString()
+			.contains("has no effect", "Did you mean 'dispatch.max-in-flight'?");
+	}
+
+	private static String actionFor(String key) {
+		try {
+			new Binder(new MapConfigurationPropertySource(Map.of("kafka-queue." + key, "4"))).bind("kafka-queue",
+					Bindable.of(KafkaQueueProperties.class), new NoUnboundElementsBindHandler(BindHandler.DEFAULT));
+			return "bound";
+		}
+		catch (BindException ex) {
+			return Optional.ofNullable(new UnknownQueuePropertyFailureAnalyzer().analyze(ex))
+				.orElseThrow(() -> ex)
+				.getAction();
+		}
+	}
+
+}
