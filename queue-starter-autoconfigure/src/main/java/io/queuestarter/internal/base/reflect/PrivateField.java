@@ -36,6 +36,9 @@ public enum PrivateField {
 	/** Supplies the value deserializers of a consumer factory. */
 	VALUE_DESERIALIZERS("kafka.core.DefaultKafkaConsumerFactory", "valueDeserializerSupplier"),
 
+	/** The deserializer inside an {@code ErrorHandlingDeserializer}. */
+	WRAPPED_DESERIALIZER("kafka.support.serializer.ErrorHandlingDeserializer", "delegate"),
+
 	/** The container factory that Spring wraps for a listener with retry topics. */
 	DECORATED_FACTORY("kafka.retrytopic.ListenerContainerFactoryConfigurer$RetryTopicListenerContainerFactoryDecorator",
 			"delegate"),

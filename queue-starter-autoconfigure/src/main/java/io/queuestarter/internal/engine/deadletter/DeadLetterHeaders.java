@@ -202,6 +202,9 @@ public final class DeadLetterHeaders {
 		}
 		if (form == Form.FULL) {
 			String message = Errors.messageOf(error);
+			if (failure.cure() != null) {
+				message = ((message != null) ? cut(message, MAX_MESSAGE / 3) + ". " : "") + failure.cure();
+			}
 			if (message != null) {
 				queueHeaders.put(KafkaHeaders.DLT_EXCEPTION_MESSAGE, text(cut(message, MAX_MESSAGE)));
 			}

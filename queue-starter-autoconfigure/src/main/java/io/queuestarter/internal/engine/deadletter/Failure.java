@@ -13,8 +13,10 @@ import io.queuestarter.internal.engine.delivery.headers.RetryState;
  * @param error failure of the last attempt
  * @param retry failure counts and time of the next attempt, or {@code null} for a dead
  * letter
+ * @param cure follows the message of the error, or {@code null}
  */
-public record Failure(DeadLetterReason reason, int attempts, Throwable error, @Nullable RetryState retry) {
+public record Failure(DeadLetterReason reason, int attempts, Throwable error, @Nullable RetryState retry,
+		@Nullable String cure) {
 
 	/**
 	 * Marks a record that is moved although it has not failed here. Its values are never
@@ -29,6 +31,10 @@ public record Failure(DeadLetterReason reason, int attempts, Throwable error, @N
 	 */
 	public static final Failure DUE_NOW = new Failure(DeadLetterReason.REFUSED, 0,
 			new QueueException("Could not be moved to the side topic", null));
+
+	public Failure(DeadLetterReason reason, int attempts, Throwable error, @Nullable RetryState retry) {
+		this(reason, attempts, error, retry, null);
+	}
 
 	/** Creates the failure of a dead letter. */
 	public Failure(DeadLetterReason reason, int attempts, Throwable error) {

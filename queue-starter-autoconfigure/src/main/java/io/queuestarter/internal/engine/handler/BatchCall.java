@@ -123,7 +123,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 				continue;
 			}
 			try {
-				records.add(decoder.decode(attempt));
+				records.add(attempt.decodedAs(decoder.decode(attempt)));
 				decoded.add(attempt);
 			}
 			catch (Throwable ex) {
@@ -310,11 +310,13 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void acknowledge() {
+		noteAcknowledgment();
 		handled();
 	}
 
 	@Override
 	public void acknowledge(int index) {
+		noteAcknowledgment();
 		handled(this.passedToHandler.subList(0, index + 1));
 	}
 
@@ -325,10 +327,15 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void nack(int index, Duration sleep) {
+		noteAcknowledgment();
 		List<Attempt> records = this.passedToHandler;
 		records.get(index).retryAfter(sleep);
 		handled(records.subList(0, index));
 		records.subList(index + 1, records.size()).forEach(this.resultListener::notReached);
+	}
+
+	private void noteAcknowledgment() {
+		this.attempts.forEach((attempt) -> attempt.diagnosis().onAcknowledgment().run());
 	}
 
 	@Override

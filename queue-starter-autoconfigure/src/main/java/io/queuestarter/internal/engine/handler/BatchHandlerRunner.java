@@ -13,6 +13,7 @@ import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
 import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -33,6 +34,9 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 
 	private final HandlerEnvironment environment;
 
+	/** Set before the runner is bound to its lane. */
+	private Diagnosis diagnosis = Diagnosis.NONE;
+
 	/**
 	 * Creates a runner.
 	 * @param listener calls the handler method
@@ -48,6 +52,10 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		this.environment = environment;
 	}
 
+	public void setDiagnosis(Diagnosis diagnosis) {
+		this.diagnosis = diagnosis;
+	}
+
 	/** Runs a batch, and returns the tasks whose slots the caller must release. */
 	@Override
 	public Collection<TaskInSlot<Delivery>> run(List<TaskInSlot<Delivery>> batch) {
@@ -58,6 +66,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		for (TaskInSlot<Delivery> taken : batch) {
 			Attempt attempt = open(taken, leftOut);
 			if (attempt != null) {
+				attempt.setDiagnosis(this.diagnosis);
 				begun.add(taken);
 				attempts.add(attempt);
 			}

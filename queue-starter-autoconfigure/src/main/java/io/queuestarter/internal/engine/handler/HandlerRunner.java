@@ -6,6 +6,7 @@ import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListe
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.dispatch.TaskRunner;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
@@ -25,6 +26,9 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 
 	private final HandlerEnvironment environment;
 
+	/** Set before the runner is bound to its lane. */
+	private Diagnosis diagnosis = Diagnosis.NONE;
+
 	/**
 	 * Creates a runner.
 	 * @param listener calls the handler method
@@ -39,6 +43,10 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 		this.environment = environment;
 	}
 
+	public void setDiagnosis(Diagnosis diagnosis) {
+		this.diagnosis = diagnosis;
+	}
+
 	/** Runs a record, and returns whether the caller must release the slot. */
 	@Override
 	public boolean run(Delivery delivery, int slot) {
@@ -46,11 +54,12 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 		if (attempt == null) {
 			return true;
 		}
+		attempt.setDiagnosis(this.diagnosis);
 		HandlerScope scope = null;
 		try {
 			scope = this.environment.begin(attempt);
 			attempt.enter();
-			this.listener.onMessage(this.decoder.decode(attempt), attempt, this.consumer);
+			this.listener.onMessage(attempt.decodedAs(this.decoder.decode(attempt)), attempt, this.consumer);
 			if (attempt.isRolledBack()) {
 				this.opener.resultListener().failed(attempt, new RolledBackException());
 			}

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.deadletter.Destination;
@@ -18,6 +19,7 @@ import io.queuestarter.internal.engine.delivery.attempt.RequestState;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.FailureClassifier;
+import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
@@ -52,14 +54,29 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 		}
 		if (attempt.delivery().state() == DeliveryState.DECIDING) {
 			logFailure(attempt, failure, description, "it will be dead-lettered to '" + destination.topic() + "'");
+			// The message of a handler's own exception is stored unchanged.
+			String cure = attempt.isCalled() ? null : cureOf(attempt, failure).orElse(null);
 			this.interventions.publish(attempt.delivery(), destination,
-					new Failure(failure.reason(), attempts, failure.error()));
+					new Failure(failure.reason(), attempts, failure.error(), null, cure));
 		}
 		attempt.concluded(AttemptOutcome.NACKED, failure.error());
 		// In an outage pause, an unreadable record has not tested the service, so
 		// another record does.
 		if (failure.kind() == Kind.UNREADABLE) {
 			this.parkedRecords.inOutage().dispatchNextTrial(attempt.outagePause());
+		}
+	}
+
+	/**
+	 * Cause and cure of a failure, if it comes from a known mistake in the configuration.
+	 */
+	static Optional<String> cureOf(Attempt attempt, AttemptFailure failure) {
+		try {
+			return attempt.diagnosis().cures().apply(attempt, Failures.chain(failure.error()));
+		}
+		catch (RuntimeException | LinkageError ex) {
+			// The attempt is claimed, so its record must be retried or dead-lettered.
+			return Optional.empty();
 		}
 	}
 

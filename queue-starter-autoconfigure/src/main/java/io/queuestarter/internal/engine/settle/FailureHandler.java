@@ -105,7 +105,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		if (!failure.isRefusal()) {
 			this.refusals.ended(attempt, false);
 		}
-		String description = describe(attempt, failure, history);
+		String description = describe(attempt, failure, history)
+				+ FailedRecords.cureOf(attempt, failure).map(". "::concat).orElse("");
 		if (decision.action() == Action.DEAD_LETTER) {
 			if (!history.isMerged()) {
 				this.health.deadLettered(attempt, failure, nowNanos);

@@ -14,6 +14,7 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.internal.engine.delivery.attempt.Diagnosis;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
@@ -22,6 +23,7 @@ import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.RecordInterception;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
+import io.queuestarter.internal.engine.handler.decode.DeserializerCures;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.LaneEngine;
@@ -43,6 +45,8 @@ final class QueueBinding implements AutoCloseable {
 
 	private final ApplicationBeans application;
 
+	private final HeaderAcknowledgments acknowledgments;
+
 	/**
 	 * Volatile; the handler of all lanes that have none of their own. An adopted
 	 * {@code @KafkaListener} replaces it before each start.
@@ -60,6 +64,7 @@ final class QueueBinding implements AutoCloseable {
 			@Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
 		this.application = application;
+		this.acknowledgments = new HeaderAcknowledgments(consumers.queue().id());
 		this.ownHandler = handler;
 		consumers.wrapWith(handler::wrap);
 		this.interceptor = interceptor;
@@ -155,6 +160,10 @@ final class QueueBinding implements AutoCloseable {
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer,
 				engine::configuredCalls);
 		RecordFiltering filtering = filteringFor(handler);
+		Diagnosis diagnosis = (handler instanceof AnnotatedHandler) ? new Diagnosis(
+				this.acknowledgments.watch(handler.methods()),
+				new DeserializerCures(decoder, handler.methods(), queue.settings().properties().batch() != null)::find)
+				: Diagnosis.NONE;
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = handler.batchListener(engine, environment,
@@ -163,12 +172,14 @@ final class QueueBinding implements AutoCloseable {
 			var runner = new BatchHandlerRunner(decoder,
 					handler.callsInterceptors() ? filtered : TracingAgent.trace(filtered), consumer, engine.opener(),
 					environment);
+			runner.setDiagnosis(diagnosis);
 			engine.runners().bind((batch) -> runner.run(handler.arrange(batch)));
 		}
 		else {
 			var records = handler.recordListener(engine, inbox);
-			engine.runners()
-				.bind(new HandlerRunner(decoder, filtering.wrap(records), consumer, engine.opener(), environment));
+			var runner = new HandlerRunner(decoder, filtering.wrap(records), consumer, engine.opener(), environment);
+			runner.setDiagnosis(diagnosis);
+			engine.runners().bind(runner);
 		}
 	}
 

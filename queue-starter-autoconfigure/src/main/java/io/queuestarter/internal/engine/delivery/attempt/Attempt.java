@@ -361,6 +361,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void acknowledge() {
+		diagnosis().onAcknowledgment().run();
 		handled();
 	}
 
@@ -371,6 +372,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void nack(Duration sleep) {
+		diagnosis().onAcknowledgment().run();
 		retryAfter(sleep);
 	}
 

@@ -40,6 +40,15 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	/** Volatile; set once, by the worker. */
 	private volatile @Nullable RequestState request;
 
+	/** Set by the worker before the handler runs. */
+	private Diagnosis diagnosis = Diagnosis.NONE;
+
+	/** Set by the worker before the handler runs. */
+	private @Nullable Class<?> keyClass;
+
+	/** Set by the worker before the handler runs. */
+	private @Nullable Class<?> valueClass;
+
 	AttemptContext(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, TimeSource time,
 			long timeoutNanos) {
 		super(time.nanoTime(), timeoutNanos);
@@ -113,6 +122,31 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	/** The record as polled. */
 	public ConsumerRecord<byte[], byte[]> record() {
 		return this.record;
+	}
+
+	public Diagnosis diagnosis() {
+		return this.diagnosis;
+	}
+
+	public void setDiagnosis(Diagnosis diagnosis) {
+		this.diagnosis = diagnosis;
+	}
+
+	/** Notes the classes that the deserializers have created, and returns the record. */
+	public ConsumerRecord<Object, Object> decodedAs(ConsumerRecord<Object, Object> decoded) {
+		this.keyClass = (decoded.key() != null) ? decoded.key().getClass() : null;
+		this.valueClass = (decoded.value() != null) ? decoded.value().getClass() : null;
+		return decoded;
+	}
+
+	/** The class of the deserialized key, or null if there is none. */
+	public @Nullable Class<?> keyClass() {
+		return this.keyClass;
+	}
+
+	/** The class of the deserialized value, or null if there is none. */
+	public @Nullable Class<?> valueClass() {
+		return this.valueClass;
 	}
 
 	@Override

@@ -18,11 +18,13 @@ import org.apache.kafka.common.serialization.UUIDDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.support.KafkaUtils;
+import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
 import org.springframework.kafka.support.serializer.SerializationUtils;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.handler.UndecodableRecordException;
+import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
  * Deserializes one part of records, either their keys or their values, on worker threads.
@@ -114,6 +116,16 @@ public final class PartDecoder {
 	/** Names the deserializer for the log. */
 	String description() {
 		return this.part + " deserializer " + this.first.getClass().getName();
+	}
+
+	/**
+	 * The class that reads the bytes, also inside an {@code ErrorHandlingDeserializer}.
+	 */
+	Class<?> readingClass() {
+		Object wrapped = (this.first instanceof ErrorHandlingDeserializer
+				&& PrivateField.WRAPPED_DESERIALIZER.find().isPresent())
+						? PrivateField.WRAPPED_DESERIALIZER.of(this.first) : null;
+		return ((wrapped != null) ? wrapped : this.first).getClass();
 	}
 
 	/** Whether the deserializer is of exactly this class. */
