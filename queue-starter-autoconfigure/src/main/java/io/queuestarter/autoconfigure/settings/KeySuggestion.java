@@ -91,8 +91,7 @@ record KeySuggestion(List<String> words, boolean isVariable) {
 
 	/** A key right below the prefix is as likely to be meant for queues. */
 	private int distanceTo(Level level) {
-		return (level() == Level.APPLICATION && level == Level.QUEUE) ? 0
-				: Math.abs(level.ordinal() - level().ordinal());
+		return (level() == Level.APPLICATION && level == Level.QUEUE) ? 0 : Math.abs(level.depth - level().depth);
 	}
 
 	/** Leaves out the queue and the lane if they are right as they were written. */
@@ -155,12 +154,16 @@ record KeySuggestion(List<String> words, boolean isVariable) {
 
 	private enum Level {
 
-		APPLICATION(KafkaQueueProperties.class), QUEUE(QueueProperties.class), LANE(QueueProperties.Lane.class);
+		APPLICATION(0, KafkaQueueProperties.class), QUEUE(1, QueueProperties.class),
+		LANE(2, QueueProperties.Lane.class);
 
 		@SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable
 		private final List<String> settings;
 
-		Level(Class<?> type) {
+		private final int depth;
+
+		Level(int depth, Class<?> type) {
+			this.depth = depth;
 			this.settings = SettingKey.allOf(type)
 				.stream()
 				.map(SettingKey::name)
