@@ -21,7 +21,8 @@ public final class ChildJvm implements AutoCloseable {
 	/** A small heap and a quick start. Only Linux knows the option for huge pages. */
 	public static final List<String> OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 			"-XX:MetaspaceSize=128m", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages",
-			"-XX:CompileThresholdScaling=5", "-Dspring.backgroundpreinitializer.ignore=true");
+			"-XX:CompileThresholdScaling=5", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+			"-Dspring.backgroundpreinitializer.ignore=true");
 
 	private static final long LIMIT_SECONDS = 60;
 
@@ -62,7 +63,6 @@ public final class ChildJvm implements AutoCloseable {
 		List<String> command = new ArrayList<>();
 		command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
 		command.addAll(OPTIONS);
-		command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
 		command.addAll(arguments);
 		try {
 			ProcessBuilder builder = new ProcessBuilder(command);

@@ -52,6 +52,7 @@ public final class CompanyRig implements AutoCloseable {
 		this.folder = Files.createTempDirectory("rig");
 		Runtime.getRuntime().addShutdownHook(new Thread(this::stopBrokers));
 		createKeyStore();
+		SaltedPasswords.remember();
 		String clusterId = Uuid.randomUuid().toString();
 		int controller = BrokerSettings.freePort();
 		for (int id = 1; id <= count; id++) {
@@ -120,10 +121,13 @@ public final class CompanyRig implements AutoCloseable {
 		return properties;
 	}
 
+	/** By default, each reader of the store would hash its password 20,000 times. */
 	private void createKeyStore() throws IOException, InterruptedException {
 		Process keytool = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-				"-J-XX:TieredStopAtLevel=1", "-genkeypair", "-keyalg", "EC", "-dname", "CN=localhost", "-ext",
-				"san=dns:localhost,ip:127.0.0.1", "-keystore", keyStore().toString(), "-storepass", STORE_PASSWORD)
+				"-J-XX:TieredStopAtLevel=1", "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+				"-J-Dkeystore.pkcs12.macIterationCount=1", "-genkeypair", "-keyalg", "EC", "-dname", "CN=localhost",
+				"-ext", "san=dns:localhost,ip:127.0.0.1", "-keystore", keyStore().toString(), "-storepass",
+				STORE_PASSWORD)
 			.redirectErrorStream(true)
 			.start();
 		String output = new String(keytool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
