@@ -26,6 +26,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -320,6 +321,7 @@ class LaneTests {
 	}
 
 	@Test
+	@Variant(of = "SlowProviderTests#backlogOfTheDefaultLaneStaysBesideAnIdleLaneOrATrickle")
 	void laneThatGoesOnIsNotParkedAlthoughItsBacklogFillsTheWindow() {
 		String topic = Broker.newTopic("lane-backlog", 1);
 		for (int number = 0; number < 200; number++) {

@@ -237,7 +237,7 @@ class ScheduleTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "0", "1577836800", "2020-01-01T00:00:00+02:00" })
+	@Cases(value = { "1577836800", "2020-01-01T00:00:00+02:00" }, variants = "0")
 	void pastTimeMeansNow(String time) {
 		String topic = Broker.newTopic("scheduled", 1);
 		Broker.send(record(topic, "now", time));

@@ -9,9 +9,9 @@ import com.microsoft.playwright.options.AriaRole;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.CompanyRig;
@@ -68,7 +68,7 @@ class TenantPageTests extends BrowserVisits {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "", "misspelt" })
+	@Cases(value = "", variants = "misspelt")
 	void withoutTheRightHeaderThePageNamesTheSetting(String header) {
 		try (QueueApp app = Checkout.exposed(this.service.app(Checkout.class))
 			.with(DISPATCH + "max-in-flight", "8")

@@ -59,6 +59,7 @@ class CompanyPairTests {
 
 	@ParameterizedTest
 	@Cases(value = "classic", variants = "consumer")
+	@Variant(of = "FeaturePairTests#mergedRecordNeverRunsBesideOneOfItsKey")
 	void orderRateAndPauseHoldForScheduledAndMergedRecords(String protocol) {
 		Supplier<QueueApp> start = () -> app(protocol).with(KEYS + "ordering", "key")
 			.with(KEYS + "dispatch.rate.records", 200 * SCALE)

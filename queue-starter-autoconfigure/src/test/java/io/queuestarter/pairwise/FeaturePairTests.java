@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.assertj.core.data.Percentage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,6 +33,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * many records.
  */
 @ExtendWith(Quiet.class)
+@Tag("simulation")
 class FeaturePairTests {
 
 	private static final int SCALE = Effort.of(1, 10);
@@ -157,6 +160,7 @@ class FeaturePairTests {
 	}
 
 	@Test
+	@Tag("slow")
 	void retryDelaySurvivesAMoveAndACrash() {
 		long delay = Effort.of(5, 30, 30) * MINUTE;
 		World world = new Setup().start();
@@ -228,6 +232,7 @@ class FeaturePairTests {
 	}
 
 	@Test
+	@Variant(of = "ProviderOutageTests#recordsBehindABurstThatFailsAreReached")
 	void tenantWhoseServiceIsDownHidesNoOther() {
 		World world = tenants().with("circuit-breaker.key-header", "tenant").start();
 		world.down.add("a");
@@ -265,6 +270,7 @@ class FeaturePairTests {
 	}
 
 	@Test
+	@Tag("slow")
 	void largeTenantsShareTheSlotsAndASmallOnePasses() {
 		World world = tenants().start();
 		world.step = 20;
@@ -553,6 +559,7 @@ class FeaturePairTests {
 
 	/** Each record of the one that runs leaves a gap between two of the other. */
 	@Test
+	@Variant(of = "PartialOutageTests#recordsOfAServiceThatIsBackRunAlsoAfterWritesHaveFailed")
 	void commitDescribesAllFinishedRecordsOfTenantsThatAlternate() {
 		World world = tenants().with("circuit-breaker.key-header", "tenant").start();
 		world.down.add("a");
@@ -625,7 +632,8 @@ class FeaturePairTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
+	@Cases(value = "false", variants = "true")
+	@Tag("slow")
 	void largeTenantThatComesLaterGetsItsTurns(boolean hasBatches) {
 		World world = (hasBatches ? tenants().withBatches(10) : tenants()).start();
 		world.step = 20;
@@ -645,6 +653,7 @@ class FeaturePairTests {
 	/** A delay of over a minute leaves at once, a shorter one when the window fills. */
 	@ParameterizedTest
 	@Cases(value = "55", variants = "1800")
+	@Tag("slow")
 	void longRetryDelaysDoNotHoldTheWindowOfASidePartition(int seconds) {
 		World world = new Setup().with("dispatch.tenant-header", "tenant").start();
 		world.isWatched = Effort.HAS_VARIANTS;

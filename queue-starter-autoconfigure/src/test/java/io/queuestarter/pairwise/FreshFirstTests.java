@@ -30,7 +30,8 @@ import static org.assertj.core.api.Assertions.within;
 class FreshFirstTests {
 
 	static Stream<Feature> features() {
-		return Feature.ofSetups().filter((feature) -> !feature.excludes(Feature.FRESH_FIRST));
+		return Effort.HAS_VARIANTS ? Feature.ofSetups().filter((feature) -> !feature.excludes(Feature.FRESH_FIRST))
+				: Stream.of(Feature.BATCHES, Feature.LANES, Feature.TENANTS, Feature.SMALL_WINDOW);
 	}
 
 	@ParameterizedTest
@@ -164,7 +165,7 @@ class FreshFirstTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
+	@Cases(value = "false", variants = "true")
 	void operatorSwitchesItOnAndOff(boolean hasLanes) {
 		Setup setup = new Setup().on(2, 2).with("dispatch.max-in-flight", 10);
 		Shop shop = new Shop(hasLanes ? setup.withLanes() : setup, hasLanes ? 56_000 : 6_000, Shop.taking(200));

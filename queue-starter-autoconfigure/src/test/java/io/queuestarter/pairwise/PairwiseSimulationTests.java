@@ -4,8 +4,14 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -22,7 +28,8 @@ import static org.assertj.core.api.Assertions.fail;
 /**
  * Runs the real engine with every pair of features, on one to three instances.
  * {@code -Dqueue.life=<seed>} repeats one life, with its log. {@code -Dqueue.seed=<seed>}
- * sets the first of all.
+ * sets the first of all. Without variants, it ends once each pair has met and no rule is
+ * blind.
  */
 @ExtendWith(Quiet.class)
 class PairwiseSimulationTests {
@@ -34,6 +41,8 @@ class PairwiseSimulationTests {
 
 	private static final int LIVES = Integer.getInteger("queue.lives", Effort.of(USUAL_LIVES, 10_000));
 
+	private static final boolean IS_SHORT = !Effort.HAS_VARIANTS && LIVES == USUAL_LIVES;
+
 	private static final int MOST_REPORTED = 10;
 
 	private static final int LIVES_PER_LINE = 200;
@@ -44,11 +53,16 @@ class PairwiseSimulationTests {
 	@Test
 	void rulesHoldInEveryLifeAndNoneIsBlind() {
 		Long only = Long.getLong("queue.life");
-		long[] seeds = (only != null) ? new long[] { only } : seeds().toArray();
+		long[] required = (only != null) ? new long[] { only } : requiredSeeds().toArray();
+		long[] seeds = (only == null && IS_SHORT)
+				? LongStream.concat(LongStream.of(required), plainestFirst()).distinct().toArray() : required;
 		List<String> failures = new ArrayList<>();
 		Coverage coverage = new Coverage();
 		int done = 0;
 		for (long seed : seeds) {
+			if (done >= required.length && coverage.blindRules().isEmpty()) {
+				break;
+			}
 			Life life = new Life(seed);
 			try {
 				life.run();
@@ -62,7 +76,7 @@ class PairwiseSimulationTests {
 				CONSOLE.printf("%d of %d lives have run, %d failed%n", done, seeds.length, failures.size());
 			}
 		}
-		LOGGER.info("In {} lives:\n{}", seeds.length, coverage);
+		LOGGER.info("In {} lives:\n{}", done, coverage);
 		if (!failures.isEmpty()) {
 			fail("%d lives failed%n%n%s", failures.size(),
 					failures.stream().limit(MOST_REPORTED).collect(Collectors.joining("\n\n")));
@@ -74,7 +88,7 @@ class PairwiseSimulationTests {
 
 	@Test
 	void everyPairOfFeaturesMeets() {
-		List<Set<Feature>> drawn = seeds().mapToObj((seed) -> new Scenario(seed).firstFeatures).toList();
+		List<Set<Feature>> drawn = requiredSeeds().mapToObj((seed) -> new Scenario(seed).firstFeatures).toList();
 		for (Feature one : Feature.values()) {
 			for (Feature other : Feature.values()) {
 				assertThat(drawn.stream().anyMatch((features) -> features.contains(one) && features.contains(other)))
@@ -86,6 +100,37 @@ class PairwiseSimulationTests {
 
 	private static LongStream seeds() {
 		return LongStream.iterate(Long.getLong("queue.seed", 1), (seed) -> seed + 1).limit(LIVES);
+	}
+
+	/** Few features mean few exemptions, so the rules apply more often. */
+	private static LongStream plainestFirst() {
+		return seeds().boxed()
+			.sorted(Comparator.comparing((seed) -> new Scenario(seed).firstFeatures.size()))
+			.mapToLong(Long::longValue);
+	}
+
+	/** A short run takes the seed that adds most pairs, until none adds any. */
+	private static LongStream requiredSeeds() {
+		if (!IS_SHORT) {
+			return seeds();
+		}
+		Map<Long, Set<Set<Feature>>> newPairs = new TreeMap<>();
+		seeds().forEach((seed) -> newPairs.put(seed, pairsOf(new Scenario(seed).firstFeatures)));
+		LongStream.Builder taken = LongStream.builder();
+		while (!newPairs.isEmpty()) {
+			long best = Collections.max(newPairs.keySet(), Comparator.comparing((seed) -> newPairs.get(seed).size()));
+			taken.add(best);
+			Set<Set<Feature>> met = newPairs.remove(best);
+			newPairs.values().forEach((pairs) -> pairs.removeAll(met));
+			newPairs.values().removeIf(Set::isEmpty);
+		}
+		return taken.build().sorted();
+	}
+
+	private static Set<Set<Feature>> pairsOf(Set<Feature> features) {
+		Set<Set<Feature>> pairs = new HashSet<>();
+		features.forEach((one) -> features.forEach((other) -> pairs.add(EnumSet.of(one, other))));
+		return pairs;
 	}
 
 }

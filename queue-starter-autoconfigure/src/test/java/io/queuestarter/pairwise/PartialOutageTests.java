@@ -55,7 +55,7 @@ class PartialOutageTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "200, 10", "1000, 10" }, variants = { "1000, 5", "1000, 50", "20000, 10" })
+	@Cases(value = "1000, 10", variants = { "200, 10", "1000, 5", "1000, 50", "20000, 10" })
 	void serviceThatHangsCostsNoneOfABacklog(int count, int percent) {
 		World world = start(new Setup());
 		SmallService service = hangingUntil(world, 10 * MINUTE);
@@ -156,7 +156,7 @@ class PartialOutageTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "100, 170", "2000, 170" }, variants = { "100, 900", "500, 170", "20000, 600" })
+	@Cases(value = "100, 170", variants = { "2000, 170", "100, 900", "500, 170", "20000, 600" })
 	void serviceThatHangsForSomeKeysCostsHardlyAny(int keys, int seconds) {
 		World world = start(new Setup().with("ordering", "key"));
 		SmallService service = hangingUntil(world, 1_000L * seconds);

@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 @ExtendWith(Quiet.class)
 class RepeatableLifeTests {
 
-	private static final int LIVES = Integer.getInteger("queue.traces", Effort.of(4, 10, 300));
+	private static final int LIVES = Integer.getInteger("queue.traces", Effort.of(2, 10, 300));
 
 	/** Sets and hashes have another order in the second JVM, and its stack is shorter. */
 	@Test

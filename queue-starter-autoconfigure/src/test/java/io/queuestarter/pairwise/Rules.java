@@ -190,10 +190,11 @@ final class Rules {
 	private void requireOrigin(Handler.Run run) {
 		Trip trip = run.trip();
 		ConsumerRecord<?, ?> record = run.record();
-		trip.id = (trip.id != null) ? trip.id : run.attempt().id();
+		String id = run.attempt().id();
+		trip.id = (trip.id != null) ? trip.id : id;
 		require(record.topic().equals(trip.topic) && record.partition() == trip.partition
-				&& record.offset() == trip.offset && run.attempt().lane().equals(trip.lane)
-				&& run.attempt().id().equals(trip.id), "Origin: %s has lost its place, lane or id", trip);
+				&& record.offset() == trip.offset && run.attempt().lane().equals(trip.lane) && id.equals(trip.id),
+				"Origin: %s has lost its place, lane or id", trip);
 	}
 
 	/** A handler has asked for a delay. */

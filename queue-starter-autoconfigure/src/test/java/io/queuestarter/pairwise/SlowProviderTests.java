@@ -6,7 +6,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -82,7 +81,7 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "9, 40, 20", "250, 1000, 160" })
+	@Cases(value = "9, 40, 20", variants = "250, 1000, 160")
 	void reserveFollowsWhatTheHealthyTenantNeeds(int slots, int perSecond, int healthyMillis) {
 		Providers providers = new Providers(by("tenants").with("dispatch.max-in-flight", slots));
 		providers.perSecond = perSecond;
@@ -143,7 +142,7 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "250, 100, 1000", "250, 1000, 1000", "4, 100, 20" })
+	@Cases(value = { "250, 100, 1000", "4, 100, 20" }, variants = "250, 1000, 1000")
 	void tenantsThatHaveFinishedKeepHardlyASlot(int slots, int millis, int inARow) {
 		World world = new Setup().with("circuit-breaker.key-header", "tenant")
 			.with("dispatch.max-in-flight", slots)
@@ -193,8 +192,9 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "dispatch.adaptive.enabled, true", "ledger.capacity, 1000" },
-			variants = { "fresh-first.after, 5s", "dispatch.rate.records, 2000", "circuit-breaker.key-header, tenant" })
+	@Cases(value = "dispatch.adaptive.enabled, true",
+			variants = { "ledger.capacity, 1000", "fresh-first.after, 5s", "dispatch.rate.records, 2000",
+					"circuit-breaker.key-header, tenant" })
 	@Tag("slow")
 	void otherFeaturesChangeNothing(String key, String value) {
 		for (String by : List.of("tenants", "lanes")) {
@@ -271,7 +271,7 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "none", "000" })
+	@Cases(value = "000", variants = "none")
 	void backlogOfTheDefaultLaneStaysBesideAnIdleLaneOrATrickle(String endOfTestKeys) {
 		Providers providers = new Providers(by("lanes"));
 		providers.change = (trip) -> trip.lane = trip.key.endsWith(endOfTestKeys) ? "test" : "default";
@@ -312,7 +312,7 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "tenants", "lanes" })
+	@Cases(value = "lanes", variants = "tenants")
 	@Tag("slow")
 	void surplusRunsInItsPartitionIfItCannotBeWritten(String by) {
 		Providers providers = new Providers(by(by));
@@ -340,7 +340,8 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "1000, 20, 2000, true", "1000, 20, 20000, true", "100, 20, 2000, false", "1000, 1000, 2000, false" })
+	@Cases(value = { "1000, 20, 2000, true", "100, 20, 2000, false", "1000, 1000, 2000, false" },
+			variants = "1000, 20, 20000, true")
 	void slowRecordsAreReportedWhileQuickOnesWaitForThem(int perSecond, int healthyMillis, int slowMillis,
 			boolean isReported) {
 		Providers providers = new Providers(new Setup());

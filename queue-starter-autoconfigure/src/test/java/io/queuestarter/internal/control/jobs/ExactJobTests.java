@@ -53,6 +53,7 @@ import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.LetterDesk;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -209,6 +210,7 @@ class ExactJobTests {
 	}
 
 	@Test
+	@Variant(of = "DeadLetterBrowserTests#newestComeFirstAcrossPartitionsAndPages")
 	void searchPagesThroughManyPartitions() {
 		write(1_200, 3_000);
 		try (LetterDesk desk = LetterDesk.of(app())) {

@@ -8,12 +8,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.Journal;
 import io.queuestarter.testkit.QueueApp;
@@ -58,7 +58,7 @@ class CommitMetadataTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "hello", "\u0001\u0000\u0007", "AQAAAZ2k3ul_", "qs2r!!", "qs3rAAEC" })
+	@Cases(value = { "hello", "qs2r!!", "qs3rAAEC" }, variants = { "\u0001\u0000\u0007", "AQAAAZ2k3ul_" })
 	void foreignMetadataIsIgnoredWithOneWarningAndTheOffsetHonoured(String metadata, CapturedOutput output) {
 		try (Trial trial = Trial.on("foreign", 1)) {
 			trial.send(1, 20);

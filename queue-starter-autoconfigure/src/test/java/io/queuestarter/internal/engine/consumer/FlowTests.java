@@ -14,11 +14,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Journal;
 import io.queuestarter.testkit.QueueApp;
@@ -100,7 +100,7 @@ class FlowTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "1, 1", "7, 3", "100, 1000" })
+	@Cases(value = { "1, 1", "7, 3" }, variants = "100, 1000")
 	void pollsLargerThanWindowAndBufferAreAdmittedInParts(int window, int records) {
 		try (Trial trial = Trial.on("parts", 2)) {
 			trial.send(2, 600);

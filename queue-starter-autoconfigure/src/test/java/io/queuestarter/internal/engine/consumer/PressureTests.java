@@ -150,6 +150,7 @@ class PressureTests {
 	}
 
 	@Test
+	@Variant(of = "aPartitionFullOfHolesFitsTheMetadataAndRunsAgainOnlyWhatWasOpen")
 	void aLongRangeBehindAHeldRecordFitsTheMetadata() {
 		try (Trial trial = Trial.on("range", 1)) {
 			Hold hold = new Hold();

@@ -129,7 +129,7 @@ class RebalanceTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "COOPERATIVE", "CONSUMER" }, variants = "EAGER")
+	@Cases(value = "COOPERATIVE", variants = { "CONSUMER", "EAGER" })
 	void partitionsMoveWhileTheirSlowCallsGoOn(Protocol protocol) {
 		try (Trial trial = Trial.on("handover", 4)) {
 			Hold hold = new Hold();

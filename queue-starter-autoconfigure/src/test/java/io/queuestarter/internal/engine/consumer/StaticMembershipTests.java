@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
@@ -27,6 +26,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.observe.QueueHealth;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Deliveries;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
@@ -49,7 +49,7 @@ class StaticMembershipTests {
 	private static final String INSTANCE = CONSUMER + "group.instance.id=pod-1";
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "classic", variants = "consumer")
 	void consumersOfAProcessHaveIdsOfTheirOwnWhichStayTheSame(String protocol) {
 		String group = Broker.newTopic("members", 4);
 		String second = Broker.newTopic("members", 2);

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -34,6 +33,7 @@ import org.springframework.transaction.annotation.Transactional;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
 
@@ -71,7 +71,7 @@ class InboxTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "throws", "asks for a retry", "asks for a later retry" })
+	@Cases(value = { "throws", "asks for a later retry" }, variants = "asks for a retry")
 	void failedAttemptIsNotRemembered(String payment) {
 		String topic = Broker.newTopic("payments", 1);
 		try (QueueApp app = app(topic, Database.h2(), Booking.class).start()) {

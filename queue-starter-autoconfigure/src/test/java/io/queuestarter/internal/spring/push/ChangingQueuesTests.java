@@ -37,6 +37,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -135,6 +136,7 @@ class ChangingQueuesTests {
 	}
 
 	@Test
+	@Variant(of = "SpreadAssignorTests#fourthInstanceTakesItsPartAndLittleElseMoves")
 	void smallQueuesSpreadAndAFourthInstanceTakesItsPart() {
 		int count = Effort.of(8, 24, 60);
 		IntStream.range(0, count).forEach((number) -> add("small" + number, Broker.newTopic("small", 1)));
