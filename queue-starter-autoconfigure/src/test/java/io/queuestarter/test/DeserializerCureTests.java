@@ -151,6 +151,15 @@ class DeserializerCureTests {
 				"remove spring.kafka.consumer.value-deserializer");
 	}
 
+	@Test
+	void batchThatCannotBeConvertedLogsNoStackTraceWithItsValue() {
+		try (LogLines lines = LogLines.of("io.queuestarter.internal.spring.listener", Level.INFO)) {
+			send("long-values", "key", "secret", null).awaitDeadLettered();
+
+			assertThat(lines.stacks(Level.INFO)).isZero();
+		}
+	}
+
 	private String warning() {
 		return this.log.texts(Level.WARN).stream().reduce((first, last) -> last).orElseThrow();
 	}

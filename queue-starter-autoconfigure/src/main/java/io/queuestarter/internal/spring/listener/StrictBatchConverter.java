@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.listener;
 
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.List;
 
@@ -41,17 +42,15 @@ final class StrictBatchConverter extends BatchMessagingMessageConverter {
 	}
 
 	/**
-	 * The superclass appends one entry to {@code conversionFailures} for each record: its
-	 * failure, or null.
+	 * The superclass would catch a failure, and log a stack trace that may quote the
+	 * value. A converted record has a null in {@code conversionFailures}.
 	 */
 	@Override
 	protected @Nullable Object convert(ConsumerRecord<?, ?> record, Type type,
 			List<ConversionException> conversionFailures) {
-		Object payload = super.convert(record, type, conversionFailures);
-		ConversionException failure = conversionFailures.get(conversionFailures.size() - 1);
-		if (failure != null) {
-			throw failure;
-		}
+		Type inferred = ((ParameterizedType) type).getActualTypeArguments()[0];
+		Object payload = PortableConverter.call(this.records, record, null, null, inferred).getPayload();
+		conversionFailures.add(null);
 		return payload;
 	}
 
