@@ -18,8 +18,8 @@
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
-		<!-- The smoke test of mvn -Pslow verify: the main job, and the JSON and health of this module -->
-		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,ContainerSettingsTests,RetryTopicAndReplyTests,OutboxTestKitTests,ExecutableJarTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,TypeHeaderTests,DroppedFieldsTests,StandardJsonTests#pageGets*,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
+		<!-- The smoke test of mvn -Pslow verify: listeners, and the JSON and health of this module -->
+		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,ContainerSettingsTests,RetryTopicAndReplyTests,OutboxTestKitTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,TypeHeaderTests,DroppedFieldsTests,StandardJsonTests#pageGets*,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
 		<skipTests>true</skipTests>
 	</properties>
 

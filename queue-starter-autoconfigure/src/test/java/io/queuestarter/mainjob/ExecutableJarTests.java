@@ -18,8 +18,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The {@link MainJob} as services run it: with {@code java -jar}, on four processors.
- * Threads of the JDK cannot load the classes of the service then. The stages for Spring
- * Boot 3.5 and for the newest JDK run it by name.
+ * Threads of the JDK cannot load the classes of the service then. The stage for the
+ * newest JDK runs it by name.
  */
 @Tag("slow")
 @Variant(of = "MainJobTests#twoInstancesDoTheMainJob")
