@@ -91,7 +91,7 @@ public final class TypeRule {
 			return readSubtype(record, parameter, sent, reader);
 		}
 		else if (isOther(type, expected) && sent.isSpecific()) {
-			refuseOrWarn(record, sent, expected);
+			refuseOrWarn(sent, expected);
 		}
 		return reader.read(record, parameter, type == expected && type != Object.class);
 	}
@@ -185,14 +185,14 @@ public final class TypeRule {
 	 * The mapping alone refuses a record only if it also names the parameter. Otherwise,
 	 * the parameter may be the handler's own view of that type.
 	 */
-	private void refuseOrWarn(ConsumerRecord<?, ?> record, SentType sent, Class<?> expected) {
+	private void refuseOrWarn(SentType sent, Class<?> expected) {
 		if (followsHeader() || (sent.source() == SentType.Source.CONSUMER_ALIAS && this.settings.maps(expected))) {
 			throw new ConversionException(
 					"The record's type is " + Objects.requireNonNull(sent.known()).getTypeName()
 							+ ", but the handler takes " + expected.getTypeName()
 							+ ". Add a @KafkaHandler method or a filter for it. "
 							+ "To read it anyway, set the consumer property " + TypeSettings.USE_HEADERS + "=false",
-					record, null);
+					null);
 		}
 		this.warnings.notRefused(sent, expected);
 	}
