@@ -1,6 +1,7 @@
 package io.queuestarter.test;
 
 import java.io.Serializable;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +27,7 @@ import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
+import io.queuestarter.QueueRejectException;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.LogLines;
 
@@ -58,7 +60,8 @@ class TypeHeaderTests {
 						"spring.kafka.producer.properties.spring.json.type.mapping", "sent:" + OWN + "Refund",
 						"kafka-queue.listeners.laned.lanes.header", "lane",
 						"kafka-queue.listeners.laned.lanes.named.test.values", "test")),
-				new EarlyLane(), new Handlers(), new WithoutDefault(), new DefaultTakesAny(), new DefaultTakesText());
+				new EarlyLane(), new Handlers(), new WithoutDefault(), new DefaultTakesAny(), new DefaultTakesText(),
+				new AlsoText());
 	}
 
 	@AfterEach
@@ -105,7 +108,10 @@ class TypeHeaderTests {
 			text-record   | ride    | String         | String         |
 			beside-text   | ride    | String         | String         |
 			any-bytes     | ride    | byte[]         | Trip           | $Trip as byte[]
+			class-text    | journey | default String | default String | knows no class
+			class-string  | tip     | String         | refused        |
 			# The names of classes need the preset.
+			any-record    | java.util.UUID | String  | refused        | get their own type
 			trip          | $Refund | Trip           | refused        | dead-letter them instead
 			trip          | $Pooled | Trip           | Pooled         | get their own type
 			trip-record   | $Pooled | Trip           | Pooled         | get their own type
@@ -212,7 +218,22 @@ class TypeHeaderTests {
 	}
 
 	@Test
-	void bareNumberIsNoDate() {
+	void letterListenerMayTakeItsOwnView() {
+		PRESET.send(record("rejecting", "ride", JSON)).awaitDeadLettered();
+
+		assertThat(RECEIVED).singleElement().isInstanceOf(View.class).hasFieldOrPropertyWithValue("id", "t-1");
+	}
+
+	@Test
+	void aliasOfAPolymorphicSupertypeLeavesTheClassToTheJson() {
+		PRESET.send(record("card", "payment", "{\"kind\":\"card\"}"));
+
+		assertThat(RECEIVED).singleElement().isInstanceOf(Card.class);
+	}
+
+	@Test
+	void numberIsNoDate() {
+		BUILT_IN.send("instant", "\"1798761600000\"").awaitDeadLettered();
 		BUILT_IN.send("day", "20261224").awaitDeadLettered();
 		BUILT_IN.send("day", "[2026,12,24]").awaitProcessed();
 
@@ -283,6 +304,16 @@ class TypeHeaderTests {
 	}
 
 	record Added<T>(T item) implements Change<T> {
+	}
+
+	@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
+	@JsonSubTypes(@JsonSubTypes.Type(value = Card.class, name = "card"))
+	static class Payment {
+
+	}
+
+	static class Card extends Payment {
+
 	}
 
 	static class EarlyLane {
@@ -449,6 +480,27 @@ class TypeHeaderTests {
 			RECEIVED.add(value);
 		}
 
+		@QueueListener(id = "instant", topics = "instant", groupId = "instant")
+		void instant(Instant value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "card", topics = "card", groupId = "card",
+				properties = "spring.json.type.mapping=payment:" + OWN + "Payment,card:" + OWN + "Card")
+		void card(Card value) {
+			RECEIVED.add(value);
+		}
+
+		@QueueListener(id = "rejecting", topics = "rejecting", groupId = "rejecting")
+		void reject(Trip value) {
+			throw new QueueRejectException("declined");
+		}
+
+		@QueueDeadLetterListener(queue = "rejecting")
+		void letter(@Nullable View value, QueueDeadLetter letter) {
+			RECEIVED.add(value);
+		}
+
 		@QueueDeadLetterListener(queue = "watched")
 		void letter(@Nullable Trip value, QueueDeadLetter letter) {
 			RECEIVED.add("letter of " + value);
@@ -475,11 +527,21 @@ class TypeHeaderTests {
 
 	}
 
+	@QueueListener(id = "class-string", topics = "class-string", groupId = "class-string")
+	static class AlsoText extends TripsAndRefunds {
+
+		@KafkaHandler
+		void on(String value) {
+			RECEIVED.add(value);
+		}
+
+	}
+
 	@QueueListener(id = "class-any", topics = "class-any", groupId = "class-any")
 	static class DefaultTakesAny extends TripsAndRefunds {
 
 		@KafkaHandler(isDefault = true)
-		void other(Object value) {
+		void other(Object value, ConsumerRecord<String, String> record) {
 			RECEIVED.addAll(List.of("default", value));
 		}
 

@@ -37,6 +37,7 @@ import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PortableConverter;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.handler.decode.Signature;
 import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 import io.queuestarter.internal.spring.listener.BoundQueue;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
@@ -74,8 +75,10 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	LetterCall(LetterMethod listener, BoundQueue sourceQueue, String lane) {
 		this.sourceQueue = sourceQueue;
 		this.payload = listener.signature().payload();
-		this.converter = OnDemandMessageConverter.withRule(sourceQueue.converter(), SingletonSupplier
-			.of(() -> new TypeRule(sourceQueue.types().get(), List.of(listener.signature().valueType())))::obtain);
+		this.converter = OnDemandMessageConverter.withRule(sourceQueue.converter(),
+				SingletonSupplier
+					.of(() -> new TypeRule(sourceQueue.types().get(), List.of(listener.signature().valueType()),
+							!sourceQueue.takes(Signature.classOf(this.payload))))::obtain);
 		this.decoder = sourceQueue.decoders()
 			.apply("letters of " + lane,
 					listener.signature().isBinary() && sourceQueue.converter() instanceof OnDemandMessageConverter);

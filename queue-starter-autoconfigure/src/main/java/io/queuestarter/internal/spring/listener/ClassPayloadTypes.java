@@ -79,8 +79,8 @@ final class ClassPayloadTypes implements PayloadTypes {
 		this.hasDefault = fallback.isPresent();
 		this.takesText = !matching(ClassPayloadTypes::isText).isEmpty()
 				|| fallback.filter((method) -> isText(Signature.classOf(method.valueType()))).isPresent();
-		this.typeOfOthers = (fallback.filter(Signature::takesAnyValue).isPresent()
-				|| (!this.hasDefault && !matching(Object.class::equals).isEmpty())) ? Object.class : null;
+		this.typeOfOthers = (fallback.filter((method) -> method.payload() == Object.class || method.takesAnyValue())
+			.isPresent() || (!this.hasDefault && !matching(Object.class::equals).isEmpty())) ? Object.class : null;
 		List<ResolvableType> payloads = this.types.stream()
 			.filter((type) -> type.toClass() != Object.class && type.toClass() != KafkaNull.class)
 			.toList();
@@ -121,7 +121,7 @@ final class ClassPayloadTypes implements PayloadTypes {
 		return payloads.stream()
 			.limit(1)
 			.flatMap((first) -> MergedAnnotations.from(first.toClass(), SearchStrategy.TYPE_HIERARCHY)
-				.stream("com.fasterxml.jackson.annotation.JsonTypeInfo"))
+				.stream(TypeRule.JSON_TYPE_INFO))
 			.map((annotation) -> (Class<?>) Objects.requireNonNull(annotation.getSource()))
 			.filter((parent) -> payloads.stream().allMatch((type) -> parent.isAssignableFrom(type.toClass())))
 			.findFirst()
@@ -143,6 +143,9 @@ final class ClassPayloadTypes implements PayloadTypes {
 		SentType sent = current.sentTypeOf(record);
 		Type byClass = (sent != null) ? byClass(sent.known()) : null;
 		if (sent != null && current.followsHeader() && (byClass != null || sent.isSpecific())) {
+			if (byClass == null && this.typeOfOthers == null && !this.hasDefault) {
+				throw noMethodFor(typeNamed(sent.name()));
+			}
 			return (byClass != null) ? byClass : this.typeOfOthers;
 		}
 		if (sent != null && byClass != null && sent.isAlias() && !this.takesText) {
@@ -155,7 +158,7 @@ final class ClassPayloadTypes implements PayloadTypes {
 				&& !(keepsText && byName != String.class && BeanUtils.isSimpleValueType(Signature.classOf(byName)))) {
 			return byName;
 		}
-		if (sent != null && byClass != null) {
+		if (sent != null && (byClass != null || (sent.known() == null && this.takesText))) {
 			current.warnOfText(sent);
 		}
 		return keepsText ? null : this.typeOfOthers;
@@ -209,10 +212,16 @@ final class ClassPayloadTypes implements PayloadTypes {
 			return MessageBuilder.createMessage(this.elements.convert(message.getPayload(), named),
 					message.getHeaders());
 		}
-		String what = (record.value() == null) ? "a tombstone"
-				: (name != null) ? "the type '" + Text.printable(name) + "'"
-						: message.getPayload().getClass().getSimpleName() + " without the header " + TypeMapping.HEADER;
-		throw new ConversionException("No @KafkaHandler method of " + this.bean.getSimpleName() + " takes " + what
+		throw noMethodFor((record.value() == null) ? "a tombstone" : (name != null) ? typeNamed(name)
+				: message.getPayload().getClass().getSimpleName() + " without the header " + TypeMapping.HEADER);
+	}
+
+	private static String typeNamed(String name) {
+		return "the type '" + Text.printable(name) + "'";
+	}
+
+	private ConversionException noMethodFor(String what) {
+		return new ConversionException("No @KafkaHandler method of " + this.bean.getSimpleName() + " takes " + what
 				+ ", only " + this.types.stream().map((type) -> type.toClass().getSimpleName()).sorted().toList()
 				+ ". Add a method, or one with isDefault = true", null);
 	}

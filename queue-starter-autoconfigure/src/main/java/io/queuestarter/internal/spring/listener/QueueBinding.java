@@ -116,7 +116,7 @@ final class QueueBinding implements AutoCloseable {
 				(converter != null) ? converter
 						: Objects.requireNonNullElse(this.ownHandler.converter(), beans.converter()),
 				this::typeSettings, this.consumers.decoders()::of, this.consumers.interceptors(), ownLanes,
-				this.ownHandler.hasRecoverer());
+				this.ownHandler.hasRecoverer(), this.ownHandler.methods());
 	}
 
 	TypeSettings typeSettings() {

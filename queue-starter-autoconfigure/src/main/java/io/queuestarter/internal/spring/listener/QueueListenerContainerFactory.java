@@ -199,9 +199,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		boolean takesBatch = endpoint.isBatchListener();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
 		Supplier<TypeRule> rule = SingletonSupplier.of(() -> new TypeRule(settings.get(),
-				methods.stream()
-					.map((method) -> new Signature(method, bean, takesBatch).valueType())
-					.toList()))::obtain;
+				methods.stream().map((method) -> new Signature(method, bean, takesBatch).valueType()).toList(),
+				false))::obtain;
 		RecordMessageConverter chosen = OnDemandMessageConverter
 			.withRule((this.converter != null && factory == null) ? this.converter : beans.converter(), rule);
 		boolean isBuiltIn = chosen instanceof OnDemandMessageConverter;

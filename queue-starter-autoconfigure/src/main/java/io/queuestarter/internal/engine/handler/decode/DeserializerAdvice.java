@@ -122,7 +122,7 @@ record DeserializerAdvice(String part, Class<?> deserializer) {
 	private String removal() {
 		return this.part.equals("key") ? ""
 				: ". Or let the queue read the JSON as the method's parameter: remove spring.kafka.consumer.value-deserializer, or set properties = \"value.deserializer="
-						+ KAFKA + "StringDeserializer\" on @QueueListener";
+						+ KAFKA + "StringDeserializer\" on @QueueListener. Filters and interceptors then get text";
 	}
 
 	/** Compares names, because Jackson is optional. */

@@ -4,7 +4,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.convert.ConversionFailedException;
@@ -18,7 +17,10 @@ import org.springframework.core.convert.ConversionService;
  */
 record SimpleValues(JsonPayloads json, Supplier<ConversionService> converters) {
 
-	private static final Pattern NUMBER = Pattern.compile("-?\\d[\\d.E+-]*");
+	private static final Pattern JSON_START = Pattern.compile("\\s*+[\"\\[{]");
+
+	/** With or without quotes. */
+	private static final Pattern NUMBER = Pattern.compile("[\\s\"]*+[+-]?\\d++(\\.\\d*+)?([eE][+-]?\\d++)?[\\s\"]*+");
 
 	/**
 	 * Reads text or bytes.
@@ -27,10 +29,17 @@ record SimpleValues(JsonPayloads json, Supplier<ConversionService> converters) {
 	 * then converts or refuses it
 	 */
 	Object read(Object value, Class<?> type, boolean isSentType) {
+		Object read = fromJson(value, type, isSentType);
+		// If the header has chosen the type, the parameter may accept text, and Spring
+		// would pass it on.
+		return isSentType ? new ElementConverter(this.converters).convert(read, type) : read;
+	}
+
+	private Object fromJson(Object value, Class<?> type, boolean isSentType) {
 		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : (String) value;
-		boolean isJson = isSentType || (!CharSequence.class.isAssignableFrom(type)
-				&& Stream.of("\"", "[", "{").anyMatch(text.stripLeading()::startsWith));
-		if (!isJson && !mayBeEncodedAsNumber(text, type)) {
+		boolean isDoubtful = !isSentType && mayBeEncodedAsNumber(text, type);
+		boolean looksLikeJson = isDoubtful || JSON_START.matcher(text).lookingAt();
+		if (!isSentType && (!looksLikeJson || CharSequence.class.isAssignableFrom(type))) {
 			return value;
 		}
 		Object converted = byApplication(value, type);
@@ -43,7 +52,7 @@ record SimpleValues(JsonPayloads json, Supplier<ConversionService> converters) {
 			// Jackson would take 20261224 for a count of days, and 1 for the second
 			// constant of an enum. So a number counts only if the mapper writes it that
 			// way.
-			return (read != null && (isJson || Arrays.equals(this.json.write(read), bytes))) ? read : value;
+			return (read != null && (!isDoubtful || Arrays.equals(this.json.write(read), bytes))) ? read : value;
 		}
 		catch (Exception ex) {
 			return value;

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.core.ResolvableType;
@@ -38,6 +39,14 @@ record ValueReader(@Nullable JsonPayloads json, Supplier<ConversionService> conv
 		}
 		if (value instanceof byte[] bytes && Protobufs.isGenerated(raw)) {
 			return fromProtobuf(bytes, raw, record);
+		}
+		if (isSentType && value instanceof String text && !text.stripLeading().startsWith("{")
+				&& Protobufs.isGenerated(raw)) {
+			throw new ConversionException(
+					"The record's type is " + raw.getTypeName()
+							+ ", but the handler takes text, which damages Protobuf. "
+							+ "Set the consumer property value.deserializer=" + ByteArrayDeserializer.class.getName(),
+					null);
 		}
 		if (this.json != null && BeanUtils.isSimpleValueType(raw)) {
 			return new SimpleValues(this.json, this.converters).read(value, raw, isSentType);

@@ -28,6 +28,15 @@ final class KnownTypes {
 	private static final List<String> GENERAL_PACKAGES = List.of("java.", "kotlin.", "tools.jackson.",
 			"com.fasterxml.jackson.");
 
+	private static final ClassValue<Boolean> IS_GENERAL = new ClassValue<>() {
+
+		@Override
+		protected Boolean computeValue(Class<?> type) {
+			return GENERAL_PACKAGES.stream().anyMatch((type.getPackageName() + ".")::startsWith);
+		}
+
+	};
+
 	private static final List<Class<?>> CONTAINERS = List.of(Map.class, Set.class, List.class);
 
 	private final TypeSettings settings;
@@ -64,7 +73,7 @@ final class KnownTypes {
 	 * Whether a class says nothing about the kind of message, as a map or a JSON tree.
 	 */
 	static boolean isGeneral(Class<?> type) {
-		return GENERAL_PACKAGES.stream().anyMatch((type.getPackageName() + ".")::startsWith);
+		return IS_GENERAL.get(type);
 	}
 
 	/** Returns null if there is neither a header nor a default type. */

@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.kafka.support.converter.ConversionException;
 
 /**
@@ -24,7 +26,12 @@ import org.springframework.kafka.support.converter.ConversionException;
  */
 public final class TypeRule {
 
+	/** The annotation with which the JSON itself names a subtype. */
+	public static final String JSON_TYPE_INFO = "com.fasterxml.jackson.annotation.JsonTypeInfo";
+
 	private final TypeSettings settings;
+
+	private final boolean isView;
 
 	private final KnownTypes known;
 
@@ -33,8 +40,10 @@ public final class TypeRule {
 	/**
 	 * Creates the rule of one handler.
 	 * @param parameters the payload types of its methods
+	 * @param isView whether it reads records of any type as a class of its own
 	 */
-	public TypeRule(TypeSettings settings, List<Type> parameters) {
+	public TypeRule(TypeSettings settings, List<Type> parameters, boolean isView) {
+		this.isView = isView;
 		this.settings = settings;
 		this.known = new KnownTypes(settings, parameters.stream().<Class<?>>map(TypeRule::expectedBy).toList());
 		this.warnings = new TypeWarnings(settings);
@@ -60,11 +69,16 @@ public final class TypeRule {
 	}
 
 	/**
-	 * Warns that a handler gets text, but would get an object with
-	 * {@code follow-type-header}.
+	 * Warns that a handler gets text, although it has a method that may be meant for the
+	 * record.
 	 */
 	public void warnOfText(SentType sent) {
-		this.warnings.notCreated(sent, String.class);
+		if (sent.known() != null) {
+			this.warnings.notCreated(sent, String.class);
+		}
+		else {
+			this.warnings.unknown(sent);
+		}
 	}
 
 	/**
@@ -90,7 +104,7 @@ public final class TypeRule {
 		else if (isSubtype(type, expected)) {
 			return readSubtype(record, parameter, sent, reader);
 		}
-		else if (isOther(type, expected) && sent.isSpecific()) {
+		else if (!this.isView && isOther(type, expected) && sent.isSpecific()) {
 			refuseOrWarn(sent, expected);
 		}
 		return reader.read(record, parameter, type == expected && type != Object.class);
@@ -113,12 +127,13 @@ public final class TypeRule {
 	}
 
 	/**
-	 * A map or a JSON tree takes any type. If an alias names an abstract supertype, the
+	 * A map or a JSON tree takes any type. If an alias names a polymorphic supertype, the
 	 * JSON names the class.
 	 */
 	private static boolean isOther(Class<?> type, Class<?> expected) {
 		return !expected.isAssignableFrom(type) && !KnownTypes.isGeneral(expected)
-				&& !(type.isAssignableFrom(expected) && Modifier.isAbstract(type.getModifiers()));
+				&& !(type.isAssignableFrom(expected) && (Modifier.isAbstract(type.getModifiers())
+						|| MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY).isPresent(JSON_TYPE_INFO)));
 	}
 
 	/**

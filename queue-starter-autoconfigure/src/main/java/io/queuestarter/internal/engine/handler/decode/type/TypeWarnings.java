@@ -43,7 +43,7 @@ final class TypeWarnings {
 	}
 
 	void notRefused(SentType sent, Class<?> actual) {
-		notFollowed(sent, actual.getTypeName(), "dead-letter them instead");
+		notFollowed(sent, actual.getTypeName(), "dead-letter them instead, unless there is a default method");
 	}
 
 	void quoted(SentType sent) {
