@@ -42,7 +42,7 @@ record PayloadMapperNotice(ConfigurableListableBeanFactory beans) {
 			.findFirst()
 			.map(mappers::remove)
 			.ifPresent((used) -> LOGGER.info(
-					"Unless a deserializer creates their payloads, queues read JSON with the mapper {}, not with {}",
+					"Unless a deserializer creates their payloads, queues read JSON with the mapper {}, not with {}. To use another mapper, pass it to a JSON deserializer in the consumer factory",
 					used, String.join(" or ", mappers.values())));
 	}
 

@@ -63,8 +63,9 @@ record DeserializerAdvice(String part, Class<?> deserializer) {
 
 	private String cureFor(String type, byte[] bytes) {
 		if (isSpringJson()) {
-			return "Set the consumer properties spring.json.use.type.headers=false and " + defaultType()
-					+ ", or map the sender's type with spring.json.type.mapping" + removal();
+			return "If that is another kind of message, give it a @KafkaHandler method, or skip it with a filter. Only if it is the same kind, "
+					+ "map the sender's type with spring.json.type.mapping, or set the consumer properties spring.json.use.type.headers=false and "
+					+ defaultType() + removal();
 		}
 		if (SIMPLE.contains(type) || isBinaryNumber(type, bytes)) {
 			return setting(KAFKA + ClassUtils.getShortName(type.replace("byte[]", "ByteArray")) + "Deserializer");

@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.engine.handler.decode.FieldComparison.Mistake;
 
 /**
- * Checks the first records of each type for fields that the mapper drops by mistake, and
- * warns once of each. The check never fails or changes a record. <em>Thread-safe.</em>
+ * Checks the first records of each topic and type for fields that the mapper drops by
+ * mistake, and warns once of each. The check never fails or changes a record.
+ * <em>Thread-safe.</em>
  */
 public final class DroppedFields {
 
@@ -40,7 +41,7 @@ public final class DroppedFields {
 
 	private final JsonType.Source mapper;
 
-	private final Map<Type, AtomicInteger> bytesLeft = new ConcurrentHashMap<>();
+	private final Map<Source, AtomicInteger> bytesLeft = new ConcurrentHashMap<>();
 
 	@GuardedBy("this")
 	private final Set<String> warned = new HashSet<>();
@@ -50,10 +51,10 @@ public final class DroppedFields {
 	}
 
 	/** Checks a record that was read. Each subtype counts its own first records. */
-	void check(byte[] json, Type declared, Object payload) {
+	void check(String topic, byte[] json, Type declared, Object payload) {
 		Class<?> actual = payload.getClass();
-		if (isAmongFirst(json, (declared instanceof Class) ? actual : declared)) {
-			warn(find(json, declared, actual));
+		if (isAmongFirst(json, new Source(topic, (declared instanceof Class) ? actual : declared))) {
+			warn(topic, find(json, declared, actual));
 		}
 	}
 
@@ -62,17 +63,17 @@ public final class DroppedFields {
 	 * dead letter has the hint.
 	 * @return the hint, or null
 	 */
-	@Nullable String explain(byte[] json, Type type) {
-		List<Mistake> mistakes = (json.length <= SMALL_BYTES || isAmongFirst(json, type)) ? find(json, type, null)
-				: List.of();
-		warn(mistakes);
-		return mistakes.isEmpty() ? null : describe(mistakes);
+	@Nullable String explain(String topic, byte[] json, Type type) {
+		List<Mistake> mistakes = (json.length <= SMALL_BYTES || isAmongFirst(json, new Source(topic, type)))
+				? find(json, type, null) : List.of();
+		warn(topic, mistakes);
+		return mistakes.isEmpty() ? null : describe(topic, mistakes);
 	}
 
-	private boolean isAmongFirst(byte[] json, Type type) {
-		AtomicInteger left = this.bytesLeft.get(type);
+	private boolean isAmongFirst(byte[] json, Source source) {
+		AtomicInteger left = this.bytesLeft.get(source);
 		if (left == null) {
-			left = this.bytesLeft.computeIfAbsent(type, (key) -> new AtomicInteger(BYTES_PER_TYPE));
+			left = this.bytesLeft.computeIfAbsent(source, (key) -> new AtomicInteger(BYTES_PER_TYPE));
 		}
 		return left.get() > 0 && json.length <= MAX_BYTES && left.getAndAdd(-Math.max(json.length, SMALL_BYTES)) > 0;
 	}
@@ -90,26 +91,29 @@ public final class DroppedFields {
 		}
 	}
 
-	private void warn(List<Mistake> mistakes) {
+	private void warn(String topic, List<Mistake> mistakes) {
 		List<Mistake> unreported = new ArrayList<>();
 		// Otherwise parallel records would split one warning between them.
 		synchronized (this) {
 			for (Mistake mistake : mistakes) {
-				if (this.warned.add(mistake.subject())) {
+				if (this.warned.add(topic + " " + mistake.subject())) {
 					unreported.add(mistake);
 				}
 			}
 		}
 		if (!unreported.isEmpty()) {
-			LOGGER.warn("{}", describe(unreported));
+			LOGGER.warn("{}", describe(topic, unreported));
 		}
 	}
 
-	private static String describe(List<Mistake> mistakes) {
-		return "The application's JSON mapper misreads a payload: "
+	private static String describe(String topic, List<Mistake> mistakes) {
+		return "JSON from topic '" + topic + "' is misread: "
 				+ mistakes.stream().limit(MAX_LISTED).map(Mistake::fact).collect(Collectors.joining("; "))
 				+ ((mistakes.size() > MAX_LISTED) ? "; and " + (mistakes.size() - MAX_LISTED) + " more" : "") + ". "
 				+ mistakes.get(0).cure();
+	}
+
+	private record Source(String topic, Type type) {
 	}
 
 }

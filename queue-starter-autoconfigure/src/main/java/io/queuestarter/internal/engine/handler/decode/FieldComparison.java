@@ -108,7 +108,8 @@ final class FieldComparison {
 			.forEach((property, field) -> add(new Mistake(type + "#" + property,
 					"field '" + Text.printable(field) + "' is dropped while property '" + property + "' of " + type
 							+ " stays unset",
-					"Name each such field on the record component, setter or constructor parameter, as in @JsonAlias(\""
+					"The mapper's naming strategy may differ from the sender's. Give the class the sender's with @JsonNaming, from the mapper's version of Jackson. "
+							+ "Or, for reading only, name each such field on the record component, setter or constructor parameter, as in @JsonAlias(\""
 							+ Text.printable(field) + "\")")));
 	}
 

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * class also describes failures for the user. <em>Thread-safe.</em>
  *
  * @param json the application's mapper
+ * @param topic where the JSON comes from
  */
-record JsonReader(JsonPayloads json) {
+record JsonReader(JsonPayloads json, String topic) {
 
 	static final String NOT_UTF8 = "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
 
@@ -34,7 +35,7 @@ record JsonReader(JsonPayloads json) {
 		Object payload = readKeepingFractions(bytes, type);
 		DroppedFields fields = this.json.droppedFields();
 		if (fields != null && payload != null) {
-			fields.check(bytes, type, payload);
+			fields.check(this.topic, bytes, type, payload);
 		}
 		return payload;
 	}
@@ -90,7 +91,7 @@ record JsonReader(JsonPayloads json) {
 		field.forEach((step) -> path
 			.append((step instanceof Integer) ? "[" + step + "]" : (path.isEmpty() ? "" : ".") + step));
 		DroppedFields fields = this.json.droppedFields();
-		String hint = (fields != null) ? fields.explain(text.getBytes(StandardCharsets.UTF_8), type) : null;
+		String hint = (fields != null) ? fields.explain(this.topic, text.getBytes(StandardCharsets.UTF_8), type) : null;
 		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'")
 				+ ((hint != null) ? ". " + hint : "");
 	}

@@ -15,7 +15,7 @@ import org.springframework.core.convert.ConversionService;
  *
  * @param converters the application's converters, which come first
  */
-record SimpleValues(JsonPayloads json, Supplier<ConversionService> converters) {
+record SimpleValues(JsonReader reader, Supplier<ConversionService> converters) {
 
 	private static final Pattern JSON_START = Pattern.compile("\\s*+[\"\\[{]");
 
@@ -48,11 +48,12 @@ record SimpleValues(JsonPayloads json, Supplier<ConversionService> converters) {
 		}
 		try {
 			byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-			Object read = new JsonReader(this.json).read(bytes, type);
+			Object read = this.reader.read(bytes, type);
 			// Jackson would take 20261224 for a count of days, and 1 for the second
 			// constant of an enum. So a number counts only if the mapper writes it that
 			// way.
-			return (read != null && (!isDoubtful || Arrays.equals(this.json.write(read), bytes))) ? read : value;
+			return (read != null && (!isDoubtful || Arrays.equals(this.reader.json().write(read), bytes))) ? read
+					: value;
 		}
 		catch (Exception ex) {
 			return value;

@@ -49,7 +49,8 @@ record ValueReader(@Nullable JsonPayloads json, Supplier<ConversionService> conv
 					null);
 		}
 		if (this.json != null && BeanUtils.isSimpleValueType(raw)) {
-			return new SimpleValues(this.json, this.converters).read(value, raw, isSentType);
+			return new SimpleValues(new JsonReader(this.json, record.topic()), this.converters).read(value, raw,
+					isSentType);
 		}
 		return fromJson(value, type, record);
 	}
@@ -78,7 +79,7 @@ record ValueReader(@Nullable JsonPayloads json, Supplier<ConversionService> conv
 		if (this.json == null) {
 			return value;
 		}
-		JsonReader reader = new JsonReader(this.json);
+		JsonReader reader = new JsonReader(this.json, record.topic());
 		try {
 			Object payload = reader.read(bytesOf(value, record), type);
 			return (payload != null) ? payload : KafkaNull.INSTANCE;

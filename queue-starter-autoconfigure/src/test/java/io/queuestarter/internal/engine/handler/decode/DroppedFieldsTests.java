@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.handler.decode;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -203,7 +204,19 @@ class DroppedFieldsTests {
 			throw new NoSuchMethodError("Another version of Jackson");
 		});
 
-		assertThatNoException().isThrownBy(() -> new DroppedFields(mapper).check(new byte[0], Id.class, new Id("a")));
+		assertThatNoException()
+			.isThrownBy(() -> new DroppedFields(mapper).check("trips", new byte[0], Id.class, new Id("a")));
+	}
+
+	@Test
+	void eachTopicHasItsOwnFirstRecordsAndWarning() throws Exception {
+		assertThat(warnings(Trip.class, Collections.nCopies(200, "{'trip_id':'a'}").toArray(String[]::new))).hasSize(1);
+		try (LogLines lines = LogLines.of(LOGGER, Level.WARN)) {
+			new JsonReader(this.reader.json(), "partners").read("{\"trip_id\":\"a\"}".getBytes(StandardCharsets.UTF_8),
+					Trip.class);
+
+			assertThat(lines.texts(Level.WARN)).singleElement().asString().contains("topic 'partners'");
+		}
 	}
 
 	@Test
@@ -282,7 +295,7 @@ class DroppedFieldsTests {
 		}
 
 		JsonReader newReader() {
-			return new JsonReader(this.beans.getBean(JsonPayloads.class));
+			return new JsonReader(this.beans.getBean(JsonPayloads.class), "trips");
 		}
 
 	}

@@ -205,7 +205,7 @@ public final class TypeRule {
 			throw new ConversionException(
 					"The record's type is " + Objects.requireNonNull(sent.known()).getTypeName()
 							+ ", but the handler takes " + expected.getTypeName()
-							+ ". Add a @KafkaHandler method or a filter for it. "
+							+ ". Take a common supertype, add a @KafkaHandler method, or skip it with a filter. "
 							+ "To read it anyway, set the consumer property " + TypeSettings.USE_HEADERS + "=false",
 					null);
 		}
