@@ -45,6 +45,9 @@ import io.queuestarter.context.Foreign;
  * @param circuitBreaker Circuit breaker for the dependencies of handlers.
  * @param startup Waiting for the application before the queue joins its group.
  * @param shutdown Draining before partitions are revoked or the queue stops.
+ * @param takeoverTime Time after a crash until another instance takes over. It sets
+ * Kafka's session timeout, and heartbeats 16 times as often. By default, Kafka's own
+ * values apply.
  * @param reports Reports, through which each instance answers for the whole group.
  * @param lanes Lanes, which isolate traffic by a header.
  * @param zone Zones, which give priority to records from nearby.
@@ -58,7 +61,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 		FreshFirst freshFirst,
 		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,
 		@Setting(builtIn = "1h", min = "0ms", max = "1d") Duration maxTimeout, Retry retry, Ledger ledger, Dlq dlq,
-		CircuitBreaker circuitBreaker, Startup startup, Shutdown shutdown, Reporting reports, Lanes lanes, Zone zone,
+		CircuitBreaker circuitBreaker, Startup startup, Shutdown shutdown,
+		@Setting(min = "2s", max = "30m") @Nullable Duration takeoverTime, Reporting reports, Lanes lanes, Zone zone,
 		@Nullable Push push) {
 
 	/**

@@ -45,7 +45,8 @@ class PresetTests {
 		assertThat(Preset.of("2027", new MockEnvironment()).rows()).isEqualTo(Map.of("defaults.retry.max-attempts",
 				"10", "defaults.retry.initial-interval", "200ms", "defaults.retry.multiplier", "1.5",
 				"defaults.retry.jitter", "0.3", "defaults.startup.ready-timeout", "1m", "endpoints.standard-json",
-				"true", "defaults.follow-type-header", "true", "send.type-mapping", "true"));
+				"true", "defaults.follow-type-header", "true", "defaults.takeover-time", "8s", "send.type-mapping",
+				"true"));
 	}
 
 	@Test
@@ -54,7 +55,8 @@ class PresetTests {
 			assertThat(fromPreset(settings(context, "billing"))).map((key) -> "defaults." + key)
 				.containsExactlyInAnyOrderElementsOf(rowsOfQueues());
 			assertThat(fromPreset(settings(context, "billing-letters"))).containsExactlyInAnyOrder(
-					"retry.initial-interval", "retry.multiplier", "retry.jitter", "startup.ready-timeout");
+					"retry.initial-interval", "retry.multiplier", "retry.jitter", "startup.ready-timeout",
+					"takeover-time");
 		});
 	}
 

@@ -163,7 +163,7 @@ final class Instance {
 		}
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
-		this.queue.longestSilence(Duration.ofMillis(World.SESSION_MILLIS * 4 / 5));
+		this.queue.sessionPolicy(new FakeSession(this.queue.settings().properties().takeoverTime() != null));
 		this.queues.add(this.queue);
 		this.queue.starting();
 		this.consumer = new ConsumerProxyHandler(this::newConsumer).proxy();

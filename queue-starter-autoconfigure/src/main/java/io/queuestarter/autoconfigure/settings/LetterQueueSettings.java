@@ -30,7 +30,7 @@ record LetterQueueSettings(Queue mainQueue) {
 	 * defaults would delay, reorder or limit the letters.
 	 */
 	private static final Pattern INHERITED_KEYS = Pattern.compile(
-			"(buffer|ledger|startup|shutdown)\\..*|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|jitter|outage-for|crash-search)");
+			"(buffer|ledger|startup|shutdown)\\..*|takeover-time|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|jitter|outage-for|crash-search)");
 
 	private static final int MAX_SLOTS = 16;
 

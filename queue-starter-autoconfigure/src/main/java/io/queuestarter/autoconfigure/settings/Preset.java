@@ -34,6 +34,7 @@ public record Preset(String name, Map<String, String> rows) {
 			"defaults.retry.jitter", "0.3",
 			"defaults.startup.ready-timeout", "1m",
 			"defaults.follow-type-header", "true",
+			"defaults.takeover-time", "8s",
 			"endpoints.standard-json", "true",
 			"send.type-mapping", "true"));
 			// @formatter:on

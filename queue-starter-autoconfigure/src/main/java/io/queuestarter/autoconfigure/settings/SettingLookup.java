@@ -305,7 +305,7 @@ final class SettingLookup {
 					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
 							: describeAttribute(setting.definition().attribute());
 			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
-			case PRESET -> "preset " + this.preset.name();
+			case PRESET -> Origin.PRESET + this.preset.name();
 		};
 	}
 

@@ -12,11 +12,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ConsumerGroupListing;
 import org.apache.kafka.clients.admin.DeleteConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
@@ -27,6 +30,7 @@ import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,6 +83,38 @@ public final class GroupAdmin {
 					.all())
 				.toCompletionStage()
 				.thenApply((found) -> GroupDescription.of(found.values().iterator().next()))
+				.toCompletableFuture();
+		}
+		catch (ClusterException ex) {
+			return CompletableFuture.failedFuture(ex);
+		}
+	}
+
+	/**
+	 * Reads the configuration of a group without waiting, including the broker's
+	 * defaults. Any failure completes the future exceptionally.
+	 */
+	public CompletableFuture<Map<String, String>> requestConfiguration(String group) {
+		ConfigResource.Type type = Stream.of(ConfigResource.Type.values())
+			.filter((known) -> known.name().equals("GROUP"))
+			.findAny()
+			.orElse(null);
+		if (type == null) {
+			return CompletableFuture.failedFuture(new UnsupportedOperationException("This needs kafka-clients 4"));
+		}
+		try {
+			return this.requests
+				.send((admin) -> admin.describeConfigs(Set.of(new ConfigResource(type, group)),
+						new DescribeConfigsOptions().timeoutMs(this.requests.timeoutMillis()))
+					.all())
+				.toCompletionStage()
+				.thenApply((found) -> found.values()
+					.iterator()
+					.next()
+					.entries()
+					.stream()
+					.filter((entry) -> entry.value() != null)
+					.collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value)))
 				.toCompletableFuture();
 		}
 		catch (ClusterException ex) {

@@ -17,6 +17,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,6 +57,12 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 
 	/** Whether the current consumer is closed, and its successor is not created yet. */
 	private boolean awaitsSuccessor;
+
+	/**
+	 * If the broker also refuses Kafka's default session, that is a failure like any
+	 * other.
+	 */
+	private boolean hasFallenBack;
 
 	/** The failure for which the last consumer was replaced. */
 	private @Nullable String earlierProblem;
@@ -175,7 +182,12 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 			throw ex;
 		}
 		catch (RuntimeException ex) {
-			if (this.queueConsumer.pollFailed(ex)) {
+			if (ex instanceof InvalidSessionTimeoutException && !this.hasFallenBack
+					&& this.queueConsumer.queue().sessionPolicy().fallBack()) {
+				this.hasFallenBack = true;
+				this.queueConsumer.retire();
+			}
+			else if (this.queueConsumer.pollFailed(ex)) {
 				throw ex;
 			}
 			return ConsumerRecords.empty();

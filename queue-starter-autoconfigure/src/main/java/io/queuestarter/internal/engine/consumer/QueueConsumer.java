@@ -248,9 +248,9 @@ public final class QueueConsumer {
 
 	/**
 	 * Whether polls have failed for so long that this consumer should be replaced. That
-	 * is after nearly a session timeout, when a replacement costs little. If the group
-	 * still answers and the last replacement has not solved the same problem, it takes
-	 * eight times as long.
+	 * is after nearly the session timeout of its Kafka properties, when a replacement
+	 * costs little. If the group still answers and the last replacement has not solved
+	 * the same problem, it takes eight times as long.
 	 * @param earlierProblem why its predecessor was replaced, or null
 	 */
 	boolean isBeyondRecovery(@Nullable String earlierProblem) {
@@ -260,7 +260,8 @@ public final class QueueConsumer {
 		}
 		boolean replacementHasNotHelped = isMember() && problem.equals(earlierProblem);
 		return this.recovery.hasFailedFor(
-				this.queue.longestSilence()
+				this.queue.sessionPolicy()
+					.patience()
 					.multipliedBy(replacementHasNotHelped ? SESSIONS_AFTER_A_USELESS_REPLACEMENT : 1),
 				this.time.nanoTime());
 	}
@@ -322,7 +323,7 @@ public final class QueueConsumer {
 	 */
 	boolean pollFailed(RuntimeException error) {
 		try {
-			this.session.refresh(this.queue.longestSilence(), this.time.nanoTime());
+			this.session.refresh(this.queue.sessionPolicy().longestSilence(), this.time.nanoTime());
 		}
 		finally {
 			// A client that cannot even be asked must be replaced, too.
@@ -364,7 +365,7 @@ public final class QueueConsumer {
 	}
 
 	private void checkSession() {
-		this.session.refresh(this.queue.longestSilence(), this.time.nanoTime());
+		this.session.refresh(this.queue.sessionPolicy().longestSilence(), this.time.nanoTime());
 		this.pauses.cutOff(this.session.isLapsed() ? this.consumer.assignment() : Set.of());
 	}
 
@@ -482,7 +483,7 @@ public final class QueueConsumer {
 		long waitNanos = this.starter.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, PartitionStarter.ASK_AGAIN_NANOS);
 		waitNanos = Math.min(waitNanos,
-				this.session.nanosUntilRefresh(this.queue.longestSilence(), this.time.nanoTime()));
+				this.session.nanosUntilRefresh(this.queue.sessionPolicy().longestSilence(), this.time.nanoTime()));
 		if (this.flowControl.readers().isEmpty()) {
 			waitNanos = Math.min(waitNanos, UNASSIGNED_NANOS);
 		}

@@ -30,10 +30,12 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * increases; each search notes the value at its start, and ends when the value changes
  * @param heapWatch lets the calls of the queue rise only while the heap has room, because
  * their number may be the cause
+ * @param evictions shared by the consumers of the queue, because a partition may come
+ * back to another one
  */
 public record CrashHost(String queue, int slots, long commitNanos, SuspectLock suspectLock,
 		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier endedSearches,
-		HeapWatch heapWatch) {
+		HeapWatch heapWatch, Evictions evictions) {
 
 	private static final int MIN_PORTION = 125;
 

@@ -82,7 +82,9 @@ public final class CrashSearch {
 	public void begin(SearchedPartition partition, long nowNanos) {
 		if (this.host != null) {
 			this.checkedNanos = nowNanos;
-			CrashSearchPhase phase = firstPhase(this.host, partition, partition.suspects().mark().next(), nowNanos);
+			CrashMark found = this.host.evictions().takeExcuse(partition.id()) ? CrashMark.NONE
+					: partition.suspects().mark();
+			CrashSearchPhase phase = firstPhase(this.host, partition, found.next(), nowNanos);
 			this.watches.put(partition.ranges(), new Watch(partition, phase, this.host.endedSearches().getAsInt()));
 		}
 		else {
@@ -184,6 +186,16 @@ public final class CrashSearch {
 			if (!this.host.isOutOfMemory().getAsBoolean() && !watch.partition.hasAny(CrashSearch::isExiting)) {
 				partition.suspects().mark(watch.phase.markOnRevocation());
 			}
+		}
+	}
+
+	/**
+	 * The group has removed this consumer after a short silence. If it gets the partition
+	 * again, the count of crashes starts again.
+	 */
+	public void evicted(PartitionRanges partition) {
+		if (this.host != null) {
+			this.host.evictions().add(partition.last().partition(), partition.watermark());
 		}
 	}
 

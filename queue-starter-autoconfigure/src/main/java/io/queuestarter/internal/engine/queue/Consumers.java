@@ -35,6 +35,7 @@ import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
+import io.queuestarter.internal.engine.consumer.host.SessionPolicy;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
@@ -43,6 +44,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
+import io.queuestarter.internal.engine.crash.Evictions;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.dispatch.limit.Heap;
@@ -102,7 +104,7 @@ final class Consumers implements ConsumerHost {
 	private volatile @Nullable String commitProblem;
 
 	/** Volatile; set before the first consumer of a container is added. */
-	private volatile Duration longestSilence = ConsumerHost.super.longestSilence();
+	private volatile SessionPolicy sessionPolicy = ConsumerHost.super.sessionPolicy();
 
 	private final StarvationGuard starvationGuard;
 
@@ -153,7 +155,8 @@ final class Consumers implements ConsumerHost {
 		this.events = queue.events();
 		this.crashHost = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
 				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(),
-				lanes::deadLetterCrashing, queue.isOutOfMemory(), this.endedSearches::get, this::watchHeap);
+				lanes::deadLetterCrashing, queue.isOutOfMemory(), this.endedSearches::get, this::watchHeap,
+				new Evictions());
 		this.findings = queue.findings();
 		this.starvationGuard = new StarvationGuard(settings.id(), settings.properties().priority(), this::roleOf,
 				lanes.engines());
@@ -494,13 +497,13 @@ final class Consumers implements ConsumerHost {
 		this.pauses.container().pause(consumer, partitions);
 	}
 
-	void longestSilence(Duration time) {
-		this.longestSilence = time;
+	void sessionPolicy(SessionPolicy policy) {
+		this.sessionPolicy = policy;
 	}
 
 	@Override
-	public Duration longestSilence() {
-		return this.longestSilence;
+	public SessionPolicy sessionPolicy() {
+		return this.sessionPolicy;
 	}
 
 	/**

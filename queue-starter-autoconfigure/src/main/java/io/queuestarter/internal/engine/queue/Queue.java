@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.queue;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,6 +31,7 @@ import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
+import io.queuestarter.internal.engine.consumer.host.SessionPolicy;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
@@ -268,10 +268,9 @@ public final class Queue {
 
 	/**
 	 * Sets for how long the group may be silent before records stop starting.
-	 * @param time somewhat less than the session timeout
 	 */
-	public void longestSilence(Duration time) {
-		this.consumers.longestSilence(time);
+	public void sessionPolicy(SessionPolicy policy) {
+		this.consumers.sessionPolicy(policy);
 	}
 
 	/** Sets the log bounds that the broker reported. */

@@ -38,14 +38,11 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 	}
 
 	/**
-	 * How long a consumer may be out of contact with its group before the queue stops
-	 * starting records. This is a little less than the session timeout: 36.6 s for a
-	 * timeout of 45 s and heartbeats every 3 s. With the {@code consumer} group protocol,
-	 * the broker sets the timeout, by default also to 45 s.
+	 * The times of the classic protocol that these properties or Kafka's defaults give.
 	 */
-	Duration longestSilence() {
-		long session = millis(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
-		return Duration.ofMillis(session - (session - millis(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG)) / 5);
+	SessionTimes sessionTimes() {
+		return new SessionTimes(Duration.ofMillis(millis(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG)),
+				Duration.ofMillis(millis(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG)));
 	}
 
 	/**

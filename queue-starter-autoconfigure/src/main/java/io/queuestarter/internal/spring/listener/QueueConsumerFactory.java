@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -60,6 +61,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final Interceptors interceptors;
 
+	private final AtomicBoolean isSessionRefused = new AtomicBoolean();
+
+	private final BrokerSession brokerSession;
+
 	/** Volatile; set before the queue starts. */
 	private volatile UnaryOperator<Consumer<byte[], byte[]>> wrapper = UnaryOperator.identity();
 
@@ -76,6 +81,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		this.typeSettings = SingletonSupplier
 			.of(() -> TypeSettings.of(queue.id(), queue.settings().properties().followTypeHeader(),
 					this.consumerSettings.all(), beans.producerProperties().get()));
+		this.brokerSession = new BrokerSession(queue.settings(), this.consumerSettings.sessionTimes(),
+				() -> queue.cluster().groups().requestConfiguration(queue.group()), queue.time()::nanoTime);
 		this.byteConsumers = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
 		this.interceptors = new Interceptors(this.consumerSettings, queue,
 				beans.compatibility().interceptorsSeeBytes());
@@ -172,16 +179,31 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 			properties.setProperty(ConsumerConfig.CLIENT_RACK_CONFIG, zone);
 		}
 		this.interceptors.configure(properties);
-		this.queue.longestSilence(settings.longestSilence());
+		UnaryOperator<Properties> withSession = chooseSession(settings);
 		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties);
 		String instanceId = instanceId(settings, clientIdSuffix);
 		Supplier<Consumer<byte[], byte[]>> members = () -> this.wrapper
-			.apply(this.byteConsumers.create(groupId, clientIdPrefix, clientIdSuffix, properties));
+			.apply(this.byteConsumers.create(groupId, clientIdPrefix, clientIdSuffix, withSession.apply(properties)));
 		if (instanceId == null) {
 			return this.queue.createConsumer(members, readers, reset);
 		}
 		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
 		return this.queue.createConsumer(() -> this.queue.staticMembers().member(instanceId, members), readers, reset);
+	}
+
+	/**
+	 * Gives the queue its session policy, and returns what adds its times to the
+	 * properties of a member.
+	 */
+	private UnaryOperator<Properties> chooseSession(ConsumerSettings settings) {
+		if (settings.usesClassicProtocol()) {
+			ClassicSession session = new ClassicSession(this.queue.settings(), settings,
+					this.runtime.shares().queueCount(), this.isSessionRefused);
+			this.queue.sessionPolicy(session);
+			return session::applyTo;
+		}
+		this.queue.sessionPolicy(this.brokerSession);
+		return UnaryOperator.identity();
 	}
 
 	/**

@@ -196,12 +196,11 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * How long the group may leave a consumer without an answer before the consumer
-	 * reports itself as {@linkplain #cutOff cut off}.
-	 * @return somewhat less than the session timeout
+	 * The times of the consumers' sessions, which decide when one is {@linkplain #cutOff
+	 * cut off}.
 	 */
-	default Duration longestSilence() {
-		return Duration.ofDays(1);
+	default SessionPolicy sessionPolicy() {
+		return () -> Duration.ofDays(1);
 	}
 
 	/**

@@ -35,6 +35,8 @@ public final class SessionWatch {
 
 	private static final long MIN_REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+	private static final int POLLS_PER_SILENCE = 6;
+
 	private final Consumer<?, ?> member;
 
 	private final Supplier<CompletableFuture<GroupDescription>> coordinator;
@@ -119,9 +121,15 @@ public final class SessionWatch {
 		return nowNanos - this.confirmedNanos >= nanos && !waitsInRebalance();
 	}
 
-	/** The longest poll after which the coordinator's answer is still read in time. */
+	/**
+	 * The longest poll after which the coordinator's answer is still read in time. A
+	 * heartbeat counts from the end of its poll, so a poll must also be shorter than the
+	 * rest of the session after {@code longestSilence}.
+	 */
 	public long nanosUntilRefresh(Duration longestSilence, long nowNanos) {
-		return Math.max(MIN_REFRESH_NANOS, longestSilence.toNanos() / 2 - (nowNanos - this.confirmedNanos));
+		long limit = longestSilence.toNanos();
+		return Math.max(MIN_REFRESH_NANOS,
+				Math.min(limit / POLLS_PER_SILENCE, limit / 2 - (nowNanos - this.confirmedNanos)));
 	}
 
 	/**

@@ -133,6 +133,9 @@ public final class PartitionRevoker {
 	/** Drops partitions that another member may already own. */
 	void lost(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
 		partitions.forEach((partition) -> this.crashSearch.end(partition.ranges()));
+		if (this.queue.sessionPolicy().isShortened()) {
+			partitions.forEach((partition) -> this.crashSearch.evicted(partition.ranges()));
+		}
 		awaitCopies(partitions);
 		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::release));
 		partitions.forEach((partition) -> partition.ranges().advance());

@@ -110,8 +110,15 @@ public final class HeapShares {
 
 	@GuardedBy("this")
 	private void divide() {
-		long queues = Stream.concat(this.open.values().stream(), this.pushQueues.stream()).distinct().count();
-		this.shareBytes = this.heapBytes / SHARES_DIVISOR / Math.max(1, queues);
+		this.shareBytes = this.heapBytes / SHARES_DIVISOR / Math.max(1, queueCount());
+	}
+
+	/**
+	 * The number of queues in the process, including push queues that are not created
+	 * yet.
+	 */
+	public synchronized int queueCount() {
+		return (int) Stream.concat(this.open.values().stream(), this.pushQueues.stream()).distinct().count();
 	}
 
 	/**

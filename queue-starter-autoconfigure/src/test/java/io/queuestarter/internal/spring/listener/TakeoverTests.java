@@ -1,0 +1,131 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+import ch.qos.logback.classic.Level;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Cluster;
+import io.queuestarter.testkit.DiskJournal;
+import io.queuestarter.testkit.ProcessTrial;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Relay;
+import io.queuestarter.testkit.Variant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** The preset's short session, on real brokers. */
+@Tag("slow")
+class TakeoverTests {
+
+	@Test
+	void refusedSessionFallsBackToKafkasDefault() {
+		try (Cluster cluster = Cluster.of(1, Map.of("group.min.session.timeout.ms", "10000"))) {
+			String topic = cluster.newTopic("refused", 1);
+			cluster.send(topic, 1, 20);
+			try (QueueApp app = app(topic, cluster.bootstrap(), "classic").logging("io.queuestarter", Level.WARN)
+				.start()) {
+				Charges.awaitHandled(20, app);
+
+				assertThat(app.log().textsFrom(Level.WARN)).filteredOn((line) -> line.contains("ession"))
+					.singleElement()
+					.asString()
+					.contains("8000 ms", "preset 2027", "45000 ms", "group.min.session.timeout.ms");
+				assertThat(app.queue(Charges.ID).figures().pollProblem()).isNull();
+			}
+		}
+	}
+
+	/**
+	 * Without the group's configuration, the queue would run records for 36 seconds,
+	 * which is longer than this test waits.
+	 */
+	@Test
+	@Variant(of = "SessionPolicyTests#consumerProtocolFollowsTheBroker")
+	void consumerProtocolStopsWithinTheSessionOfItsGroup() {
+		Assumptions.assumeTrue(Broker.hasConsumerProtocol());
+		try (Relay relay = new Relay();
+				Cluster cluster = Cluster.behind(relay, "PLAINTEXT",
+						Map.of("group.consumer.session.timeout.ms", "45000", "group.consumer.heartbeat.interval.ms",
+								"5000", "group.consumer.min.session.timeout.ms", "8000",
+								"group.consumer.min.heartbeat.interval.ms", "500"))) {
+			String topic = cluster.newTopic("short", 1);
+			cluster.ask(
+					(admin) -> admin
+						.incrementalAlterConfigs(
+								Map.of(new ConfigResource(ConfigResource.Type.GROUP, topic),
+										List.of(set("consumer.session.timeout.ms", "8000"),
+												set("consumer.heartbeat.interval.ms", "500"))))
+						.all());
+			cluster.send(topic, 1, 20);
+			try (QueueApp app = app(topic, relay.bootstrap(), "consumer").start()) {
+				QueueApp.eventually().ignoreExceptions().until(() -> cluster.committed(topic, topic) == 20);
+
+				relay.refuse();
+
+				QueueApp.eventually()
+					.untilAsserted(() -> assertThat(Charges.findings(app))
+						.anyMatch((finding) -> finding.startsWith("CUT_OFF")));
+				relay.heal();
+			}
+		}
+	}
+
+	@Test
+	@Variant(of = "FrozenProcessTests#aRevivedProcessCommitsNothingOfWhatItLostAndWorksOn")
+	void freezeOfFiveSecondsRepeatsNothing(@TempDir Path folder) {
+		String topic = Broker.newTopic("paused", 2);
+		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), topic, 2, folder)) {
+			ProcessTrial.WorkerProcess frozen = startTwo(trial);
+
+			frozen.jvm().freeze();
+			QueueApp.eventually().during(Duration.ofSeconds(5)).until(() -> repeatsIn(trial) == 0);
+			frozen.jvm().thaw();
+			frozen.awaitNext(DiskJournal.Event.COMMITTED, 4);
+
+			assertThat(trial.awaitAll().violations()).isEmpty();
+			assertThat(repeatsIn(trial)).isZero();
+		}
+	}
+
+	private static ProcessTrial.WorkerProcess startTwo(ProcessTrial trial) {
+		ProcessTrial.WorkerProcess first = trial.start("kafka-queue.preset=2027");
+		trial.awaitOwned(first, 2);
+		trial.awaitOwned(trial.startHere("kafka-queue.preset=2027"), 1);
+		trial.load(100);
+		return first.awaitEnd();
+	}
+
+	private static long repeatsIn(ProcessTrial trial) {
+		List<String> starts = trial.lines()
+			.stream()
+			.filter((line) -> line.event() == DiskJournal.Event.STARTED)
+			.map((line) -> line.partition() + "@" + line.offset())
+			.toList();
+		return starts.size() - starts.stream().distinct().count();
+	}
+
+	private static AlterConfigOp set(String name, String value) {
+		return new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+	}
+
+	private static QueueApp.Builder app(String topic, String bootstrap, String protocol) {
+		return QueueApp.of(Charges.class)
+			.with("topic", topic)
+			.with("kafka-queue.preset", "2027")
+			.with("spring.kafka.bootstrap-servers", bootstrap)
+			.with("spring.kafka.consumer.properties.group.protocol", protocol);
+	}
+
+}
