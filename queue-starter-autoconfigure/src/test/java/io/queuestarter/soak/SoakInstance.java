@@ -50,7 +50,8 @@ final class SoakInstance implements AutoCloseable {
 				"--spring.kafka.bootstrap-servers="
 						+ this.toBrokers.stream().map(Relay::bootstrap).collect(Collectors.joining(",")),
 				"--spring.kafka.consumer.properties.group.protocol=" + options.groupProtocol(),
-				"--kafka-queue.adopt=" + Workload.ADOPTED, "--kafka-queue.inbox.initialize-schema=always",
+				"--kafka-queue.preset=" + options.preset(), "--kafka-queue.adopt=" + Workload.ADOPTED,
+				"--kafka-queue.inbox.initialize-schema=always",
 				"--kafka-queue.listeners.unordered.dispatch.tenant-header=tenant");
 	}
 

@@ -10,7 +10,7 @@ import io.queuestarter.soak.service.Workload;
  * The system properties of a soak.
  *
  * @param minutes how long records are sent
- * @param seed chooses the faults, and the group protocol
+ * @param seed chooses the faults, the group protocol and the preset
  * @param rate records a second for each queue
  */
 record SoakOptions(int minutes, long seed, int rate) {
@@ -46,6 +46,14 @@ record SoakOptions(int minutes, long seed, int rate) {
 
 	Duration duration() {
 		return Duration.ofMinutes(this.minutes);
+	}
+
+	/**
+	 * Seeds 1 and 2 have the preset, 3 and 4 do not, and so on. So it meets each
+	 * protocol.
+	 */
+	String preset() {
+		return ((this.seed + 1) % 4 >= 2) ? "2027" : "none";
 	}
 
 	String groupProtocol() {

@@ -24,6 +24,8 @@ public final class Broker {
 	public static void main(String[] args) throws IOException {
 		System.setProperty("logging.config", "classpath:logback.xml");
 		EmbeddedKafkaKraftBroker broker = new EmbeddedKafkaKraftBroker(1, 1);
+		broker.brokerProperties(Map.of("group.consumer.min.session.timeout.ms", "8000",
+				"group.consumer.min.heartbeat.interval.ms", "500"));
 		broker.brokerProperties(Map.of("group.share.partition.max.record.locks", "10000",
 				"group.share.max.partition.max.record.locks", "10000", "group.share.delivery.count.limit",
 				Integer.toString(Handlers.ATTEMPTS), "share.coordinator.state.topic.replication.factor", "1",

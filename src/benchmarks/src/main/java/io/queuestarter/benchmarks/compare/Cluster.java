@@ -107,11 +107,16 @@ final class Cluster implements AutoCloseable {
 
 	/** Share groups read what is there, as the consumer groups do. */
 	void readFromBeginning(String shareGroup) {
-		get(this.admin
-			.incrementalAlterConfigs(
-					Map.of(new ConfigResource(ConfigResource.Type.GROUP, shareGroup),
-							List.of(new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"),
-									AlterConfigOp.OpType.SET))))
+		configureGroup(shareGroup, Map.of("share.auto.offset.reset", "earliest"));
+	}
+
+	void configureGroup(String group, Map<String, String> settings) {
+		List<AlterConfigOp> changes = settings.entrySet()
+			.stream()
+			.map((setting) -> new AlterConfigOp(new ConfigEntry(setting.getKey(), setting.getValue()),
+					AlterConfigOp.OpType.SET))
+			.toList();
+		get(this.admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), changes))
 			.all());
 	}
 

@@ -1,10 +1,12 @@
 package io.queuestarter.benchmarks.compare;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -53,6 +55,8 @@ public final class DeploymentLoad {
 		try (BrokerProcess broker = BrokerProcess.start("-XX:TieredStopAtLevel=1");
 				Cluster cluster = new Cluster(broker.address())) {
 			DeploymentCase.ALL.forEach((run) -> cluster.create(run.topic(), DeploymentCase.PARTITIONS));
+			cluster.configureGroup(new DeploymentCase(DeploymentCase.By.SHORT_GROUP, 8).topic(),
+					Map.of("consumer.session.timeout.ms", "8000", "consumer.heartbeat.interval.ms", "500"));
 			for (int round = 0; round < DeploymentCase.ROUNDS.size(); round++) {
 				new DeploymentLoad(round).measure(cluster, figures);
 			}
@@ -103,8 +107,8 @@ public final class DeploymentLoad {
 					change(number / DeploymentCase.RATE);
 				}
 				for (DeploymentCase run : DeploymentCase.ROUNDS.get(this.round)) {
-					producer.send(new ProducerRecord<>(run.topic(), number % DeploymentCase.PARTITIONS, null,
-							Probe.value(number, 0, 100)));
+					producer.send(new ProducerRecord<>(run.topic(), number % DeploymentCase.PARTITIONS,
+							Integer.toString(number).getBytes(StandardCharsets.UTF_8), Probe.value(number, 0, 100)));
 				}
 			}
 		}
