@@ -65,6 +65,9 @@ final class FakeConsumer implements InvocationHandler {
 	/** Whether its instance reaches no broker. */
 	boolean isCutOff;
 
+	/** Whether it learns of no rebalance, as between two heartbeats. */
+	boolean isBetweenHeartbeats;
+
 	/** Lets time pass while a call waits. */
 	java.util.function.Consumer<Duration> blocks;
 
@@ -317,6 +320,9 @@ final class FakeConsumer implements InvocationHandler {
 	}
 
 	private void rebalance() {
+		if (this.isBetweenHeartbeats) {
+			return;
+		}
 		if (!isMember()) {
 			losePartitions();
 			subscribe(this.subscription, this.listener);
