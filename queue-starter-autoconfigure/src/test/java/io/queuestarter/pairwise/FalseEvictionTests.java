@@ -39,14 +39,20 @@ class FalseEvictionTests {
 	}
 
 	@Test
-	void deadlyRecordIsFoundAfterAnEviction() {
-		World world = start(new Setup(), 2);
-		evict(world, world.instances.get(0));
-		Trip deadly = world.send(1, (trip, number) -> trip.isDeadly = true).get(0);
-		world.finish(600_000);
+	void deadlyRecordIsFoundAlthoughAnEvictionPrecedesEachCrash() {
+		World world = start(new Setup(), 1);
+		Trip deadly = world.send(1, (trip, number) -> {
+			trip.isDeadly = true;
+			trip.millis = 15_000;
+		}).get(0);
+		while (deadly.letter == null && world.crashes < 12) {
+			int crashes = world.crashes;
+			evict(world, world.instances.get(0));
+			world.runUntil(120_000,
+					() -> deadly.letter != null || (world.crashes > crashes && !world.instances.isEmpty()));
+		}
 
 		assertThat(deadly.letter).isNotNull();
-		assertThat(world.crashes).isBetween(5, 7);
 	}
 
 	private static World start(Setup setup, int instances) {

@@ -82,8 +82,7 @@ public final class CrashSearch {
 	public void begin(SearchedPartition partition, long nowNanos) {
 		if (this.host != null) {
 			this.checkedNanos = nowNanos;
-			CrashMark found = this.host.evictions().takeExcuse(partition.id()) ? CrashMark.NONE
-					: partition.suspects().mark();
+			CrashMark found = this.host.evictions().withoutEviction(partition.id(), partition.suspects().mark());
 			CrashSearchPhase phase = firstPhase(this.host, partition, found.next(), nowNanos);
 			this.watches.put(partition.ranges(), new Watch(partition, phase, this.host.endedSearches().getAsInt()));
 		}
@@ -190,12 +189,12 @@ public final class CrashSearch {
 	}
 
 	/**
-	 * The group has removed this consumer after a short silence. If it gets the partition
-	 * again, the count of crashes starts again.
+	 * The group has removed this consumer after a short silence, which is no crash. Call
+	 * it after {@link #end}.
 	 */
 	public void evicted(PartitionRanges partition) {
 		if (this.host != null) {
-			this.host.evictions().add(partition.last().partition(), partition.watermark());
+			this.host.evictions().add(partition.last().partition(), partition.watermark(), partition.suspects().mark());
 		}
 	}
 

@@ -1,12 +1,12 @@
 package io.queuestarter.internal.engine.crash;
 
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
  * Remembers the partitions that a queue has lost because its group removed a consumer. It
@@ -24,24 +24,26 @@ public final class Evictions {
 	@GuardedBy("this")
 	private final Map<TopicPartition, Series> series = new HashMap<>();
 
+	/** The marks that a last commit would have had. */
 	@GuardedBy("this")
-	private final Set<TopicPartition> excused = new HashSet<>();
+	private final Map<TopicPartition, CrashMark> lastMarks = new HashMap<>();
 
-	synchronized void add(TopicPartition partition, long watermark) {
+	synchronized void add(TopicPartition partition, long watermark, CrashMark lastMark) {
 		Series before = this.series.get(partition);
 		int count = (before != null && before.watermark() == watermark) ? before.count() + 1 : 1;
 		this.series.put(partition, new Series(watermark, count));
 		if (count <= MAX_IN_PLACE) {
-			this.excused.add(partition);
+			this.lastMarks.put(partition, lastMark);
 		}
 	}
 
 	/**
-	 * Whether an eviction explains the mark of a partition that has come back. Each
-	 * explains it only once.
+	 * The mark from which the search continues in a partition that has come back. Crashes
+	 * before an eviction still count, and each eviction is taken back only once.
 	 */
-	synchronized boolean takeExcuse(TopicPartition partition) {
-		return this.excused.remove(partition);
+	synchronized CrashMark withoutEviction(TopicPartition partition, CrashMark stored) {
+		CrashMark last = this.lastMarks.remove(partition);
+		return (last != null && last.step().compareTo(stored.step()) <= 0) ? last : stored;
 	}
 
 	private record Series(long watermark, int count) {

@@ -36,12 +36,14 @@ final class BrokerSession implements SessionPolicy {
 
 	private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+	private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
 	/** Brokers log each denied request. */
 	private static final long DENIED_NANOS = TimeUnit.HOURS.toNanos(1);
 
 	private final QueueSettings queue;
 
-	private final Duration patience;
+	private final SessionTimes defaults;
 
 	private final Supplier<CompletableFuture<Map<String, String>>> configuration;
 
@@ -62,13 +64,13 @@ final class BrokerSession implements SessionPolicy {
 	BrokerSession(QueueSettings queue, SessionTimes defaults,
 			Supplier<CompletableFuture<Map<String, String>>> configuration, LongSupplier nanoTime) {
 		this.queue = queue;
-		this.patience = defaults.longestSilence();
+		this.defaults = defaults;
 		this.configuration = configuration;
 		this.nanoTime = nanoTime;
 		this.dueNanos = new AtomicLong(nanoTime.getAsLong());
 		Duration takeover = queue.properties().takeoverTime();
-		this.times = (takeover != null && !queue.isFromPreset(ClassicSession.SETTING))
-				? SessionTimes.ofTakeover(takeover) : defaults;
+		this.times = (takeover != null && takeover.compareTo(defaults.timeout()) < 0
+				&& !queue.isFromPreset(ClassicSession.SETTING)) ? SessionTimes.ofTakeover(takeover) : defaults;
 	}
 
 	@Override
@@ -83,7 +85,12 @@ final class BrokerSession implements SessionPolicy {
 
 	@Override
 	public Duration patience() {
-		return this.patience;
+		return this.defaults.longestSilence();
+	}
+
+	@Override
+	public boolean isShortened() {
+		return this.times.timeout().compareTo(this.defaults.timeout()) < 0;
 	}
 
 	private void follow(Map<String, String> group) {
@@ -108,10 +115,13 @@ final class BrokerSession implements SessionPolicy {
 		if (cause instanceof AuthorizationException) {
 			this.dueNanos.set(this.nanoTime.getAsLong() + DENIED_NANOS);
 		}
+		else if (cause instanceof RetriableException) {
+			this.dueNanos.set(this.nanoTime.getAsLong() + RETRY_NANOS);
+		}
 		boolean isNews = !(cause instanceof RetriableException) && this.hasAdvised.compareAndSet(false, true);
 		LOGGER.atLevel(isNews ? Level.INFO : Level.DEBUG)
 			.log("Queue '{}' cannot read the session timeout of its group, and assumes {} ms: {}. "
-					+ "If the broker's is shorter, set takeover-time to it, or allow DESCRIBE_CONFIGS on the group",
+					+ "If the broker's is shorter, set takeover-time to it. Reading it needs DESCRIBE_CONFIGS on the group, and kafka-clients 4",
 					this.queue.id(), this.times.timeout().toMillis(), cause.toString());
 		return null;
 	}

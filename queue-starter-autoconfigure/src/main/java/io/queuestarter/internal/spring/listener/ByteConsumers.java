@@ -68,6 +68,26 @@ final class ByteConsumers {
 		return (isProbed ? ofCustom(properties) : ofStandard(properties)).create(group, prefix, suffix, properties);
 	}
 
+	/**
+	 * Adds the properties that the code of a custom factory sets, as far as a probe
+	 * reveals them.
+	 */
+	ConsumerSettings withPropertiesOfCode(ConsumerSettings declared) {
+		if (!CustomConsumerFactory.isCustom(this.factory)) {
+			return declared;
+		}
+		try {
+			return new CustomConsumerFactory(this.factory).probe(this.queue.group(), declared.listener())
+				.map((actual) -> new ConsumerSettings(actual, new Properties()))
+				.orElse(declared);
+		}
+		catch (RuntimeException ex) {
+			LOGGER.debug("The probe for queue '{}' failed; its consumer reports that, if it fails too", this.queue.id(),
+					ex);
+			return declared;
+		}
+	}
+
 	private boolean isAdopted() {
 		return this.queue.settings().adopted() != null;
 	}

@@ -94,7 +94,9 @@ final class ClassicSession implements SessionPolicy {
 		SessionTimes times = current();
 		Properties member = new Properties();
 		member.putAll(properties);
-		if (!times.timeout().equals(this.given.timeout())) {
+		// After a refusal, the default is set, too, because a copy of the factory may
+		// have the refused value.
+		if (!this.chosen.timeout().equals(this.given.timeout())) {
 			member.setProperty(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, Long.toString(times.timeout().toMillis()));
 		}
 		if (!times.heartbeat().equals(this.given.heartbeat())) {
@@ -112,6 +114,11 @@ final class ClassicSession implements SessionPolicy {
 	@Override
 	public Duration patience() {
 		return this.given.longestSilence();
+	}
+
+	@Override
+	public boolean isShortened() {
+		return current().timeout().compareTo(this.given.timeout()) < 0;
 	}
 
 	@Override

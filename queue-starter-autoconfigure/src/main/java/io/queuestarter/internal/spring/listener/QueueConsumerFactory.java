@@ -195,7 +195,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	 * Gives the queue its session policy, and returns what adds its times to the
 	 * properties of a member.
 	 */
-	private UnaryOperator<Properties> chooseSession(ConsumerSettings settings) {
+	private UnaryOperator<Properties> chooseSession(ConsumerSettings declared) {
+		ConsumerSettings settings = (this.queue.settings().properties().takeoverTime() != null)
+				? this.byteConsumers.withPropertiesOfCode(declared) : declared;
 		if (settings.usesClassicProtocol()) {
 			ClassicSession session = new ClassicSession(this.queue.settings(), settings,
 					this.runtime.shares().queueCount(), this.isSessionRefused);

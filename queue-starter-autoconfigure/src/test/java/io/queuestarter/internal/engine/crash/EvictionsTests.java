@@ -5,6 +5,8 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.internal.engine.ledger.CrashMark;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 class EvictionsTests {
@@ -15,11 +17,12 @@ class EvictionsTests {
 
 	@Test
 	void evictionExplainsOneMarkOfItsPartition() {
-		this.evictions.add(TRIPS, 7);
+		CrashMark repeat = CrashMark.START.next();
+		this.evictions.add(TRIPS, 7, CrashMark.START);
 
-		assertThat(this.evictions.takeExcuse(new TopicPartition("trips", 1))).isFalse();
-		assertThat(this.evictions.takeExcuse(TRIPS)).isTrue();
-		assertThat(this.evictions.takeExcuse(TRIPS)).isFalse();
+		assertThat(this.evictions.withoutEviction(new TopicPartition("trips", 1), repeat)).isEqualTo(repeat);
+		assertThat(this.evictions.withoutEviction(TRIPS, repeat)).isEqualTo(CrashMark.START);
+		assertThat(this.evictions.withoutEviction(TRIPS, repeat)).isEqualTo(repeat);
 	}
 
 	@Test
@@ -29,8 +32,8 @@ class EvictionsTests {
 	}
 
 	private boolean isExcusedAt(long watermark) {
-		this.evictions.add(TRIPS, watermark);
-		return this.evictions.takeExcuse(TRIPS);
+		this.evictions.add(TRIPS, watermark, CrashMark.NONE);
+		return this.evictions.withoutEviction(TRIPS, CrashMark.START).equals(CrashMark.NONE);
 	}
 
 }

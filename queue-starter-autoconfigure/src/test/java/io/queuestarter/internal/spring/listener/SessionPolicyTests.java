@@ -60,7 +60,8 @@ class SessionPolicyTests {
 		assertThat(added.getProperty("heartbeat.interval.ms")).isEqualTo(heartbeat);
 		assertThat(policy.patience()).hasMillis(patience);
 		assertThat(policy.fallBack()).isEqualTo(session != null);
-		assertThat(policy.applyTo(new Properties())).doesNotContainKey("session.timeout.ms");
+		assertThat(policy.applyTo(new Properties()).getProperty("session.timeout.ms"))
+			.isEqualTo((session != null) ? "45000" : null);
 	}
 
 	@Test
@@ -81,7 +82,7 @@ class SessionPolicyTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "preset=2027,36600", "takeover-time=8s,6500" })
+	@CsvSource({ "preset=2027,36600", "takeover-time=8s,6500", "takeover-time=2m,36600" })
 	void deniedConfigurationIsMentionedOnceAndRarelyRequested(String keys, long silence) {
 		BrokerSession policy = ofBroker(keys);
 		try (LogLines lines = LogLines.of(BrokerSession.class.getName(), Level.INFO)) {

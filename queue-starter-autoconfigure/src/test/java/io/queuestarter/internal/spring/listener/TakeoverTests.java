@@ -4,15 +4,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
@@ -96,6 +101,32 @@ class TakeoverTests {
 
 			assertThat(trial.awaitAll().violations()).isEmpty();
 			assertThat(repeatsIn(trial)).isZero();
+		}
+	}
+
+	@Test
+	void heartbeatThatTheCodeOfAFactorySetsGetsASessionThatFits() {
+		String topic = Broker.newTopic("own-factory", 1);
+		Broker.sendNumbers(topic, 1, 5);
+		List<Object> sessions = new CopyOnWriteArrayList<>();
+		ConsumerFactory<Object, Object> factory = new DefaultKafkaConsumerFactory<>(
+				Map.of("bootstrap.servers", Broker.bootstrap(), "key.deserializer", StringDeserializer.class,
+						"value.deserializer", StringDeserializer.class)) {
+
+			@Override
+			protected Consumer<Object, Object> createRawConsumer(Map<String, Object> properties) {
+				properties.put("heartbeat.interval.ms", "10000");
+				sessions.add(properties.get("session.timeout.ms"));
+				return super.createRawConsumer(properties);
+			}
+
+		};
+		try (QueueApp app = app(topic, Broker.bootstrap(), "classic")
+			.prepare((context) -> context.registerBean(ConsumerFactory.class, () -> factory))
+			.start()) {
+			Charges.awaitHandled(5, app);
+
+			assertThat(sessions).contains("30000").doesNotContain("8000");
 		}
 	}
 

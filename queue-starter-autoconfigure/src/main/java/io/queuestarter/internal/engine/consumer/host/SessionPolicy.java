@@ -24,11 +24,11 @@ public interface SessionPolicy {
 	}
 
 	/**
-	 * Whether the session is much shorter than those properties say, so that a pause of
-	 * the process can end it.
+	 * Whether the session is shorter than those properties say, so that a pause of the
+	 * process can end it.
 	 */
 	default boolean isShortened() {
-		return longestSilence().multipliedBy(2).compareTo(patience()) < 0;
+		return false;
 	}
 
 	/**
