@@ -86,6 +86,9 @@ public final class Soak {
 	}
 
 	private void run() throws IOException, InterruptedException {
+		try (HistoryFile sessions = new HistoryFile(this.folder.resolve("sessions.txt"))) {
+			Workload.QUEUES.forEach((queue) -> sessions.write(queue, this.options.sessionMillis(queue)));
+		}
 		try (ChildJvm traffic = Traffic.start(this.folder, this.system.bootstrap(), this.options);
 				HistoryFile faults = new HistoryFile(this.folder.resolve("faults.txt"));
 				HistoryFile samples = new HistoryFile(this.folder.resolve("samples-network.txt"))) {

@@ -58,6 +58,9 @@ class CheckerTests {
 			write("samples-early.txt", HOUR / 3, resource, "a", 100);
 			write("samples-" + resource + ".txt", HOUR - 1, resource, "a", 100);
 		}
+		for (String queue : Workload.QUEUES) {
+			write("sessions.txt", queue, queue.equals("unordered") ? 8_000 : 45_000);
+		}
 		Files.createFile(this.folder.resolve("faults.txt"));
 		Files.createFile(this.folder.resolve("letters.txt"));
 	}
@@ -178,6 +181,17 @@ class CheckerTests {
 		call(owner, "unordered", 2, 0, ownersCall, Result.SUCCEEDED);
 		write("faults.txt", FaultKind.KILL_INSTANCE, "c", kill, kill + 1000);
 		call("b", "unordered", 0, 0, 60_000, Result.SUCCEEDED);
+		assertThat(brokenRules()).isEqualTo(isAllowed ? List.of() : List.of(REPEATS));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "unordered, 7999, true", "unordered, 8000, false", "failing, 8000, true", "failing, 45000, false" })
+	void isolationExcusesOnlyCallsThatStartWithinTheSession(String queue, int start, boolean isAllowed) throws IOException {
+		send(queue, 2, 0);
+		write("faults.txt", FaultKind.ISOLATE_INSTANCE, "c", 0, 50_000);
+		call("c", queue, 2, 0, start, Result.SUCCEEDED);
+		call("b", queue, 2, 0, 60_000, Result.SUCCEEDED);
+
 		assertThat(brokenRules()).isEqualTo(isAllowed ? List.of() : List.of(REPEATS));
 	}
 

@@ -13,9 +13,10 @@ import java.util.Map;
  * @param effects one entry for each row that the handler with the inbox has committed
  * @param faults what the soak has done to the system
  * @param samples the resources in use
+ * @param sessions the session timeout of each queue
  */
 public record History(List<Sent> sent, Map<Id, List<Call>> calls, List<Id> letters, List<Id> effects,
-		List<Fault> faults, List<Sample> samples) {
+		List<Fault> faults, List<Sample> samples, Map<String, Long> sessions) {
 
 	public List<Call> callsOf(Id id) {
 		return this.calls.getOrDefault(id, List.of());

@@ -44,7 +44,8 @@ public final class HistoryReader {
 						(fields) -> new Fault(FaultKind.valueOf(fields[0]), fields[1], Long.parseLong(fields[2]),
 								Long.parseLong(fields[3]))),
 				reader.rows("samples-*.txt", (fields) -> new Sample(Long.parseLong(fields[0]),
-						Resource.valueOf(fields[1]), fields[2], Double.parseDouble(fields[3]))));
+						Resource.valueOf(fields[1]), fields[2], Double.parseDouble(fields[3]))),
+reader.rows("sessions.txt", Function.identity()).stream().collect(Collectors.toMap((fields) -> fields[0], (fields) -> Long.valueOf(fields[1]))));
 	}
 
 	/**

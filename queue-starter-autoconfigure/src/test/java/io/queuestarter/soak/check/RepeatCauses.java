@@ -34,9 +34,6 @@ final class RepeatCauses {
 
 	private static final long DRAIN_TIMEOUT_MILLIS = 10_000;
 
-	/** An isolated instance must start no call once its session may have ended. */
-	private static final long SESSION_MILLIS = 45_000;
-
 	/**
 	 * A lost instance may have written a scheduled record's next two copies. Each doubles
 	 * the record, so it runs up to four times.
@@ -123,7 +120,8 @@ final class RepeatCauses {
 			case KILL_INSTANCE -> isOnTarget && call.start() <= fault.start() + UNCOMMITTED_MILLIS && !later.isEmpty();
 			// A thread that is frozen just before its call makes it after the new owner.
 			case FREEZE_INSTANCE -> isOnTarget;
-			case ISOLATE_INSTANCE -> isOnTarget && call.start() < fault.start() + SESSION_MILLIS && !later.isEmpty();
+			// An isolated instance must start no call once its session may have ended.
+			case ISOLATE_INSTANCE -> isOnTarget && call.start() < fault.start() + this.history.sessions().get(call.id().queue()) && !later.isEmpty();
 			// The transaction of the inbox fails after the handler has returned.
 			case CUT_DATABASE -> call.id().queue().equals(Workload.INBOX) && !later.isEmpty();
 			// Commits fail, which matters only if the partition moves before the next
