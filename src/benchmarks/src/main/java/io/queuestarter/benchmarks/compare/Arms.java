@@ -17,7 +17,15 @@ final class Arms {
 
 	static final String LISTENER = "listener";
 
-	static final String LISTENER_JSON = "listener-json";
+	static final String LISTENER_2 = "listener-2";
+
+static final String LISTENER_4 = "listener-4";
+
+static final String LISTENER_JSON = "listener-json";
+
+static final String LISTENER_JSON_2 = "listener-json-2";
+
+static final String LISTENER_JSON_4 = "listener-json-4";
 
 	static final String PARALLEL = "parallel";
 
@@ -44,7 +52,7 @@ final class Arms {
 	static final String ENGINE = "engine";
 
 	/** The other products, without an order. */
-	static final List<String> PEERS = List.of(LISTENER, LISTENER_JSON, PARALLEL, PARALLEL_DEFAULTS, PARALLEL_PLATFORM,
+	static final List<String> PEERS = List.of(LISTENER, LISTENER_2, LISTENER_4, LISTENER_JSON, LISTENER_JSON_2, LISTENER_JSON_4, PARALLEL, PARALLEL_DEFAULTS, PARALLEL_PLATFORM,
 			REACTOR, SHARE);
 
 	private Arms() {
@@ -55,8 +63,12 @@ final class Arms {
 		Map<String, Arm> arms = new LinkedHashMap<>();
 		arms.put(RAW, new RawLoop(false));
 		arms.put(THREADS, new RawLoop(true));
-		arms.put(LISTENER, new ListenerArm());
-		arms.put(LISTENER_JSON, new JsonArm(JsonArm.Kind.PLAIN));
+		arms.put(LISTENER, new ListenerArm(1));
+arms.put(LISTENER_2, new ListenerArm(2));
+arms.put(LISTENER_4, new ListenerArm(4));
+		arms.put(LISTENER_JSON, new JsonArm(JsonArm.Kind.PLAIN, 1));
+arms.put(LISTENER_JSON_2, new JsonArm(JsonArm.Kind.PLAIN, 2));
+arms.put(LISTENER_JSON_4, new JsonArm(JsonArm.Kind.PLAIN, 4));
 		arms.put(PARALLEL, new ParallelArm(ProcessingOrder.UNORDERED, true, isVirtual));
 		arms.put(PARALLEL_DEFAULTS, new ParallelArm(ProcessingOrder.UNORDERED, false, isVirtual));
 		if (isVirtual) {
@@ -68,8 +80,8 @@ final class Arms {
 		arms.put(SHARE, new ShareArm(cluster));
 		arms.put(QUEUE, new QueueArm("unordered"));
 		arms.put(QUEUE_KEY, new QueueArm("key"));
-		arms.put(QUEUE_JSON, new JsonArm(JsonArm.Kind.QUEUE));
-		arms.put(ADOPTED_JSON, new JsonArm(JsonArm.Kind.ADOPTED));
+		arms.put(QUEUE_JSON, new JsonArm(JsonArm.Kind.QUEUE, 1));
+		arms.put(ADOPTED_JSON, new JsonArm(JsonArm.Kind.ADOPTED, 1));
 		arms.put(ENGINE, new EngineArm());
 		return arms;
 	}

@@ -27,7 +27,10 @@ final class JsonArm implements Arm {
 
 	private final Kind kind;
 
-	JsonArm(Kind kind) {
+	private final int concurrency;
+
+	JsonArm(Kind kind, int concurrency) {
+this.concurrency = concurrency;
 		this.kind = kind;
 	}
 
@@ -43,11 +46,11 @@ final class JsonArm implements Arm {
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		Application application = (this.kind == Kind.QUEUE)
 				? Application.startPlain(QueueApp.class, records, probe, Map.of())
-				: Application.startPlain(ListenerApp.class, records, probe, Map.of("kafka-queue.enabled",
+				: Application.startPlain(ListenerApp.class, records, probe, ListenerArm.withConcurrency(this.concurrency, Map.of("kafka-queue.enabled",
 						this.kind == Kind.ADOPTED, "kafka-queue.adopt", "*",
 						"spring.kafka.listener.observation-enabled", true, "spring.kafka.consumer.auto-offset-reset",
 						"earliest", "spring.kafka.consumer.value-deserializer", JacksonJsonDeserializer.class.getName(),
-						"spring.kafka.consumer.properties.spring.json.value.default.type", Order.class.getName()));
+						"spring.kafka.consumer.properties.spring.json.value.default.type", Order.class.getName())));
 		String timer = (this.kind != Kind.PLAIN) ? "kafka.queue.process" : "spring.kafka.listener";
 		return new Running() {
 
@@ -128,7 +131,7 @@ final class JsonArm implements Arm {
 			this.probe = probe;
 		}
 
-		@KafkaListener(topics = "${compared.topic}", groupId = "${compared.group}")
+		@KafkaListener(topics = "${compared.topic}", groupId = "${compared.group}", properties = "${compared.consumer:}")
 		void handle(Order order) {
 			this.probe.count(order.number());
 		}
