@@ -56,9 +56,12 @@ record SoakOptions(int minutes, long seed, int rate) {
 		return ((this.seed + 1) % 4 >= 2) ? "2027" : "none";
 	}
 
-	/** The session that the manual promises. With the new protocol, the brokers decide. */
+	/**
+	 * The session that the manual promises. With the new protocol, the brokers decide.
+	 */
 	long sessionMillis(String queue) {
-		boolean isShort = !preset().equals("none") && groupProtocol().equals("classic") && !queue.equals(Workload.ORDERED) && !queue.equals(Workload.ADOPTED);
+		boolean isShort = !preset().equals("none") && groupProtocol().equals("classic")
+				&& !queue.equals(Workload.ORDERED) && !queue.equals(Workload.ADOPTED);
 		return isShort ? 8_000 : 45_000;
 	}
 

@@ -125,18 +125,28 @@ public final class QueueControl implements QueueEvents {
 	}
 
 	/**
-	 * Ends the pauses and limits that have expired, and checks whether the queue is idle.
-	 * This never waits for the broker, so commands also expire while the broker is down.
+	 * Checks whether the queue is idle, and returns whether it needs frequent background
+	 * work: it is not idle, or follows a command that may expire. Call it every second.
 	 */
-	public void expireCommands() {
-		if (!this.queue.isStarted() || this.queue.isClosed()) {
-			return;
-		}
-		this.commands.apply();
-		if (this.idle.refresh(this.commands)) {
+	public boolean checkActivity() {
+		if (isRunning() && this.idle.refresh(this.commands)) {
 			this.readCommands.wake();
 		}
+		return !this.idle.isLongIdle() || !this.commands.followed().isEmpty();
+	}
 
+	/**
+	 * Ends the pauses and limits that have expired. This never waits for the broker, so
+	 * commands also expire while the broker is down.
+	 */
+	public void expireCommands() {
+		if (isRunning()) {
+			this.commands.apply();
+		}
+	}
+
+	private boolean isRunning() {
+		return this.queue.isStarted() && !this.queue.isClosed();
 	}
 
 	private Duration survey() {

@@ -186,7 +186,8 @@ class CheckerTests {
 
 	@ParameterizedTest
 	@CsvSource({ "unordered, 7999, true", "unordered, 8000, false", "failing, 8000, true", "failing, 45000, false" })
-	void isolationExcusesOnlyCallsThatStartWithinTheSession(String queue, int start, boolean isAllowed) throws IOException {
+	void isolationExcusesOnlyCallsThatStartWithinTheSession(String queue, int start, boolean isAllowed)
+			throws IOException {
 		send(queue, 2, 0);
 		write("faults.txt", FaultKind.ISOLATE_INSTANCE, "c", 0, 50_000);
 		call("c", queue, 2, 0, start, Result.SUCCEEDED);

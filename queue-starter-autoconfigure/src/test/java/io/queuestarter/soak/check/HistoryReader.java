@@ -43,9 +43,12 @@ public final class HistoryReader {
 				reader.rows("faults.txt",
 						(fields) -> new Fault(FaultKind.valueOf(fields[0]), fields[1], Long.parseLong(fields[2]),
 								Long.parseLong(fields[3]))),
-				reader.rows("samples-*.txt", (fields) -> new Sample(Long.parseLong(fields[0]),
-						Resource.valueOf(fields[1]), fields[2], Double.parseDouble(fields[3]))),
-reader.rows("sessions.txt", Function.identity()).stream().collect(Collectors.toMap((fields) -> fields[0], (fields) -> Long.valueOf(fields[1]))));
+				reader.rows("samples-*.txt",
+						(fields) -> new Sample(Long.parseLong(fields[0]), Resource.valueOf(fields[1]), fields[2],
+								Double.parseDouble(fields[3]))),
+				reader.rows("sessions.txt", Function.identity())
+					.stream()
+					.collect(Collectors.toMap((fields) -> fields[0], (fields) -> Long.valueOf(fields[1]))));
 	}
 
 	/**

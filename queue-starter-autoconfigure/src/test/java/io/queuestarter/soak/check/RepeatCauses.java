@@ -121,7 +121,9 @@ final class RepeatCauses {
 			// A thread that is frozen just before its call makes it after the new owner.
 			case FREEZE_INSTANCE -> isOnTarget;
 			// An isolated instance must start no call once its session may have ended.
-			case ISOLATE_INSTANCE -> isOnTarget && call.start() < fault.start() + this.history.sessions().get(call.id().queue()) && !later.isEmpty();
+			case ISOLATE_INSTANCE ->
+				isOnTarget && call.start() < fault.start() + this.history.sessions().get(call.id().queue())
+						&& !later.isEmpty();
 			// The transaction of the inbox fails after the handler has returned.
 			case CUT_DATABASE -> call.id().queue().equals(Workload.INBOX) && !later.isEmpty();
 			// Commits fail, which matters only if the partition moves before the next

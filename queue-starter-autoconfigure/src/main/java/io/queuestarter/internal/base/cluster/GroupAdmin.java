@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -17,6 +16,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ConsumerGroupListing;
 import org.apache.kafka.clients.admin.DeleteConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
@@ -63,13 +63,36 @@ public final class GroupAdmin {
 
 	/** Returns the members of a group; none if the group does not exist. */
 	public Collection<MemberDescription> members(String group) {
-		return find(group, "describe",
-				(admin) -> admin
-					.describeConsumerGroups(Set.of(group),
+		return requestMembers(Set.of(group)).apply(group);
+	}
+
+	/**
+	 * Requests the members of several groups together, without waiting.
+	 * @return waits for the answer for one of them, and throws a {@link ClusterException}
+	 * if it has failed
+	 */
+	public Function<String, Collection<MemberDescription>> requestMembers(Set<String> groups) {
+		DenialBackoff denials = this.requests.denials("group");
+		Map<String, ClusterException> denied = new HashMap<>();
+		if (this.requests.hasDenialBackoff()) {
+			groups
+				.forEach((group) -> denied.computeIfAbsent(group, (name) -> denials.activeDenial(name, this::visible)));
+		}
+		List<String> asked = groups.stream().filter((group) -> !denied.containsKey(group)).toList();
+		Map<String, KafkaFuture<ConsumerGroupDescription>> answers = asked.isEmpty() ? Map.of()
+				: this.requests.send((admin) -> admin
+					.describeConsumerGroups(asked,
 							new DescribeConsumerGroupsOptions().timeoutMs(this.requests.timeoutMillis()))
-					.all())
-			.map((found) -> found.values().iterator().next().members())
-			.orElse(List.of());
+					.describedGroups());
+		return (group) -> {
+			KafkaFuture<ConsumerGroupDescription> answer = answers.get(group);
+			if (answer == null) {
+				throw Objects.requireNonNull(denied.get(group));
+			}
+			return denials.sendAndTrack(group, () -> this.requests.find("describe group '" + group + "'", answer))
+				.map(ConsumerGroupDescription::members)
+				.orElse(List.of());
+		};
 	}
 
 	/**
@@ -185,11 +208,6 @@ public final class GroupAdmin {
 											.timeoutMs(this.requests.timeoutMillis()))
 								.all()
 								.thenApply((none) -> true)));
-	}
-
-	private <T> Optional<T> find(String group, String verb, Function<Admin, KafkaFuture<T>> request) {
-		return this.requests.unlessDenied("group", group, this::visible,
-				() -> this.requests.find(verb + " group '" + group + "'", this.requests.send(request)));
 	}
 
 	/**

@@ -66,6 +66,9 @@ public final class TopicMonitor {
 
 	private boolean hasFailed;
 
+	/** Whether the last survey has left out its advice, because queues were starting. */
+	private boolean isPostponed;
+
 	public TopicMonitor(Queue queue, TopicCatalog catalog, Commands commands, Runnable onPrepared) {
 		this.queue = queue;
 		this.formerTopics = new FormerTopics(queue, queue.topics(), catalog);
@@ -104,11 +107,24 @@ public final class TopicMonitor {
 		if (this.lastPermissionText.isEmpty() && !isUrgent() && !this.takeover.isDue() && maySkip.getAsBoolean()) {
 			return INTERVAL;
 		}
+		// While many queues start, each surveys its topics once, and gives advice later.
+		Duration untilFirstRecords = this.queue.untilFirstRecords();
+		if (this.isPostponed && !untilFirstRecords.isZero() && !this.missingCopies.isUrgent()
+				&& !this.queue.topics().hasPattern()) {
+			return untilFirstRecords;
+		}
 		KafkaCluster cluster = this.queue.cluster();
 		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.formerTopics, this.queue.group());
 		try {
-			survey.run(this.onPrepared, readsCommands);
+			survey.prepare();
+			this.onPrepared.run();
+			survey.findRecords();
 			survey.commits().ifPresent(this.missingCopies::check);
+			this.isPostponed = !untilFirstRecords.isZero();
+			if (this.isPostponed) {
+				return untilFirstRecords;
+			}
+			survey.advise(readsCommands);
 		}
 		catch (QueueException ex) {
 			return failed(ex);
@@ -142,8 +158,8 @@ public final class TopicMonitor {
 	}
 
 	private boolean isUrgent() {
-		return this.formerTopics.isDraining() || this.strandedCopies.isUrgent() || this.missingCopies.isUrgent()
-				|| this.missingCopies.needsSecondLook();
+		return this.isPostponed || this.formerTopics.isDraining() || this.strandedCopies.isUrgent()
+				|| this.missingCopies.isUrgent() || this.missingCopies.needsSecondLook();
 	}
 
 	/**

@@ -59,6 +59,8 @@ final class TopicSurvey {
 
 	private final List<TargetTopic> targets;
 
+	private final Set<String> sources = new TreeSet<>();
+
 	private final Map<String, TopicState> states = new HashMap<>();
 
 	private final MissingGrants grants = new MissingGrants();
@@ -78,28 +80,39 @@ final class TopicSurvey {
 	}
 
 	/**
-	 * Runs the check.
-	 * @param onPrepared runs once it is known which topics can be used
-	 * @param readsCommands whether the queue is known to have the permission for its
-	 * commands
+	 * Finds out which topics can be used, and creates those that are needed in advance.
 	 * @throws ClusterException if the cluster does not answer
 	 */
-	void run(Runnable onPrepared, boolean readsCommands) {
-		Set<String> sources = new TreeSet<>(this.topics.sources());
-		this.targets.forEach((target) -> sources.addAll(target.sources()));
+	void prepare() {
+		this.sources.addAll(this.topics.sources());
+		this.targets.forEach((target) -> this.sources.addAll(target.sources()));
 		this.states.putAll(this.cluster.writtenTopics()
 			.withDenialBackoff()
-			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
+			.states(Stream.concat(this.sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.removeIf(this::isUnneeded);
 		this.lackedTopics = lacksOwnTopics();
 		this.targets.forEach(this::prepare);
-		onPrepared.run();
+	}
+
+	/**
+	 * Makes the queue read the topics in which its records wait. Follows
+	 * {@link #prepare()}.
+	 */
+	void findRecords() {
 		this.targets.forEach(this::checkPermissions);
 		this.commits = commitsOf(this.group, "no record is processed");
 		this.commits.ifPresent((commits) -> {
 			findWaitingRecords(commits.keySet());
 			this.findings.addAll(this.formerTopics.check(commits, this.grants));
 		});
+	}
+
+	/**
+	 * Runs the checks that only lead to findings. Follows {@link #findRecords()}.
+	 * @param readsCommands whether the queue is known to have the permission for its
+	 * commands
+	 */
+	void advise(boolean readsCommands) {
 		if (!readsCommands) {
 			commitsOf(CommandStore.groupOf(this.group),
 					"operators cannot pause the queue or act on records, and a stored pause is not seen");
@@ -107,7 +120,7 @@ final class TopicSurvey {
 		if (hasDeadLetters()) {
 			commitsOf(Resolved.group(this.group), NOT_BROWSED).ifPresent(this::checkResolved);
 		}
-		sources.forEach((source) -> checkSource(state(source)));
+		this.sources.forEach((source) -> checkSource(state(source)));
 		compareWithSources();
 	}
 

@@ -38,11 +38,6 @@ public final class FreezeDetector {
 
 	public FreezeDetector(TimeSource time) {
 		this.time = time;
-		restart();
-	}
-
-	/** Resets the state before the first tick. */
-	public void restart() {
 		this.lastTick = this.time.nanoTime();
 		this.heldUntil = this.lastTick;
 		this.heldFor = this.lastTick - 1;

@@ -19,6 +19,7 @@ import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
 import io.queuestarter.internal.engine.consumer.client.FetchPauses;
+import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.commit.LastCommit;
@@ -49,7 +50,8 @@ import io.queuestarter.internal.engine.waiting.Readers;
  * The poll loop of one Kafka consumer. Only one thread may use Kafka's client, so all
  * work that needs the client runs here between two polls: starting partitions, admitting
  * polled records for the workers, and committing. This class fixes the order of that
- * work, and keeps each poll short enough that none of it is late.
+ * work, and keeps each poll short enough that none of it is late. Among very many
+ * consumers, the {@link PollBudget} prolongs the short polls.
  * <p>
  *
  * <em>Consumer thread only</em>, except {@link #views()}, {@link #records()},
@@ -80,6 +82,10 @@ public final class QueueConsumer {
 	private final ConsumerHost queue;
 
 	private final Consumer<byte[], byte[]> consumer;
+
+	private final CombinedConsumer combined;
+
+	private final PollBudget budget;
 
 	private final TimeSource time;
 
@@ -153,6 +159,8 @@ public final class QueueConsumer {
 			ConsumerSignal signal, Intake intake, PartitionUnblocker unblocker, OffsetReset reset) {
 		CombinedConsumer combined = new CombinedConsumer(member, readers, time);
 		Consumer<byte[], byte[]> consumer = combined.proxy();
+		this.combined = combined;
+		this.budget = queue.pollBudget();
 		this.member = member;
 		this.session = new SessionWatch(member, queue::describeGroup);
 		this.recovery = new RecoveryWatch(this.session);
@@ -301,19 +309,39 @@ public final class QueueConsumer {
 		workBetweenPolls();
 		awaitCapacity();
 		this.pauses.apply();
-		long waitNanos = pollNanos(timeout.toNanos());
-		boolean waits = this.flowControl.isAllPaused();
-		ConsumerRecords<byte[], byte[]> records = this.revoker.withoutLostPartitions(
-				Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(waitNanos))));
-		// With all partitions paused, the thread waits here instead of in Kafka's poll,
-		// so that a worker can wake it.
-		if (waits && records.isEmpty()) {
-			awaitSignal(waitNanos);
-		}
+		ConsumerRecords<byte[], byte[]> records = pollWithinBudget(timeout.toNanos());
 		this.queue.polled(this.time.now());
 		this.recovery.pollSucceeded(this.time.nanoTime());
 		this.pollProblem = this.recovery.problem();
 		this.results.polled(records);
+		return records;
+	}
+
+	/**
+	 * The budget may prolong a poll, but must delay neither the check of the session nor
+	 * the regular commit.
+	 */
+	private ConsumerRecords<byte[], byte[]> pollWithinBudget(long timeoutNanos) {
+		long now = this.time.nanoTime();
+		long limit = Math.min(timeoutNanos,
+				this.session.nanosUntilRefresh(this.queue.sessionPolicy().longestSilence(), now));
+		long limitOfReader = this.combined.longestPollNanos();
+		boolean isAllPaused = this.flowControl.isAllPaused();
+		long wanted = pollNanos(isAllPaused ? limit : Math.min(limit, limitOfReader));
+		long longest = Math.max(wanted, Math.min(limit, this.committer.schedule().nanosLeftOfInterval(now)));
+		return this.budget.poll(wanted, (nanos) -> pollOrWait(Math.min(nanos, longest), isAllPaused));
+	}
+
+	/**
+	 * With all partitions paused, the thread waits here instead of in Kafka's poll, so
+	 * that a worker can wake it.
+	 */
+	private ConsumerRecords<byte[], byte[]> pollOrWait(long nanos, boolean isAllPaused) {
+		ConsumerRecords<byte[], byte[]> records = this.revoker.withoutLostPartitions(
+				Positions.withoutEmptyLists(this.consumer.poll(isAllPaused ? Duration.ZERO : Duration.ofNanos(nanos))));
+		if (isAllPaused && records.isEmpty()) {
+			awaitSignal(nanos);
+		}
 		return records;
 	}
 
@@ -429,7 +457,7 @@ public final class QueueConsumer {
 		if (hasJumped) {
 			this.views.take();
 		}
-		this.views.takeIfDue();
+		this.views.takeIfDue(this.committer::hasUncommitted);
 	}
 
 	/**
@@ -446,6 +474,13 @@ public final class QueueConsumer {
 		int minRank = isRanked ? this.priorityTracker.highestRankWithBacklog(this.pauses.byContainer())
 				: Integer.MIN_VALUE;
 		this.intake.proceed(isHeld, minRank);
+		if (holdsRecords()) {
+			this.queue.holdsRecords();
+		}
+	}
+
+	private boolean holdsRecords() {
+		return !this.flowControl.busy().isEmpty() || !this.intake.splitPartitions().isEmpty();
 	}
 
 	/**
@@ -454,7 +489,7 @@ public final class QueueConsumer {
 	 */
 	private void awaitCapacity() {
 		if (this.flowControl.isAllPaused() && this.flowControl.awaitsCapacity()
-				&& this.intake.splitPartitions().isEmpty()) {
+				&& this.intake.splitPartitions().isEmpty() && !this.budget.isExceeded()) {
 			this.signal.await(PAUSED_POLL_NANOS);
 			admit();
 		}
@@ -482,8 +517,6 @@ public final class QueueConsumer {
 	private long pollNanos(long timeoutNanos) {
 		long waitNanos = this.starter.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, PartitionStarter.ASK_AGAIN_NANOS);
-		waitNanos = Math.min(waitNanos,
-				this.session.nanosUntilRefresh(this.queue.sessionPolicy().longestSilence(), this.time.nanoTime()));
 		if (this.flowControl.readers().isEmpty()) {
 			waitNanos = Math.min(waitNanos, UNASSIGNED_NANOS);
 		}

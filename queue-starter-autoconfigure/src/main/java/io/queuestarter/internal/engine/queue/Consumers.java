@@ -31,6 +31,7 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
@@ -378,6 +379,21 @@ final class Consumers implements ConsumerHost {
 		if (limiter != null) {
 			limiter.waitBehindWorkers(maxNanos);
 		}
+	}
+
+	@Override
+	public PollBudget pollBudget() {
+		return this.runtime.pollBudget();
+	}
+
+	@Override
+	public int queueCount() {
+		return this.runtime.shares().queueCount();
+	}
+
+	@Override
+	public void holdsRecords() {
+		this.lanes.engines().forEach(LaneEngine::markBusy);
 	}
 
 	void setHasRebalanceListener(boolean hasOne) {

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -15,7 +14,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaUtils;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.admission.TenantSurplus;
@@ -35,6 +33,7 @@ import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
+import io.queuestarter.internal.engine.queue.runtime.LaneTimer;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.runtime.WorkerThreads;
 import io.queuestarter.internal.engine.queue.runtime.cpu.LaneGate;
@@ -77,7 +76,7 @@ public final class LaneEngine {
 
 	private final WorkerThreads workers;
 
-	private final FreezeDetector freezeDetector;
+	private final LaneTimer timer;
 
 	private final @Nullable CpuLimiter cpuLimiter;
 
@@ -129,9 +128,6 @@ public final class LaneEngine {
 	/** Volatile; set together with the handler. */
 	private volatile @Nullable ContentDecoders contentDecoders;
 
-	/** The task that runs the periodic checks; replaced at each start. */
-	private volatile @Nullable ScheduledFuture<?> periodicChecks;
-
 	/**
 	 * Creates an engine.
 	 * @param routes side and dead-letter topics of the lane
@@ -147,12 +143,12 @@ public final class LaneEngine {
 		this.settings = settings;
 		this.runtime = runtime;
 		this.workers = runtime.workers(settings);
-		this.freezeDetector = new FreezeDetector(runtime.time());
+		this.timer = new LaneTimer(this.workers, runtime.time()::nanoTime, this::runPeriodicChecks);
 		DeliveryOrder order = DeliveryOrder.of(settings.properties().ordering());
 		this.cpuLimiter = runtime.cpuLimiter(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
-				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
-				this::run, capacityListener, order, batching(), tenancy());
+				settings.limits().records() / 2, (worker) -> startWorker(group, worker), this::run, capacityListener,
+				order, batching(), tenancy());
 		this.rates = rates;
 		this.outcomes = new Outcomes(List.of(), copyWriter.journal());
 		this.concurrency = settings.concurrency();
@@ -172,7 +168,7 @@ public final class LaneEngine {
 				settings.properties().timeout(), settings.properties().sharingHeader(),
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()));
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
-				this.freezeDetector);
+				runtime.freezeDetector());
 		this.gate = newGate();
 		if (this.gate != null) {
 			this.dispatcher.gate(this.gate);
@@ -202,6 +198,16 @@ public final class LaneEngine {
 		int calls = this.settings.concurrency();
 		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this.runners,
 				(calls > 0) ? calls : Integer.MAX_VALUE) : null;
+	}
+
+	private void startWorker(String group, Runnable worker) {
+		markBusy();
+		this.workers.execute(() -> runIn(group, worker));
+	}
+
+	/** Notes that the lane may have records, which need its periodic checks. */
+	void markBusy() {
+		this.timer.markBusy();
 	}
 
 	/**
@@ -311,22 +317,20 @@ public final class LaneEngine {
 
 	/** Starts or restarts the dispatcher and the timeout checks. */
 	void start() {
-		this.freezeDetector.restart();
-		startPeriodicChecks();
+		synchronized (this) {
+			this.timer.start(checkPeriodNanos());
+		}
 		this.dispatcher.start();
 	}
 
 	/**
-	 * Schedules the periodic checks ten times per handler timeout. The interval is at
-	 * least 10 ms and at most 500 ms; the maximum is lower with a rate limit or an
-	 * adaptive limit.
+	 * The periodic checks run ten times per handler timeout. The interval is at least 10
+	 * ms and at most 500 ms; the maximum is lower with a rate limit or an adaptive limit.
 	 */
-	private synchronized void startPeriodicChecks() {
-		stopPeriodicChecks();
+	private long checkPeriodNanos() {
 		long longest = (this.refill != null) ? REFILL_NANOS : this.settings.properties().dispatch().adaptive().enabled()
 				? ADAPTIVE_CHECK_INTERVAL_NANOS : MAX_CHECK_INTERVAL_NANOS;
-		long period = Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
-		this.periodicChecks = this.workers.scheduleCheck(this::runPeriodicChecks, period);
+		return Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
 	}
 
 	/** The limits in force, including the changes by operators. */
@@ -378,11 +382,7 @@ public final class LaneEngine {
 		if (next.maxInFlight() != before.maxInFlight()) {
 			resize(next.maxInFlight());
 		}
-		ScheduledFuture<?> current = this.periodicChecks;
-		// The interval of the checks depends on the timeout and the rate.
-		if (current != null && !current.isCancelled()) {
-			startPeriodicChecks();
-		}
+		this.timer.restart(checkPeriodNanos());
 	}
 
 	private void resize(int slots) {
@@ -395,8 +395,8 @@ public final class LaneEngine {
 		}
 	}
 
-	private void runPeriodicChecks() {
-		this.freezeDetector.tick();
+	/** Returns whether the lane needs the next checks soon. */
+	private boolean runPeriodicChecks() {
 		try {
 			Runnable currentRefill = this.refill;
 			if (currentRefill != null) {
@@ -409,12 +409,25 @@ public final class LaneEngine {
 			this.settler.runPeriodicChecks();
 			this.concurrencyLimit.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
 			this.dispatcher.catchUp();
+			return !isEmpty() || hasLimitThatFollowsTime();
 		}
 		catch (Throwable ex) {
 			// An exception would cancel the scheduled task.
 			LOGGER.error("Queue '{}' could not check all timeouts or start all workers; it tries again",
 					this.settings.id(), ex);
+			return true;
 		}
+	}
+
+	/** Whether a limit measures the time without records, or recovers in it. */
+	private boolean hasLimitThatFollowsTime() {
+		return this.refill != null || this.parts.sharingHeader() != null || this.concurrencyLimit.followsTime()
+				|| this.parkedRecords.callerLimits().size() > 0;
+	}
+
+	private boolean isEmpty() {
+		return this.dispatcher.inFlight() == 0 && this.dispatcher.waiting() == 0 && this.stuckHandlers.leaked() == 0
+				&& this.parkedRecords.waiting() == 0;
 	}
 
 	/** Starts no further records; records in flight continue. */
@@ -447,11 +460,8 @@ public final class LaneEngine {
 		this.workers.close();
 	}
 
-	synchronized void stopPeriodicChecks() {
-		ScheduledFuture<?> current = this.periodicChecks;
-		if (current != null) {
-			current.cancel(false);
-		}
+	void stopPeriodicChecks() {
+		this.timer.stop();
 	}
 
 	public Dispatcher<Delivery> dispatcher() {

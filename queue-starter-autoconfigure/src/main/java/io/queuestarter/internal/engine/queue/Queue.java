@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.queue;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -190,6 +191,11 @@ public final class Queue {
 	/** Whether no handler may run yet, because the application is not ready. */
 	public boolean awaitsApplication() {
 		return this.consumers.awaitsApplication();
+	}
+
+	/** How long checks should wait, so that the queues of the process start quickly. */
+	public Duration untilFirstRecords() {
+		return this.runtime.untilFirstRecords();
 	}
 
 	/** Whether the queue was ever started. */

@@ -26,13 +26,18 @@ import io.queuestarter.internal.view.report.Reports;
 /**
  * Schedules all recurring work outside the engine, so that names and intervals are listed
  * in one class. A task runs on threads named {@code queue-<name>}. A task that is not
- * scheduled with {@code every} returns the time until its next run. <em>Thread-safe.</em>
+ * scheduled with {@code every} returns the time until its next run. Frequent work that
+ * never waits is a step of the {@link QueuePass}. <em>Thread-safe.</em>
  */
 public final class BackgroundTasks implements AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(BackgroundTasks.class);
 
+	private static final Duration UNTIL_WOKEN = Duration.ofDays(36_500);
+
 	private final QueueRuntime runtime;
+
+	private final QueuePass pass;
 
 	private final BackgroundScheduler scheduler;
 
@@ -40,6 +45,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
 	public BackgroundTasks(QueueRuntime runtime) {
 		this.runtime = runtime;
+		this.pass = new QueuePass(runtime.time());
 		this.scheduler = runtime.newScheduler();
 	}
 
@@ -49,17 +55,21 @@ public final class BackgroundTasks implements AutoCloseable {
 	 */
 	public void startControl(Queues queues, CommitRenewal renewal) {
 		ClockWatch clock = new ClockWatch(this.runtime.time());
-		this.scheduler.every("clock", Duration.ofSeconds(1), () -> {
+		RecurringTask replaceClients = onDemand("clock", () -> {
+			LOGGER.warn(
+					"The clock of this host was set back. Kafka's clients would do nothing until it has caught up, so the queues replace their clients");
+			queues.all().forEach(Queue::replaceConsumers);
+			this.runtime.clusters().replaceClients();
+		});
+		this.pass.every(1, "clock", (visited) -> {
 			if (clock.wasSetBack()) {
-				LOGGER.warn(
-						"The clock of this host was set back. Kafka's clients would do nothing until it has caught up, so the queues replace their clients");
-				queues.all().forEach(Queue::replaceConsumers);
-				this.runtime.clusters().replaceClients();
+				replaceClients.wake();
 			}
 		});
 		this.scheduler.every("logins", Duration.ofSeconds(2), this.runtime.clusters()::followLogins);
-		this.scheduler.every("pauses", Duration.ofSeconds(1),
-				() -> queues.all().forEach((queue) -> QueueControl.of(queue).expireCommands()));
+		this.pass.every(1, "pauses", (visited) -> visited.forEach((queue) -> QueueControl.of(queue).expireCommands()));
+		this.scheduler.start("pass", Duration.ZERO, new RecurringTask(
+				() -> this.pass.run(queues.all(), (queue) -> QueueControl.of(queue).checkActivity()), () -> false));
 		queues.onRemoval(renewal::remove);
 		queues.forEachPresentAndFuture((queue) -> {
 			QueueControl control = QueueControl.of(queue);
@@ -80,15 +90,15 @@ public final class BackgroundTasks implements AutoCloseable {
 	 */
 	public void startView(Doctor doctor, DeadLetterWatch deadLetters, Reports reports) {
 		this.scheduler.every("doctor", doctor.interval(), doctor::check);
-		this.scheduler.every("doctor", Duration.ofSeconds(1), doctor::checkNewGaps);
-		this.scheduler.every("doctor", Duration.ofSeconds(2), doctor::sampleDemand);
-		this.scheduler.every("doctor", Duration.ofSeconds(2), doctor::checkClockAndHeaders);
+		besidePass(1, "doctor", doctor::checkNewGaps);
+		this.pass.every(2, "demand", (visited) -> doctor.sampleDemand());
+		this.pass.every(2, "doctor", (visited) -> visited.forEach(doctor::checkClockAndHeaders));
 		this.scheduler.start("dead-letter-watch", deadLetters.interval(), deadLetters.countingTask());
 		reports.forEachCluster((cluster, writeReports) -> {
 			this.scheduler.add("reports", writeReports);
-			this.scheduler.every("reports", Duration.ofSeconds(2), () -> reports.readPausedEnds(cluster));
+			besidePass(2, "reports", () -> reports.readPausedEnds(cluster));
 		});
-		this.scheduler.add("reports", reports.newSamplingTask());
+		this.pass.every(1, "reports", reports::sample);
 		this.scheduler.every("doctor", Duration.ofSeconds(10), new IdleInstanceCheck(reports)::check);
 		reports.forEachHandoverTask((exchange) -> this.scheduler.add("handover", exchange));
 	}
@@ -104,7 +114,7 @@ public final class BackgroundTasks implements AutoCloseable {
 	}
 
 	public void startPoolCheck(PoolCheck check) {
-		this.scheduler.every("doctor", Duration.ofSeconds(1), check::check);
+		besidePass(1, "doctor", check::check);
 	}
 
 	public void startOutbox(RecurringTask relay) {
@@ -113,6 +123,28 @@ public final class BackgroundTasks implements AutoCloseable {
 
 	public void startOutboxWatch(RecurringTask count) {
 		this.scheduler.startUninterrupted("outbox-watch", Duration.ofSeconds(1), count);
+	}
+
+	/**
+	 * Lets the pass start work that may wait, on a thread of its own, if any queue takes
+	 * part.
+	 */
+	private void besidePass(int seconds, String name, Runnable work) {
+		RecurringTask task = onDemand(name, () -> this.pass.runLogged(name, work));
+		this.pass.every(seconds, name, (visited) -> {
+			if (!visited.isEmpty()) {
+				task.wake();
+			}
+		});
+	}
+
+	private RecurringTask onDemand(String name, Runnable work) {
+		RecurringTask task = new RecurringTask(() -> {
+			work.run();
+			return UNTIL_WOKEN;
+		}, () -> false);
+		this.scheduler.add(name, task);
+		return task;
 	}
 
 	@Override

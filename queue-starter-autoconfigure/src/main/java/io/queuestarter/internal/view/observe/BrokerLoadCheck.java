@@ -7,12 +7,15 @@ import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
+import org.apache.kafka.clients.admin.MemberDescription;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,30 +65,33 @@ final class BrokerLoadCheck {
 
 	/** Returns the findings by queue id. */
 	Map<String, List<Finding>> check(Collection<Queue> queues, Instant now) {
-		Set<KafkaCluster> unreachable = new HashSet<>();
-		Set<String> checkedGroups = new HashSet<>();
-		for (Queue queue : queues.stream().filter(Queue::isStarted).toList()) {
-			KafkaCluster cluster = queue.cluster();
-			if (unreachable.contains(cluster)) {
-				continue;
-			}
+		queues.stream()
+			.filter(Queue::isStarted)
+			.collect(Collectors.groupingBy(Queue::cluster, LinkedHashMap::new, Collectors.toList()))
+			.forEach((cluster, some) -> ask(cluster, some, now));
+		return queues.stream().collect(Collectors.toMap(Queue::id, (queue) -> findings(queue, now)));
+	}
+
+	private void ask(KafkaCluster cluster, List<Queue> queues, Instant now) {
+		Set<String> unchecked = queues.stream().map(Queue::group).collect(Collectors.toCollection(HashSet::new));
+		Function<String, Collection<MemberDescription>> members = null;
+		for (Queue queue : queues) {
 			try {
+				members = (members != null) ? members : cluster.groups().withDenialBackoff().requestMembers(unchecked);
 				countTopics(queue, cluster, now);
-				if (checkedGroups.add(groupOf(queue))) {
+				if (unchecked.remove(queue.group())) {
 					this.groups.computeIfAbsent(groupOf(queue), (key) -> new MemberHistory(queue.group()))
-						.add(cluster.groups().withDenialBackoff().members(queue.group()), now);
+						.add(members.apply(queue.group()), now);
 				}
 			}
 			catch (ClusterException ex) {
 				LOGGER.debug("Topics and members of queue '{}' stay unknown until the next check", queue.id(), ex);
 				if (ex.isUnanswered()) {
-					// Skips the other queues of this cluster, because each would wait
-					// for a timeout too.
-					unreachable.add(cluster);
+					// Each further queue could wait for a timeout too.
+					return;
 				}
 			}
 		}
-		return queues.stream().collect(Collectors.toMap(Queue::id, (queue) -> findings(queue, now)));
 	}
 
 	private static String groupOf(Queue queue) {

@@ -107,10 +107,13 @@ public final class DeadLetterWatch {
 		this.task.wake();
 	}
 
-	/** Starts the first count for a queue as soon as its source partitions are known. */
+	/**
+	 * Starts the first count for a queue as soon as its source partitions are known, and
+	 * the other queues have started.
+	 */
 	void countIfNew(Queue queue) {
 		if (!this.seen.contains(queue.id()) && !queue.figures().sourcePartitions().isEmpty()
-				&& queue.topics().writesDeadLetters()) {
+				&& queue.topics().writesDeadLetters() && queue.untilFirstRecords().isZero()) {
 			this.seen.add(queue.id());
 			countSoon();
 		}

@@ -81,18 +81,16 @@ public final class Doctor {
 	}
 
 	/** Runs the checks that need no request, and whose result should show soon. */
-	public void checkClockAndHeaders() {
-		for (Queue queue : this.queues.all()) {
-			ClockCheck.report(queue);
-			CrashCheck.reportHeapLimit(queue);
-			queue.findings()
-				.report("headers",
-						queue.lanes()
-							.missingHeaders()
-							.stream()
-							.map((text) -> Finding.of(Kind.HEADER_MISSING, null, this.time.now(), text))
-							.toList());
-		}
+	public void checkClockAndHeaders(Queue queue) {
+		ClockCheck.report(queue);
+		CrashCheck.reportHeapLimit(queue);
+		queue.findings()
+			.report("headers",
+					queue.lanes()
+						.missingHeaders()
+						.stream()
+						.map((text) -> Finding.of(Kind.HEADER_MISSING, null, this.time.now(), text))
+						.toList());
 	}
 
 	/**

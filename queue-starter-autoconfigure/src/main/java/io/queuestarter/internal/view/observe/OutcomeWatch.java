@@ -112,7 +112,10 @@ public final class OutcomeWatch {
 		}
 	}
 
-	/** Updates the finding and the recent outcomes. Call it every second. */
+	/**
+	 * Updates the finding and the recent outcomes. Call it every second, unless the queue
+	 * is idle.
+	 */
 	public synchronized void refresh() {
 		long now = second();
 		followDeadLetters(now);

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.view.report;
 
+import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -61,7 +62,8 @@ final class ReportText {
 		text.putAll("", report);
 		StringWriter writer = new StringWriter();
 		try {
-			text.properties.store(writer, null);
+			// By itself, it would allocate a buffer of 16 KB for each report.
+			text.properties.store(new BufferedWriter(writer, 256), null);
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);

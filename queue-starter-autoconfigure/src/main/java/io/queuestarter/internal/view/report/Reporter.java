@@ -140,7 +140,7 @@ final class Reporter {
 
 	/**
 	 * Updates the journal pages and the recent outcomes, and takes a sample if a new step
-	 * of ten seconds has begun. Called every second.
+	 * of ten seconds has begun. Called every second, unless the queue is idle.
 	 */
 	void sampleIfDue(Instant now) {
 		collectJournal();

@@ -122,16 +122,6 @@ public final class Reports implements AutoCloseable {
 		});
 	}
 
-	/**
-	 * Creates the task that updates the outcomes and samples of all started queues every
-	 * second.
-	 */
-	public RecurringTask newSamplingTask() {
-		RecurringTask task = new RecurringTask(this::sample, () -> false);
-		task.wake();
-		return task;
-	}
-
 	Collection<Queue> queues() {
 		return this.queues.all();
 	}
@@ -156,25 +146,22 @@ public final class Reports implements AutoCloseable {
 		}
 	}
 
-	private Duration sample() {
+	/** Updates the outcomes and samples of queues. Never waits for the broker. */
+	public void sample(List<Queue> changed) {
 		this.reporters.keySet().removeIf((queue) -> queue.isClosed() && !this.queues.all().contains(queue));
 		for (Queue queue : this.queues.all()) {
+			// A queue with a running job is not idle, so it keeps reading commands, such
+			// as a cancellation, at the short interval.
+			if (this.jobs.active(queue.id()) > 0) {
+				QueueControl.of(queue).idle().markBusy();
+			}
+		}
+		for (Queue queue : changed) {
 			if (queue.isStarted()) {
-				// A queue with a running job is not idle, so it keeps reading commands,
-				// such as a cancellation, at the short interval.
-				if (this.jobs.active(queue.id()) > 0) {
-					QueueControl.of(queue).idle().markBusy();
-				}
 				reporter(queue).sampleIfDue(queue.time().brokerNow());
 				link(queue.cluster());
 			}
 		}
-		return untilNextSecond(0);
-	}
-
-	/** The time until 10 ms after the next full second, plus the given delay. */
-	private Duration untilNextSecond(long laterMillis) {
-		return Duration.ofMillis(1010 - this.time.now().toEpochMilli() % 1000 + laterMillis);
 	}
 
 	private Reporter reporter(Queue queue) {
@@ -195,7 +182,7 @@ public final class Reports implements AutoCloseable {
 
 	/**
 	 * The channel and the writing task of a cluster; the first call creates them. The
-	 * writer runs every second, 50 ms after the sampling task.
+	 * writer runs every second, 50 ms after the samples are taken.
 	 */
 	private Link link(KafkaCluster cluster) {
 		return this.links.computeIfAbsent(cluster, (added) -> {
@@ -203,7 +190,7 @@ public final class Reports implements AutoCloseable {
 					() -> queuesOf(cluster).stream().map(this::reporter).toList());
 			RecurringTask writer = new RecurringTask(() -> {
 				channel.write(this.jobs::all);
-				return untilNextSecond(50);
+				return Duration.ofMillis(1060 - this.time.now().toEpochMilli() % 1000);
 			}, () -> false);
 			this.onCluster.accept(cluster, writer);
 			writer.wake();

@@ -17,7 +17,8 @@ import java.time.Instant;
 public record Sample(Instant time, double processed, double failed, double deadLettered, long backlog,
 		double waitingSeconds, double share) {
 
-	static final Duration STEP = Duration.ofSeconds(10);
+	/** Time between two samples. */
+	public static final Duration STEP = Duration.ofSeconds(10);
 
 	/** Time for which samples are kept. */
 	static final Duration HISTORY = Duration.ofHours(1);

@@ -80,15 +80,4 @@ class FreezeDetectorTests {
 		assertThat(this.paused).containsExactly(FreezeDetector.HOLD_NANOS);
 	}
 
-	@Test
-	void aQueueThatStartsAgainHasNotStoodStill() {
-		this.clock.advance(Duration.ofHours(1));
-
-		this.freezeDetector.restart();
-
-		assertThat(this.freezeDetector.holdNanos()).isZero();
-		this.freezeDetector.tick();
-		assertThat(this.freezeDetector.holdNanos()).isZero();
-	}
-
 }

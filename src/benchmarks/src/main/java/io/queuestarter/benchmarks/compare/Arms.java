@@ -19,13 +19,13 @@ final class Arms {
 
 	static final String LISTENER_2 = "listener-2";
 
-static final String LISTENER_4 = "listener-4";
+	static final String LISTENER_4 = "listener-4";
 
-static final String LISTENER_JSON = "listener-json";
+	static final String LISTENER_JSON = "listener-json";
 
-static final String LISTENER_JSON_2 = "listener-json-2";
+	static final String LISTENER_JSON_2 = "listener-json-2";
 
-static final String LISTENER_JSON_4 = "listener-json-4";
+	static final String LISTENER_JSON_4 = "listener-json-4";
 
 	static final String PARALLEL = "parallel";
 
@@ -52,8 +52,8 @@ static final String LISTENER_JSON_4 = "listener-json-4";
 	static final String ENGINE = "engine";
 
 	/** The other products, without an order. */
-	static final List<String> PEERS = List.of(LISTENER, LISTENER_2, LISTENER_4, LISTENER_JSON, LISTENER_JSON_2, LISTENER_JSON_4, PARALLEL, PARALLEL_DEFAULTS, PARALLEL_PLATFORM,
-			REACTOR, SHARE);
+	static final List<String> PEERS = List.of(LISTENER, LISTENER_2, LISTENER_4, LISTENER_JSON, LISTENER_JSON_2,
+			LISTENER_JSON_4, PARALLEL, PARALLEL_DEFAULTS, PARALLEL_PLATFORM, REACTOR, SHARE);
 
 	private Arms() {
 	}
@@ -64,11 +64,11 @@ static final String LISTENER_JSON_4 = "listener-json-4";
 		arms.put(RAW, new RawLoop(false));
 		arms.put(THREADS, new RawLoop(true));
 		arms.put(LISTENER, new ListenerArm(1));
-arms.put(LISTENER_2, new ListenerArm(2));
-arms.put(LISTENER_4, new ListenerArm(4));
+		arms.put(LISTENER_2, new ListenerArm(2));
+		arms.put(LISTENER_4, new ListenerArm(4));
 		arms.put(LISTENER_JSON, new JsonArm(JsonArm.Kind.PLAIN, 1));
-arms.put(LISTENER_JSON_2, new JsonArm(JsonArm.Kind.PLAIN, 2));
-arms.put(LISTENER_JSON_4, new JsonArm(JsonArm.Kind.PLAIN, 4));
+		arms.put(LISTENER_JSON_2, new JsonArm(JsonArm.Kind.PLAIN, 2));
+		arms.put(LISTENER_JSON_4, new JsonArm(JsonArm.Kind.PLAIN, 4));
 		arms.put(PARALLEL, new ParallelArm(ProcessingOrder.UNORDERED, true, isVirtual));
 		arms.put(PARALLEL_DEFAULTS, new ParallelArm(ProcessingOrder.UNORDERED, false, isVirtual));
 		if (isVirtual) {

@@ -30,7 +30,7 @@ final class JsonArm implements Arm {
 	private final int concurrency;
 
 	JsonArm(Kind kind, int concurrency) {
-this.concurrency = concurrency;
+		this.concurrency = concurrency;
 		this.kind = kind;
 	}
 
@@ -46,11 +46,12 @@ this.concurrency = concurrency;
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		Application application = (this.kind == Kind.QUEUE)
 				? Application.startPlain(QueueApp.class, records, probe, Map.of())
-				: Application.startPlain(ListenerApp.class, records, probe, ListenerArm.withConcurrency(this.concurrency, Map.of("kafka-queue.enabled",
-						this.kind == Kind.ADOPTED, "kafka-queue.adopt", "*",
-						"spring.kafka.listener.observation-enabled", true, "spring.kafka.consumer.auto-offset-reset",
-						"earliest", "spring.kafka.consumer.value-deserializer", JacksonJsonDeserializer.class.getName(),
-						"spring.kafka.consumer.properties.spring.json.value.default.type", Order.class.getName())));
+				: Application.startPlain(ListenerApp.class, records, probe, ListenerArm
+					.withConcurrency(this.concurrency, Map.of("kafka-queue.enabled", this.kind == Kind.ADOPTED,
+							"kafka-queue.adopt", "*", "spring.kafka.listener.observation-enabled", true,
+							"spring.kafka.consumer.auto-offset-reset", "earliest",
+							"spring.kafka.consumer.value-deserializer", JacksonJsonDeserializer.class.getName(),
+							"spring.kafka.consumer.properties.spring.json.value.default.type", Order.class.getName())));
 		String timer = (this.kind != Kind.PLAIN) ? "kafka.queue.process" : "spring.kafka.listener";
 		return new Running() {
 
@@ -131,7 +132,8 @@ this.concurrency = concurrency;
 			this.probe = probe;
 		}
 
-		@KafkaListener(topics = "${compared.topic}", groupId = "${compared.group}", properties = "${compared.consumer:}")
+		@KafkaListener(topics = "${compared.topic}", groupId = "${compared.group}",
+				properties = "${compared.consumer:}")
 		void handle(Order order) {
 			this.probe.count(order.number());
 		}

@@ -18,7 +18,8 @@ final class ListenerArm implements Arm {
 	}
 
 	/**
-	 * Adds the number of consumers to the settings of a listener. Several get a quick heartbeat, or the first would keep all partitions for three seconds of a short run.
+	 * Adds the number of consumers to the settings of a listener. Several get a quick
+	 * heartbeat, or the first would keep all partitions for three seconds of a short run.
 	 */
 	static Map<String, Object> withConcurrency(int concurrency, Map<String, Object> settings) {
 		Map<String, Object> all = new HashMap<>(settings);
@@ -31,7 +32,8 @@ final class ListenerArm implements Arm {
 
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
-		return Application.start(App.class, records, probe, withConcurrency(this.concurrency, Map.of("kafka-queue.enabled", false)));
+		return Application.start(App.class, records, probe,
+				withConcurrency(this.concurrency, Map.of("kafka-queue.enabled", false)));
 	}
 
 	@EnableAutoConfiguration
@@ -43,7 +45,8 @@ final class ListenerArm implements Arm {
 			this.probe = probe;
 		}
 
-		@KafkaListener(topics = "${compared.topic}", groupId = "${compared.group}", properties = "${compared.consumer:}")
+		@KafkaListener(topics = "${compared.topic}", groupId = "${compared.group}",
+				properties = "${compared.consumer:}")
 		void handle(byte[] value) throws InterruptedException {
 			this.probe.handle(value);
 		}

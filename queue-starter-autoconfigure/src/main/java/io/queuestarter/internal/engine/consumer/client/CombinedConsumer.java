@@ -125,6 +125,15 @@ public final class CombinedConsumer implements InvocationHandler {
 		};
 	}
 
+	/** The longest next poll that does not delay the reader. Ask before each poll. */
+	public long longestPollNanos() {
+		if (this.reader == null || this.deferredFailure != null) {
+			return Long.MAX_VALUE;
+		}
+		this.isIdle = this.isIdle || !(this.isReading || isBehind());
+		return (this.isReading ? Duration.ZERO : this.isIdle ? untilIdlePoll() : BUSY_POLL).toNanos();
+	}
+
 	/** The reader is polled last, because the member's poll may revoke its partitions. */
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
 		RuntimeException failure = this.deferredFailure;
@@ -132,9 +141,7 @@ public final class CombinedConsumer implements InvocationHandler {
 			this.deferredFailure = null;
 			throw failure;
 		}
-		this.isIdle = this.isIdle || !(this.isReading || isBehind());
-		Duration limit = this.isReading ? Duration.ZERO : this.isIdle ? untilIdlePoll() : BUSY_POLL;
-		ConsumerRecords<byte[], byte[]> records = this.member.poll((timeout.compareTo(limit) < 0) ? timeout : limit);
+		ConsumerRecords<byte[], byte[]> records = this.member.poll(timeout);
 		this.isReading = false;
 		if (this.reader == null || (this.isIdle && !records.isEmpty() && !untilIdlePoll().isZero())) {
 			return records;

@@ -90,6 +90,12 @@ public final class CommitSchedule {
 		return Math.max(this.lastNanos + pause - nowNanos, this.earliestNanos - nowNanos);
 	}
 
+	/** Time until the commit interval ends, or {@link Long#MAX_VALUE} if it has ended. */
+	public long nanosLeftOfInterval(long nowNanos) {
+		long left = this.lastNanos + this.intervalNanos - nowNanos;
+		return (left > 0) ? left : Long.MAX_VALUE;
+	}
+
 	/** Delays a commit that is due. */
 	void postponeUntil(long nanos) {
 		this.earliestNanos = nanos;

@@ -126,7 +126,8 @@ public final class Committer {
 			Set<OwnedPartition> changed = changes().keySet();
 			check = new IdCheck(changed, this.recreatedTopics.requestIds(changed), now);
 		}
-		if (check.request().await(isNew ? ID_WAIT : Duration.ZERO) || now - check.askedNanos() >= ID_TIMEOUT_NANOS) {
+		if (awaitIds(check.request(), isNew ? ID_WAIT : Duration.ZERO)
+				|| now - check.askedNanos() >= ID_TIMEOUT_NANOS) {
 			this.idCheck = null;
 			commit(check, now);
 		}
@@ -134,6 +135,14 @@ public final class Committer {
 			this.idCheck = check;
 			this.schedule.postponeUntil(now + ID_WAIT.toNanos());
 		}
+	}
+
+	/**
+	 * If polls are longer than usual, so is this wait, because only it ends with the
+	 * answer.
+	 */
+	private boolean awaitIds(IdRequest request, Duration wait) {
+		return this.queue.pollBudget().poll(wait.toNanos(), (nanos) -> request.await(Duration.ofNanos(nanos)));
 	}
 
 	private Map<OwnedPartition, OffsetAndMetadata> changes() {

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
@@ -71,6 +72,20 @@ public interface ConsumerHost {
 	 * no push queue.
 	 */
 	default void waitBehindWorkers(long maxNanos) {
+	}
+
+	/** The budget that all consumers of the process share. */
+	default PollBudget pollBudget() {
+		return new PollBudget(1);
+	}
+
+	/** The number of queues in the process. */
+	default int queueCount() {
+		return 1;
+	}
+
+	/** Is called between all polls while the consumer has unsettled records. */
+	default void holdsRecords() {
 	}
 
 	/**

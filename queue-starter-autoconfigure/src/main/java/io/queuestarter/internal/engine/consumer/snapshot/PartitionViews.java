@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -36,9 +37,10 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 
 /**
  * Takes snapshots of one consumer's partitions, at most every 200 ms unless the
- * partitions change. Meters and endpoints read the snapshots, because other threads must
- * not use the Kafka consumer or its ledgers. <em>Consumer thread only</em>, except
- * {@link #latest()} and {@link #records()}.
+ * partitions change. With hundreds of queues, a busy consumer takes one a second. Meters
+ * and endpoints read the snapshots, because other threads must not use the Kafka consumer
+ * or its ledgers. <em>Consumer thread only</em>, except {@link #latest()} and
+ * {@link #records()}.
  */
 public final class PartitionViews {
 
@@ -46,6 +48,11 @@ public final class PartitionViews {
 
 	/** Time between two snapshots. */
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+	/** All busy queues of a process together take about 200 snapshots a second. */
+	private static final long NANOS_PER_QUEUE = TimeUnit.MILLISECONDS.toNanos(5);
+
+	private static final long LONGEST_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/** Source partitions first. */
 	private static final Comparator<OwnedPartition> ORDER = Comparator
@@ -100,8 +107,15 @@ public final class PartitionViews {
 		return this.records;
 	}
 
-	public void takeIfDue() {
-		if (this.time.nanoTime() - this.takenNanos >= INTERVAL_NANOS) {
+	/**
+	 * Takes a snapshot if it is due.
+	 * @param pollsAgainSoon if not, the usual interval applies, because an outdated
+	 * snapshot would stay for seconds
+	 */
+	public void takeIfDue(BooleanSupplier pollsAgainSoon) {
+		long age = this.time.nanoTime() - this.takenNanos;
+		long busyInterval = Math.min(LONGEST_INTERVAL_NANOS, NANOS_PER_QUEUE * this.queue.queueCount());
+		if (age >= INTERVAL_NANOS && (age >= busyInterval || !pollsAgainSoon.getAsBoolean())) {
 			take();
 		}
 	}

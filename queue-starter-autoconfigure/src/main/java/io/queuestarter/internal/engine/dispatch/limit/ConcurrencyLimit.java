@@ -288,7 +288,8 @@ public final class ConcurrencyLimit {
 	}
 
 	/**
-	 * Makes the changes to the limit that depend on time. Call it several times a second.
+	 * Makes the changes to the limit that depend on time. Call it several times a second,
+	 * unless the lane is empty.
 	 * @param clockMillis time of day
 	 */
 	public void update(long clockMillis, long nowNanos) {
@@ -304,6 +305,12 @@ public final class ConcurrencyLimit {
 			}
 
 		});
+	}
+
+	/** Whether {@link #update} has work even if the lane is empty. */
+	public boolean followsTime() {
+		return this.lock
+			.get(() -> this.adaptiveLimit != null || this.heapLimit != null || this.overloadLimit.isLowered());
 	}
 
 	/**

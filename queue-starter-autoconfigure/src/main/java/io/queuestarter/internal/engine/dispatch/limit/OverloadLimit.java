@@ -126,6 +126,10 @@ final class OverloadLimit {
 		return (int) this.exactLimit;
 	}
 
+	boolean isLowered() {
+		return limit() < initialLimit();
+	}
+
 	/**
 	 * Changes the highest limit. A limit that was at the old maximum moves to the new
 	 * maximum.

@@ -54,6 +54,9 @@ public final class HeapShares {
 	/** Volatile; written under this object's lock. */
 	private volatile long shareBytes;
 
+	/** Volatile; written under this object's lock. */
+	private volatile int queueCount;
+
 	/**
 	 * Divides the heap of this JVM.
 	 * @param heapBytes its size, or {@link Long#MAX_VALUE} if it limits nothing
@@ -110,6 +113,7 @@ public final class HeapShares {
 
 	@GuardedBy("this")
 	private void divide() {
+		this.queueCount = (int) Stream.concat(this.open.values().stream(), this.pushQueues.stream()).distinct().count();
 		this.shareBytes = this.heapBytes / SHARES_DIVISOR / Math.max(1, queueCount());
 	}
 
@@ -117,8 +121,8 @@ public final class HeapShares {
 	 * The number of queues in the process, including push queues that are not created
 	 * yet.
 	 */
-	public synchronized int queueCount() {
-		return (int) Stream.concat(this.open.values().stream(), this.pushQueues.stream()).distinct().count();
+	public int queueCount() {
+		return this.queueCount;
 	}
 
 	/**

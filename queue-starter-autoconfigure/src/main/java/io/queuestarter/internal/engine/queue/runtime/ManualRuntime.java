@@ -36,7 +36,7 @@ public class ManualRuntime extends QueueRuntime {
 
 	public ManualRuntime(ClientFactory clients, ScheduledExecutorService timer, Executor workers,
 			@Nullable QueueCircuitKey circuitKey) {
-		super(new Clusters(Map::of, Map::of, clients), timer, Long.MAX_VALUE,
+		super(new Clusters(Map::of, Map::of, clients), (name) -> timer, Long.MAX_VALUE,
 				SingletonSupplier.of(CircuitBreakerRegistry.ofDefaults())::obtain, () -> circuitKey);
 		this.workers = workers;
 	}

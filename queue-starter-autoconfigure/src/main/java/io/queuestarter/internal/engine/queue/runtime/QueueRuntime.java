@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.delivery.TimeSource;
@@ -18,6 +19,8 @@ import io.queuestarter.internal.base.cluster.Clusters;
 import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.admission.FreezeDetector;
+import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.crash.SuspectLock;
 import io.queuestarter.internal.engine.deadletter.CopySettings;
 import io.queuestarter.internal.engine.deadletter.CopyTopics;
@@ -52,6 +55,13 @@ public class QueueRuntime implements AutoCloseable {
 
 	private final ScheduledExecutorService timer;
 
+	/** Has no other work, because a late tick would look like a freeze. */
+	private final ScheduledExecutorService freezeTimer;
+
+	private final SingletonSupplier<FreezeDetector> freezeDetector;
+
+	private final PollBudget pollBudget;
+
 	private final Clusters clusters;
 
 	private final SuspectLock suspectLock = new SuspectLock();
@@ -79,14 +89,17 @@ public class QueueRuntime implements AutoCloseable {
 	 */
 	public QueueRuntime(Clusters clusters, Supplier<CircuitBreakerRegistry> breakers,
 			Supplier<@Nullable QueueCircuitKey> circuitKey) {
-		this(clusters, newTimer(clusters.clients().threads()), Runtime.getRuntime().maxMemory(), breakers, circuitKey);
+		this(clusters, (name) -> newTimer(clusters.clients().threads(), name), Runtime.getRuntime().maxMemory(),
+				breakers, circuitKey);
 	}
 
-	QueueRuntime(Clusters clusters, ScheduledExecutorService timer, long heapBytes,
+	QueueRuntime(Clusters clusters, Function<String, ScheduledExecutorService> timers, long heapBytes,
 			Supplier<CircuitBreakerRegistry> breakers, Supplier<@Nullable QueueCircuitKey> circuitKey) {
 		this.time = clusters.clients().time();
 		this.threads = clusters.clients().threads();
-		this.timer = timer;
+		this.timer = timers.apply("queue-timer");
+		this.freezeTimer = timers.apply("queue-freezes");
+		this.freezeDetector = SingletonSupplier.of(() -> WorkerThreads.watchFreezes(this.freezeTimer, this.time));
 		this.shares = new HeapShares(heapBytes);
 		this.breakers = breakers;
 		this.circuitKey = circuitKey;
@@ -94,13 +107,14 @@ public class QueueRuntime implements AutoCloseable {
 		this.spread = new Spread(clusters.clients().randomness().newId());
 		this.starting = new StartingQueues(this.time::nanoTime);
 		int processors = Runtime.getRuntime().availableProcessors();
+		this.pollBudget = new PollBudget(processors);
 		this.cpuLimiter = new CpuLimiter(processors, this.time::nanoTime);
 		this.processorWatch = new ProcessorWatch(processors, this.time::nanoTime,
 				this.threads.named("queue-processors"));
 	}
 
-	private static ScheduledExecutorService newTimer(QueueThreads threads) {
-		ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.named("queue-timer"));
+	private static ScheduledExecutorService newTimer(QueueThreads threads, String name) {
+		ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.named(name));
 		timer.setRemoveOnCancelPolicy(true);
 		return timer;
 	}
@@ -119,6 +133,14 @@ public class QueueRuntime implements AutoCloseable {
 
 	public ScheduledExecutorService timer() {
 		return this.timer;
+	}
+
+	public FreezeDetector freezeDetector() {
+		return this.freezeDetector.obtain();
+	}
+
+	public PollBudget pollBudget() {
+		return this.pollBudget;
 	}
 
 	/**
@@ -150,7 +172,13 @@ public class QueueRuntime implements AutoCloseable {
 	 * delay its first poll, because many push queues are still starting.
 	 */
 	public BooleanSupplier addConsumer(QueueSettings settings) {
-		return this.shares.isOneOfManyPushQueues(settings) ? this.starting.addConsumer() : () -> false;
+		BooleanSupplier othersStart = this.starting.addConsumer();
+		return this.shares.isOneOfManyPushQueues(settings) ? othersStart : () -> false;
+	}
+
+	/** The estimated time until the queues that are starting have their first records. */
+	public Duration untilFirstRecords() {
+		return this.starting.untilFirstRecords(this.shares.queueCount());
 	}
 
 	/**
@@ -224,6 +252,7 @@ public class QueueRuntime implements AutoCloseable {
 	@Override
 	public void close() {
 		this.timer.shutdownNow();
+		this.freezeTimer.shutdownNow();
 		this.processorWatch.close();
 		this.clusters.close();
 	}

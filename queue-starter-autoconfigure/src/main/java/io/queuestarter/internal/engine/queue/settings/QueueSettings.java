@@ -111,8 +111,9 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	/** Whether a key is set neither for the queue nor for one of its lanes. */
 	public boolean isDefault(String key) {
 		Origin origin = this.origins.get(key);
+		String ofLane = "." + key;
 		return origin != null && origin.source().equals(Origin.BUILT_IN)
-				&& this.origins.keySet().stream().noneMatch((other) -> other.endsWith("." + key));
+				&& this.origins.keySet().stream().noneMatch((other) -> other.endsWith(ofLane));
 	}
 
 	public boolean isFromPreset(String key) {

@@ -84,7 +84,7 @@ class CombinedConsumerTests {
 		for (int count = 0; count < millis; count++) {
 			this.clock.advance(Duration.ofMillis(1));
 			this.member.addRecord(new ConsumerRecord<>(SOURCE.topic(), 0, this.member.position(SOURCE), null, null));
-			polled.addAll(this.joined.proxy().poll(Duration.ofSeconds(5)).partitions());
+			polled.addAll(this.joined.proxy().poll(Duration.ofNanos(this.joined.longestPollNanos())).partitions());
 		}
 		return polled;
 	}

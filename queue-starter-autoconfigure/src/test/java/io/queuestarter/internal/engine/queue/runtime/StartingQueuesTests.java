@@ -26,6 +26,20 @@ class StartingQueuesTests {
 	}
 
 	@Test
+	void checksWaitForOtherQueuesOnlyInTheFirstFifteenSeconds() {
+		assertThat(this.starting.untilFirstRecords(101)).isZero();
+		this.starting.addConsumer();
+		assertThat(this.starting.untilFirstRecords(1)).isZero();
+		assertThat(this.starting.untilFirstRecords(101)).hasSeconds(5);
+		this.millis = 14_000;
+		this.starting.addConsumer();
+		assertThat(this.starting.untilFirstRecords(101)).hasSeconds(1);
+		this.millis = 60_000;
+		this.starting.addConsumer();
+		assertThat(this.starting.untilFirstRecords(101)).isZero();
+	}
+
+	@Test
 	void waitEndsAlthoughConsumersKeepComing() {
 		BooleanSupplier waits = this.starting.addConsumer();
 		this.millis = 15_000;
