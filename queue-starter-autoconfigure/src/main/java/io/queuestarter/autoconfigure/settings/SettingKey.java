@@ -56,9 +56,12 @@ public record SettingKey(String name, List<RecordComponent> path) {
 	}
 
 	private Stream<SettingKey> below(Class<?> type) {
-		return Stream.of(type.getRecordComponents())
-			.map(this::child)
-			.flatMap((key) -> key.type().isRecord() ? key.below(key.type()) : Stream.of(key));
+		return children(type).stream().flatMap((key) -> key.type().isRecord() ? key.below(key.type()) : Stream.of(key));
+	}
+
+	/** The keys of the components of this group, which has the given type. */
+	List<SettingKey> children(Class<?> type) {
+		return Stream.of(type.getRecordComponents()).map(this::child).toList();
 	}
 
 	/** The key of a component of this group. */

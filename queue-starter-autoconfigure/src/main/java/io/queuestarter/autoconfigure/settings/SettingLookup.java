@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -24,6 +25,7 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.convert.ConversionException;
 import org.springframework.core.env.Environment;
+import org.springframework.util.Assert;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
@@ -61,6 +63,9 @@ final class SettingLookup {
 	private static final Map<String, SettingKey> KEYS = SettingKey.allOf(QueueProperties.class)
 		.stream()
 		.collect(Collectors.toUnmodifiableMap(SettingKey::name, Function.identity()));
+
+	/** The keys in each group, because reflection would repeat for each queue. */
+	private static final Map<String, List<SettingKey>> CHILDREN = new ConcurrentHashMap<>();
 
 	private final QueueDefinition definition;
 
@@ -151,13 +156,17 @@ final class SettingLookup {
 	}
 
 	private <T> T resolve(Class<T> type, SettingKey group, Set<String> omitted) {
-		@Nullable Object[] arguments = Stream.of(type.getRecordComponents()).map(group::child).map((key) -> {
-			if (omitted.contains(key.name())) {
-				return null;
-			}
-			Object value = key.type().isRecord() ? resolve(key.type(), key, omitted) : find(key.name());
-			return key.isOptional() ? value : Objects.requireNonNull(value, () -> key.name() + " has no default");
-		}).toArray();
+		@Nullable Object[] arguments = CHILDREN.computeIfAbsent(group.name(), (name) -> group.children(type))
+			.stream()
+			.map((key) -> {
+				if (omitted.contains(key.name())) {
+					return null;
+				}
+				Object value = key.type().isRecord() ? resolve(key.type(), key, omitted) : find(key.name());
+				Assert.state(value != null || key.isOptional(), () -> key.name() + " has no default");
+				return value;
+			})
+			.toArray();
 		return BeanUtils.instantiateClass(BeanUtils.getResolvableConstructor(type), arguments);
 	}
 

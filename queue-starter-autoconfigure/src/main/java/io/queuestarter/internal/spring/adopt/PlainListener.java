@@ -34,6 +34,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.spring.listener.AdoptedListener;
+import io.queuestarter.internal.spring.listener.ConsumerDefaults;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 
 /**
@@ -157,8 +158,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 	String property(String name) {
 		return allOverrides()
 			.getProperty(name,
-					text(consumers().getConfigurationProperties()
-						.getOrDefault(name, ConsumerConfig.configDef().defaultValues().get(name))))
+					text(consumers().getConfigurationProperties().getOrDefault(name, ConsumerDefaults.of(name))))
 			.strip();
 	}
 

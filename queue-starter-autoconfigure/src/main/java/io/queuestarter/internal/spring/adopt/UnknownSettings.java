@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -25,18 +26,31 @@ import io.queuestarter.internal.base.reflect.PrivateField;
  * Finds container settings that a newer Spring Kafka has added, by comparing its setters
  * with a list of known names. A {@code @KafkaListener} that has changed such a setting
  * must not run as a queue, because the queue might silently ignore it.
- *
- * @param known the names that {@link ContainerSettings} has
+ * <em>Thread-safe.</em>
  */
-record UnknownSettings(Collection<String> known) {
+final class UnknownSettings {
 
 	static final UnknownSettings OF_TABLE = new UnknownSettings(
 			ContainerSettings.names(ContainerSettings.Treatment.values()));
 
 	private static final Pattern SETTER = Pattern.compile("set[A-Z].*");
 
+	/** The names that {@link ContainerSettings} has. */
+	private final Collection<String> known;
+
+	/** Each listener asks for the same three classes. */
+	private final Map<Class<?>, List<String>> byType = new ConcurrentHashMap<>();
+
+	UnknownSettings(Collection<String> known) {
+		this.known = known;
+	}
+
 	/** The unknown settings for which a class has a setter. */
 	List<String> of(Class<?> type) {
+		return this.byType.computeIfAbsent(type, this::find);
+	}
+
+	private List<String> find(Class<?> type) {
 		return Stream.of(type.getMethods())
 			.map(Method::getName)
 			.filter(SETTER.asMatchPredicate())

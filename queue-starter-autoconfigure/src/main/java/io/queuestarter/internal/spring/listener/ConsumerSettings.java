@@ -30,11 +30,9 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 	/** Without the setting, the default of the Kafka client on the class path counts. */
 	boolean usesClassicProtocol() {
 		Object protocol = get(ConsumerConfig.GROUP_PROTOCOL_CONFIG);
-		return !"consumer".equalsIgnoreCase(
-				String
-					.valueOf((protocol != null) ? protocol
-							: ConsumerConfig.configDef().defaultValues().get(ConsumerConfig.GROUP_PROTOCOL_CONFIG))
-					.trim());
+		return !"consumer".equalsIgnoreCase(String
+			.valueOf((protocol != null) ? protocol : ConsumerDefaults.of(ConsumerConfig.GROUP_PROTOCOL_CONFIG))
+			.trim());
 	}
 
 	/**
@@ -51,8 +49,7 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 	 */
 	private long millis(String name) {
 		String value = String.valueOf(get(name)).trim();
-		return Long.parseLong(value.matches("[0-9]{1,10}") ? value
-				: String.valueOf(ConsumerConfig.configDef().defaultValues().get(name)));
+		return Long.parseLong(value.matches("[0-9]{1,10}") ? value : String.valueOf(ConsumerDefaults.of(name)));
 	}
 
 }
