@@ -28,7 +28,7 @@ final class ClassicSession implements SessionPolicy {
 	 * All queues of a process together send about 100 heartbeats a second, unless Kafka's
 	 * default gives more.
 	 */
-	private static final Duration HEARTBEAT_PER_QUEUE = Duration.ofMillis(10);
+	private static final Duration HEARTBEAT_PER_CONSUMER = Duration.ofMillis(10);
 
 	/** Kafka's advice for the shortest session. */
 	private static final int MIN_HEARTBEATS = 3;
@@ -44,24 +44,24 @@ final class ClassicSession implements SessionPolicy {
 
 	/**
 	 * Chooses the times.
-	 * @param queues number of queues in the process
+	 * @param consumers number of consumers of all queues in the process
 	 * @param isRefused whether the broker has refused the session of any consumer of this
 	 * queue
 	 */
-	ClassicSession(QueueSettings queue, ConsumerSettings settings, int queues, AtomicBoolean isRefused) {
+	ClassicSession(QueueSettings queue, ConsumerSettings settings, int consumers, AtomicBoolean isRefused) {
 		this.queue = queue;
 		this.isRefused = isRefused;
 		this.given = settings.sessionTimes();
 		Duration takeover = queue.properties().takeoverTime();
-		this.chosen = (takeover != null) ? choose(SessionTimes.ofTakeover(takeover), queue, settings, queues)
+		this.chosen = (takeover != null) ? choose(SessionTimes.ofTakeover(takeover), queue, settings, consumers)
 				: this.given;
 	}
 
 	private static SessionTimes choose(SessionTimes wanted, QueueSettings queue, ConsumerSettings settings,
-			int queues) {
+			int consumers) {
 		SessionTimes given = settings.sessionTimes();
 		Duration heartbeat = (settings.get(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG) != null) ? given.heartbeat()
-				: min(given.heartbeat(), max(wanted.heartbeat(), HEARTBEAT_PER_QUEUE.multipliedBy(queues)));
+				: min(given.heartbeat(), max(wanted.heartbeat(), HEARTBEAT_PER_CONSUMER.multipliedBy(consumers)));
 		// A false eviction could run a key twice at once, and a static member needs its
 		// session to restart in.
 		boolean needsLongSession = queue.properties().isOrdered()

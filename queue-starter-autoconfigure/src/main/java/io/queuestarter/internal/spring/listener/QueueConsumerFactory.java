@@ -200,7 +200,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 				? this.byteConsumers.withPropertiesOfCode(declared) : declared;
 		if (settings.usesClassicProtocol()) {
 			ClassicSession session = new ClassicSession(this.queue.settings(), settings,
-					this.runtime.shares().queueCount(), this.isSessionRefused);
+					this.runtime.shares().consumerCount(), this.isSessionRefused);
 			this.queue.sessionPolicy(session);
 			return session::applyTo;
 		}

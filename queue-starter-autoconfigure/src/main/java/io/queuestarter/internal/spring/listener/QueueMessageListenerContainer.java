@@ -42,6 +42,18 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		this.threads = parts.threads();
 	}
 
+	/**
+	 * The queues that start before this one must know its consumers, because all share
+	 * one limit for heartbeats.
+	 */
+	@Override
+	public void setConcurrency(int concurrency) {
+		super.setConcurrency(concurrency);
+		if (!isRunning()) {
+			this.queue.lanes().heapShare().divideAmong(concurrency);
+		}
+	}
+
 	@Override
 	protected void doStart() {
 		// Creates the consumers on the calling thread.

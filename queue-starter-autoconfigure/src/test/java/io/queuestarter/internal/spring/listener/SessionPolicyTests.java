@@ -49,10 +49,10 @@ class SessionPolicyTests {
 			preset=2027                   |                             | 200 | 8000  | 2000 | 36600
 			preset=2027                   |                             | 900 | 9000  |      | 36600
 			""")
-	void classicProtocolGetsTheTimersThatTheApplicationHasNotSet(String keys, String kafka, int queues, String session,
-			String heartbeat, long patience) {
+	void classicProtocolGetsTheTimersThatTheApplicationHasNotSet(String keys, String kafka, int consumers,
+			String session, String heartbeat, long patience) {
 		ClassicSession policy = new ClassicSession(Settings.of(parse(keys), false),
-				new ConsumerSettings(parse(kafka), new Properties()), queues, new AtomicBoolean());
+				new ConsumerSettings(parse(kafka), new Properties()), consumers, new AtomicBoolean());
 
 		Properties added = policy.applyTo(new Properties());
 

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -12,6 +13,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,13 +21,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 
+import io.queuestarter.QueueListener;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.BrokerProcess;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.DiskJournal;
+import io.queuestarter.testkit.Load;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
+import io.queuestarter.testkit.RigService;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,6 +39,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 /** The preset's short session, on real brokers. */
 @Tag("slow")
 class TakeoverTests {
+
+	private static final int THIRD_BROKER = 2;
+
+	private static final String COMMITS_TOPIC = "__consumer_offsets";
 
 	@Test
 	void refusedSessionFallsBackToKafkasDefault() {
@@ -104,23 +114,85 @@ class TakeoverTests {
 		}
 	}
 
+	/**
+	 * The other brokers need longer than the session to notice the kill. Alerts on
+	 * findings wait for five minutes, so the findings must only end by themselves.
+	 */
+	@Test
+	@Variant(of = "ClusterFaultTests#nothingIsLostWhenLeaderOrCoordinatorIsLost")
+	void killedCoordinatorRepeatsNothingAndLeavesNoFinding(@TempDir Path folder) {
+		try (Cluster cluster = Cluster.of(2, Map.of("default.replication.factor", "3", "min.insync.replicas", "2",
+				"offsets.topic.replication.factor", "3", "offsets.topic.num.partitions", "3"))) {
+			BrokerProcess third = cluster.addProcess(folder, List.of());
+			String topic = topicWhoseGroupIsOnThirdBroker(cluster);
+			QueueApp.Builder instance = app(topic, cluster.bootstrap(), "classic").logging("io.queuestarter",
+					Level.WARN);
+			try (QueueApp one = instance.start();
+					QueueApp other = instance.start();
+					Load load = Load.of(cluster.bootstrap(), topic, 6, 100)) {
+				QueueApp.eventually()
+					.until(() -> Charges.handled(one).size() > 50 && Charges.handled(other).size() > 50);
+				assertThat(cluster.coordinator(topic)).isEqualTo(THIRD_BROKER);
+
+				third.kill();
+				int before = Charges.handled(one, other).size();
+
+				RigService.patiently().until(() -> Charges.handled(one, other).size() > before + 2_000);
+				int sent = load.stop();
+				RigService.patiently().ignoreExceptions().until(() -> cluster.committed(topic, topic) == sent);
+				assertThat(Charges.handled(one, other)).hasSize(sent).doesNotHaveDuplicates();
+				assertThat(cluster.records(topic + "-dlq")).isZero();
+				for (QueueApp app : List.of(one, other)) {
+					assertThat(app.log().textsFrom(Level.WARN)).noneMatch((line) -> line.contains("crash"));
+					RigService.patiently().untilAsserted(() -> assertThat(Charges.findings(app)).isEmpty());
+				}
+			}
+		}
+	}
+
+	/**
+	 * A group has the name of its topic here, and the hash of that name chooses its
+	 * broker.
+	 */
+	private static String topicWhoseGroupIsOnThirdBroker(Cluster cluster) {
+		RigService.duringStartup().until(() -> cluster.ask((admin) -> admin.describeCluster().nodes()).size() == 3);
+		// The first request for a group creates the topic of commits.
+		cluster.committed("unused", "unused");
+		cluster.awaitReplicas(COMMITS_TOPIC);
+		return Stream.generate(() -> cluster.newTopic("killed", 6))
+			.limit(3)
+			.filter((name) -> cluster.leader(COMMITS_TOPIC, Utils.abs(name.hashCode()) % 3) == THIRD_BROKER)
+			.findFirst()
+			.orElseThrow();
+	}
+
+	@Test
+	void queuesThatStartFirstCountTheConsumersOfAllOthers() {
+		String topic = Broker.newTopic("crowded", 1);
+		List<Object> heartbeats = new CopyOnWriteArrayList<>();
+		ConsumerFactory<Object, Object> factory = factoryThatShows(
+				(properties) -> heartbeats.add(properties.get("heartbeat.interval.ms")));
+
+		try (QueueApp app = QueueApp.of(Crowded.class)
+			.with("topic", topic)
+			.with("kafka-queue.preset", "2027")
+			.with("spring.kafka.consumer.properties.group.protocol", "classic")
+			.prepare((context) -> context.registerBean(ConsumerFactory.class, () -> factory))
+			.start()) {
+			assertThat(app.queue("small").isStarted()).isTrue();
+			assertThat(heartbeats).contains("810").doesNotContain("500");
+		}
+	}
+
 	@Test
 	void heartbeatThatTheCodeOfAFactorySetsGetsASessionThatFits() {
 		String topic = Broker.newTopic("own-factory", 1);
 		Broker.sendNumbers(topic, 1, 5);
 		List<Object> sessions = new CopyOnWriteArrayList<>();
-		ConsumerFactory<Object, Object> factory = new DefaultKafkaConsumerFactory<>(
-				Map.of("bootstrap.servers", Broker.bootstrap(), "key.deserializer", StringDeserializer.class,
-						"value.deserializer", StringDeserializer.class)) {
-
-			@Override
-			protected Consumer<Object, Object> createRawConsumer(Map<String, Object> properties) {
-				properties.put("heartbeat.interval.ms", "10000");
-				sessions.add(properties.get("session.timeout.ms"));
-				return super.createRawConsumer(properties);
-			}
-
-		};
+		ConsumerFactory<Object, Object> factory = factoryThatShows((properties) -> {
+			properties.put("heartbeat.interval.ms", "10000");
+			sessions.add(properties.get("session.timeout.ms"));
+		});
 		try (QueueApp app = app(topic, Broker.bootstrap(), "classic")
 			.prepare((context) -> context.registerBean(ConsumerFactory.class, () -> factory))
 			.start()) {
@@ -128,6 +200,21 @@ class TakeoverTests {
 
 			assertThat(sessions).contains("30000").doesNotContain("8000");
 		}
+	}
+
+	/** A factory whose code sees, and may change, the properties of each consumer. */
+	private static ConsumerFactory<Object, Object> factoryThatShows(
+			java.util.function.Consumer<Map<String, Object>> code) {
+		return new DefaultKafkaConsumerFactory<>(Map.of("bootstrap.servers", Broker.bootstrap(), "key.deserializer",
+				StringDeserializer.class, "value.deserializer", StringDeserializer.class)) {
+
+			@Override
+			protected Consumer<Object, Object> createRawConsumer(Map<String, Object> properties) {
+				code.accept(properties);
+				return super.createRawConsumer(properties);
+			}
+
+		};
 	}
 
 	private static ProcessTrial.WorkerProcess startTwo(ProcessTrial trial) {
@@ -157,6 +244,19 @@ class TakeoverTests {
 			.with("kafka-queue.preset", "2027")
 			.with("spring.kafka.bootstrap-servers", bootstrap)
 			.with("spring.kafka.consumer.properties.group.protocol", protocol);
+	}
+
+	static class Crowded {
+
+		@QueueListener(id = "small", topics = "${topic}", groupId = "${topic}-small")
+		void small(String value) {
+		}
+
+		@QueueListener(id = "large", topics = "${topic}", groupId = "${topic}-large", concurrency = "80",
+				autoStartup = "false")
+		void large(String value) {
+		}
+
 	}
 
 }

@@ -30,6 +30,10 @@ public final class HeapShare {
 		this.consumers = consumerCount;
 	}
 
+	public int consumers() {
+		return this.consumers;
+	}
+
 	/**
 	 * Limit for the unsettled records of the source topics, for all consumers together.
 	 */

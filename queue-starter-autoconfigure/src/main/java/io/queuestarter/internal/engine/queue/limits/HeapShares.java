@@ -76,8 +76,7 @@ public final class HeapShares {
 	}
 
 	/**
-	 * Sets the ids of the push queues. Running queues adjust their limits within a
-	 * second.
+	 * Sets the ids of the push queues. Running queues adjust their limits within seconds.
 	 */
 	public synchronized void pushQueues(Collection<String> ids) {
 		this.pushQueues = OrderedCopy.of(ids);
@@ -123,6 +122,14 @@ public final class HeapShares {
 	 */
 	public int queueCount() {
 		return this.queueCount;
+	}
+
+	/**
+	 * The number of consumers of all queues. A push queue that is not created yet counts
+	 * as one.
+	 */
+	public synchronized int consumerCount() {
+		return this.queueCount + this.open.keySet().stream().mapToInt((share) -> share.consumers() - 1).sum();
 	}
 
 	/**
