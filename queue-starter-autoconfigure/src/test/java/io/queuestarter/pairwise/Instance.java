@@ -144,6 +144,7 @@ final class Instance {
 		this.clients.onCopy = (copy) -> world.rules.accounts.written(world.tripOf(copy), this);
 		this.heap = new FakeHeap(world.applicationBytes);
 		HeapShares shares = new HeapShares(Long.MAX_VALUE, this.heap);
+		shares.pushQueues(LongStream.range(0, world.otherQueues).mapToObj((number) -> "other-" + number).toList());
 		this.runtime = new ManualRuntime(this.clients, this.timer, this::execute, world.circuitKey) {
 			@Override
 			public HeapShares shares() {

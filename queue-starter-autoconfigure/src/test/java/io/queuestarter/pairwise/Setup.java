@@ -26,6 +26,9 @@ final class Setup {
 	/** Whether the instances also look for findings, and exchange reports. */
 	boolean hasReports;
 
+	/** Further queues in each process, which only count. */
+	int otherQueues;
+
 	/** The application's bean, or null. */
 	QueueCircuitKey circuitKey;
 

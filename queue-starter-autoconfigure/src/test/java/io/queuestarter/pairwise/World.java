@@ -95,6 +95,8 @@ final class World implements TimeSource {
 
 	final boolean hasReports;
 
+	final int otherQueues;
+
 	final QueueCircuitKey circuitKey;
 
 	/** Whether the rules are checked on the way, which is slow with large backlogs. */
@@ -139,6 +141,7 @@ final class World implements TimeSource {
 		this.kafka.onAppend = this::appended;
 		this.sources = setup.topics;
 		this.hasReports = setup.hasReports;
+		this.otherQueues = setup.otherQueues;
 		this.circuitKey = setup.circuitKey;
 		for (String source : this.sources) {
 			this.kafka.create(source, setup.partitions);

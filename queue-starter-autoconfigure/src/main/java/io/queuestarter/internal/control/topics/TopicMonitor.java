@@ -107,12 +107,6 @@ public final class TopicMonitor {
 		if (this.lastPermissionText.isEmpty() && !isUrgent() && !this.takeover.isDue() && maySkip.getAsBoolean()) {
 			return INTERVAL;
 		}
-		// While many queues start, each surveys its topics once, and gives advice later.
-		Duration untilFirstRecords = this.queue.untilFirstRecords();
-		if (this.isPostponed && !untilFirstRecords.isZero() && !this.missingCopies.isUrgent()
-				&& !this.queue.topics().hasPattern()) {
-			return untilFirstRecords;
-		}
 		KafkaCluster cluster = this.queue.cluster();
 		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.formerTopics, this.queue.group());
 		try {
@@ -120,7 +114,10 @@ public final class TopicMonitor {
 			this.onPrepared.run();
 			survey.findRecords();
 			survey.commits().ifPresent(this.missingCopies::check);
-			this.isPostponed = !untilFirstRecords.isZero();
+			// While many queues start, one without a known problem gets its advice later.
+			Duration untilFirstRecords = this.queue.untilFirstRecords();
+			this.isPostponed = !untilFirstRecords.isZero() && !survey.hasFoundProblems() && !this.hasFailed
+					&& !this.missingCopies.isUrgent();
 			if (this.isPostponed) {
 				return untilFirstRecords;
 			}

@@ -152,6 +152,10 @@ final class TopicSurvey {
 		return this.findings;
 	}
 
+	boolean hasFoundProblems() {
+		return !this.findings.isEmpty() || this.grants.isSerious();
+	}
+
 	MissingGrants grants() {
 		return this.grants;
 	}

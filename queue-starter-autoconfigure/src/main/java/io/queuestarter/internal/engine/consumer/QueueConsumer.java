@@ -318,8 +318,9 @@ public final class QueueConsumer {
 	}
 
 	/**
-	 * The budget may prolong a poll, but must delay neither the check of the session nor
-	 * the regular commit.
+	 * The budget may prolong a poll, but neither past the next check of the session nor
+	 * past the end of the commit interval. A commit that is overdue, because it awaits an
+	 * answer, can be one longer poll late.
 	 */
 	private ConsumerRecords<byte[], byte[]> pollWithinBudget(long timeoutNanos) {
 		long now = this.time.nanoTime();

@@ -68,8 +68,8 @@ public final class BackgroundTasks implements AutoCloseable {
 		});
 		this.scheduler.every("logins", Duration.ofSeconds(2), this.runtime.clusters()::followLogins);
 		this.pass.every(1, "pauses", (visited) -> visited.forEach((queue) -> QueueControl.of(queue).expireCommands()));
-		this.scheduler.start("pass", Duration.ZERO, new RecurringTask(
-				() -> this.pass.run(queues.all(), (queue) -> QueueControl.of(queue).checkActivity()), () -> false));
+		this.scheduler.start("pass", Duration.ZERO,
+				new RecurringTask(() -> this.pass.run(queues.all(), BackgroundTasks::needsEachPass), () -> false));
 		queues.onRemoval(renewal::remove);
 		queues.forEachPresentAndFuture((queue) -> {
 			QueueControl control = QueueControl.of(queue);
@@ -82,6 +82,14 @@ public final class BackgroundTasks implements AutoCloseable {
 				this.scheduler.every("spread", Duration.ofSeconds(10), this.runtime.spread()::moveExcessQueues);
 			}
 		});
+	}
+
+	/**
+	 * Passes follow the host's clock, and samples that of the brokers. If these differ,
+	 * any pass may be the one in which a sample is due.
+	 */
+	private static boolean needsEachPass(Queue queue) {
+		return QueueControl.of(queue).checkActivity() || !queue.time().skew().isZero();
 	}
 
 	/**

@@ -55,11 +55,11 @@ final class QueuePass {
 	}
 
 	/** Runs a pass, and returns the time until just after the next full second. */
-	Duration run(Collection<Queue> queues, Predicate<Queue> hasChanged) {
+	Duration run(Collection<Queue> queues, Predicate<Queue> needsEachPass) {
 		long second = this.time.now().getEpochSecond();
 		boolean takesAll = isDue(UNCHANGED_SECONDS, second) || isDue(SAMPLE_SECONDS, second);
 		List<Queue> visited = new ArrayList<>(queues);
-		runLogged("pass", () -> visited.removeIf((queue) -> !hasChanged.test(queue) && !takesAll));
+		runLogged("pass", () -> visited.removeIf((queue) -> !needsEachPass.test(queue) && !takesAll));
 		for (Step step : this.steps) {
 			if (isDue(step.seconds(), second)) {
 				runLogged(step.name(), () -> step.work().accept(visited));

@@ -147,7 +147,7 @@ public final class Reports implements AutoCloseable {
 	}
 
 	/** Updates the outcomes and samples of queues. Never waits for the broker. */
-	public void sample(List<Queue> changed) {
+	public void sample(List<Queue> visited) {
 		this.reporters.keySet().removeIf((queue) -> queue.isClosed() && !this.queues.all().contains(queue));
 		for (Queue queue : this.queues.all()) {
 			// A queue with a running job is not idle, so it keeps reading commands, such
@@ -156,7 +156,7 @@ public final class Reports implements AutoCloseable {
 				QueueControl.of(queue).idle().markBusy();
 			}
 		}
-		for (Queue queue : changed) {
+		for (Queue queue : visited) {
 			if (queue.isStarted()) {
 				reporter(queue).sampleIfDue(queue.time().brokerNow());
 				link(queue.cluster());
