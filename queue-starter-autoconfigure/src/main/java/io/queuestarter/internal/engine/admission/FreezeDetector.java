@@ -1,8 +1,6 @@
 package io.queuestarter.internal.engine.admission;
 
 import java.time.Duration;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 import io.queuestarter.delivery.TimeSource;
@@ -26,8 +24,6 @@ public final class FreezeDetector {
 	/** A longer gap between two ticks counts as a freeze. */
 	static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-	private static final long TICK_NANOS = LIMIT_NANOS / 4;
-
 	/** How long workers wait after a freeze. */
 	public static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -45,13 +41,6 @@ public final class FreezeDetector {
 		this.lastTick = this.time.nanoTime();
 		this.heldUntil = this.lastTick;
 		this.heldFor = this.lastTick - 1;
-	}
-
-	/** Creates a detector that ticks until the timer is shut down. */
-	public static FreezeDetector tickedBy(ScheduledExecutorService timer, TimeSource time) {
-		FreezeDetector detector = new FreezeDetector(time);
-		Future<?> unused = timer.scheduleWithFixedDelay(detector::tick, TICK_NANOS, TICK_NANOS, TimeUnit.NANOSECONDS);
-		return detector;
 	}
 
 	/**

@@ -97,10 +97,6 @@ public final class SlowRecordWatch {
 		if (nowNanos - this.lastCheckNanos < INTERVAL_NANOS) {
 			return;
 		}
-		// An empty lane is rarely checked, and that time must not count as full.
-		if (nowNanos - this.lastCheckNanos > 3 * INTERVAL_NANOS) {
-			this.clearNanos = nowNanos;
-		}
 		this.lastCheckNanos = nowNanos;
 		long[] running = slowRunning(nowNanos);
 		int limit = this.dispatcher.limit();

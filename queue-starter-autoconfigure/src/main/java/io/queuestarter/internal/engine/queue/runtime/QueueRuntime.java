@@ -99,7 +99,7 @@ public class QueueRuntime implements AutoCloseable {
 		this.threads = clusters.clients().threads();
 		this.timer = timers.apply("queue-timer");
 		this.freezeTimer = timers.apply("queue-freezes");
-		this.freezeDetector = SingletonSupplier.of(() -> FreezeDetector.tickedBy(this.freezeTimer, this.time));
+		this.freezeDetector = SingletonSupplier.of(() -> WorkerThreads.watchFreezes(this.freezeTimer, this.time));
 		this.shares = new HeapShares(heapBytes);
 		this.breakers = breakers;
 		this.circuitKey = circuitKey;

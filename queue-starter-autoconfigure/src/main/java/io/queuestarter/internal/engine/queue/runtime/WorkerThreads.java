@@ -4,6 +4,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -12,8 +13,10 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.base.thread.UntracedPool;
+import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
@@ -25,6 +28,8 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 public final class WorkerThreads implements Executor, AutoCloseable {
 
 	private static final int NON_BLOCKING_THREADS = 2;
+
+	private static final long TICK_MILLIS = 500;
 
 	private final Executor delegate;
 
@@ -77,6 +82,14 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 
 	private static ExecutorService smallFixedPool(ThreadFactory threads) {
 		return new UntracedPool(NON_BLOCKING_THREADS, NON_BLOCKING_THREADS, new LinkedBlockingQueue<>(), threads);
+	}
+
+	/** Creates the detector for the workers of all lanes, and lets a timer feed it. */
+	static FreezeDetector watchFreezes(ScheduledExecutorService timer, TimeSource time) {
+		FreezeDetector detector = new FreezeDetector(time);
+		Future<?> unused = timer.scheduleWithFixedDelay(detector::tick, TICK_MILLIS, TICK_MILLIS,
+				TimeUnit.MILLISECONDS);
+		return detector;
 	}
 
 	@Override
