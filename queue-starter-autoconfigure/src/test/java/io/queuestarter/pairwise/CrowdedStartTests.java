@@ -1,10 +1,14 @@
 package io.queuestarter.pairwise;
 
+import java.util.Set;
+
+import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.base.finding.Finding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 /**
  * While hundreds of queues start, advice on topics waits for 15 seconds. What concerns
@@ -21,6 +25,21 @@ class CrowdedStartTests {
 
 		assertThat(world.instances.get(0).queue.findings().all()).extracting(Finding::kind)
 			.contains(Finding.Kind.TOPIC_UNUSABLE);
+	}
+
+	@Test
+	void sourceThatMayNotBeReadIsReportedAtOnce() {
+		World world = withoutInstances(new Setup());
+		world.kafka.grants.put(World.TOPIC, Set.of(AclOperation.DESCRIBE));
+
+		world.join();
+		world.run(3_000);
+
+		assertThat(world.instances.get(0).queue.findings().all())
+			.filteredOn((finding) -> finding.kind() == Finding.Kind.PERMISSION_MISSING)
+			.singleElement()
+			.extracting(Finding::text, STRING)
+			.contains("no record is processed");
 	}
 
 	@Test

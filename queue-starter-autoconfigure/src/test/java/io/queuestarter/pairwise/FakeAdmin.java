@@ -122,7 +122,8 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 			.map((partition) -> new TopicPartitionInfo(partition.partition(), partition.leader(), List.of(BROKER),
 					this.kafka.lacksReplicas ? List.of() : List.of(BROKER)))
 			.toList();
-		return new TopicDescription(topic, false, partitions, Set.of(), this.kafka.ids.get(topic));
+		return new TopicDescription(topic, false, partitions, this.kafka.grants.getOrDefault(topic, Set.of()),
+				this.kafka.ids.get(topic));
 	}
 
 	private Config config(ConfigResource topic) {

@@ -28,6 +28,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 
@@ -81,6 +82,9 @@ final class FakeKafka {
 
 	/** Whether consumers outside the group fail to poll. */
 	boolean isFetchDenied;
+
+	/** The operations that a description lists. Other topics list none, and allow all. */
+	final Map<String, Set<AclOperation>> grants = new HashMap<>();
 
 	/** Whether no further consumer can be created. */
 	boolean isUnresolvable;

@@ -100,6 +100,7 @@ final class TopicSurvey {
 	 */
 	void findRecords() {
 		this.targets.forEach(this::checkPermissions);
+		this.sources.forEach((source) -> checkSource(state(source)));
 		this.commits = commitsOf(this.group, "no record is processed");
 		this.commits.ifPresent((commits) -> {
 			findWaitingRecords(commits.keySet());
@@ -120,7 +121,6 @@ final class TopicSurvey {
 		if (hasDeadLetters()) {
 			commitsOf(Resolved.group(this.group), NOT_BROWSED).ifPresent(this::checkResolved);
 		}
-		this.sources.forEach((source) -> checkSource(state(source)));
 		compareWithSources();
 	}
 
