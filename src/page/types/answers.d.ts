@@ -108,7 +108,7 @@ interface Letter {
 }
 
 interface Planned {
-  planId: string; deletes: boolean; confirm: Maybe<string>;
+  planId: string; deletes: boolean; rate: number; confirm: Maybe<string>;
   plan: { complete: boolean; scanned: number; toScan: number; matched: number; old: number; unseenByListener: number; toMove: number; notDeleted: number; skipped: Record<string, number>; obstacles: Record<string, string> };
 }
 

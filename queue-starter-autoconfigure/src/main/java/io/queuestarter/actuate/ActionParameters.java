@@ -16,6 +16,7 @@ import io.queuestarter.internal.control.browse.ContentSearch;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.control.jobs.model.JobOptions;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -113,6 +114,11 @@ final class ActionParameters {
 	 */
 	private static String parameter(String condition) {
 		return condition.equals("reason") ? "deadLetterReason" : condition;
+	}
+
+	JobOptions options() {
+		return new JobOptions(flag(JobOptions.IGNORE_LISTENER, false), flag(JobOptions.IGNORE_MAX_MERGES, false),
+				(int) number(JobOptions.TRY_FIRST, 0, 0, 1_000_000));
 	}
 
 	LetterFilter filter(Queue queue, ContentSearch content) {

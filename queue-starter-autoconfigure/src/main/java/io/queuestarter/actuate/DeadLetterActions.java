@@ -14,6 +14,9 @@ import java.util.regex.Pattern;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.StringUtils;
@@ -25,6 +28,7 @@ import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobRunningException;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobOptions;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.model.JobView;
@@ -48,6 +52,8 @@ import io.queuestarter.internal.view.report.Reports;
  */
 public final class DeadLetterActions {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterActions.class);
+
 	private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
 
 	private static final Duration PLAN_VALIDITY = Duration.ofMinutes(10);
@@ -62,6 +68,12 @@ public final class DeadLetterActions {
 	 * has counted.
 	 */
 	private static final String UNDECODED = "undecoded";
+
+	/**
+	 * Parameters that do not change which letters a job takes. The request that executes
+	 * a plan may therefore set them.
+	 */
+	private static final List<String> AFTER_PLAN = List.of("rate", JobOptions.TRY_FIRST, JobOptions.IGNORE_LISTENER);
 
 	private final DeadLetterJobs jobs;
 
@@ -158,7 +170,7 @@ public final class DeadLetterActions {
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
 		parameters.refuse("omit it for action give-up", "planId", "target", "rate", "max", "value", "headers",
-				"confirm", JobRequest.IGNORE_LISTENER);
+				"confirm", JobOptions.IGNORE_LISTENER, JobOptions.IGNORE_MAX_MERGES, JobOptions.TRY_FIRST);
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
 		GivenUp result = dryRun ? GivenUp.count(queue, this.reports) : QueueCommands.auditedIfUnconfirmed(
@@ -193,14 +205,13 @@ public final class DeadLetterActions {
 			parameters.refuse("omit it unless the action is replay", "value", "headers");
 		}
 		if (action == JobAction.PURGE) {
-			parameters.refuse("omit it for action purge", "target");
+			parameters.refuse("omit it for action purge", "target", JobOptions.IGNORE_MAX_MERGES, JobOptions.TRY_FIRST);
 		}
 		else {
-			parameters.refuse("omit it unless the action is purge", JobRequest.IGNORE_LISTENER);
+			parameters.refuse("omit it unless the action is purge", JobOptions.IGNORE_LISTENER);
 		}
 		return new JobRequest(action, filter, target(queue, action, parameters.text("target", "handler")), rate, max,
-				edit, null, nameOf(user), parameters.text("reason"),
-				parameters.flag(JobRequest.IGNORE_LISTENER, false));
+				edit, null, nameOf(user), parameters.text("reason"), parameters.options());
 	}
 
 	private JobTarget target(Queue queue, JobAction action, String text) {
@@ -228,10 +239,12 @@ public final class DeadLetterActions {
 			return null;
 		}
 		String expected = confirmation(queue, request);
+		String warning = MistakenComment.warning(request);
+		String detail = (request.action() == JobAction.PURGE) ? "A purge is final."
+				: "Without a filter, the action applies to all dead letters.";
 		return expected.equals(confirm) ? null
 				: new Problem("queue/confirm", "Please confirm", 409,
-						(request.action() == JobAction.PURGE) ? "A purge is final."
-								: "Without a filter, the action applies to all dead letters.",
+						(warning != null) ? warning + " " + detail : detail,
 						"Send \"confirm\": \"" + expected + "\" to continue.", List.of(expected));
 	}
 
@@ -250,7 +263,8 @@ public final class DeadLetterActions {
 
 	private WebEndpointResponse<?> executePlan(Queue queue, JobAction action, String planId,
 			ActionParameters parameters, @Nullable SecurityContext user) {
-		parameters.refuse("omit it with planId: the plan defines it", "target", "rate", "max", "value", "headers");
+		parameters.refuse("omit it with planId: the plan defines it", "target", "max", "value", "headers",
+				JobOptions.IGNORE_MAX_MERGES);
 		parameters.refuseFilters("omit it with planId: the plan defines it");
 		PlanId plan = PlanId.parse(planId);
 		if (plan == null || !plan.queue().equals(queue.id()) || plan.expires().isBefore(queue.time().brokerNow())
@@ -265,12 +279,12 @@ public final class DeadLetterActions {
 		if (refusal != null) {
 			return refusal.response();
 		}
-		// Only the plan shows whether the listener lags, so this can be chosen
-		// afterwards.
 		Map<String, String> planned = new HashMap<>(plan.parameters());
-		String ignoreListener = parameters.text(JobRequest.IGNORE_LISTENER);
-		if (ignoreListener != null) {
-			planned.put(JobRequest.IGNORE_LISTENER, ignoreListener);
+		for (String name : AFTER_PLAN) {
+			String value = parameters.text(name);
+			if (value != null) {
+				planned.put(name, value);
+			}
 		}
 		JobRequest request = request(queue, action, new ActionParameters(planned), user)
 			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_VALIDITY)))
@@ -285,7 +299,8 @@ public final class DeadLetterActions {
 		this.executions.values().removeIf((other) -> other.expires.isBefore(queue.time().brokerNow()));
 		// A plan whose job has waited in vain can be executed again without the wait.
 		return this.executions
-			.computeIfAbsent(planId + " " + request.ignoresListener(), (id) -> new PlanExecution(plan.expires()))
+			.computeIfAbsent(planId + " " + request.options().ignoresListener(),
+					(id) -> new PlanExecution(plan.expires()))
 			.startOnce(() -> start(queue, request));
 	}
 
@@ -293,15 +308,19 @@ public final class DeadLetterActions {
 		try {
 			JobView job = this.jobs.start(queue, request);
 			this.reports.reportNow(queue);
-			return accepted(job);
+			String warning = MistakenComment.warning(request);
+			if (warning != null) {
+				LOGGER.warn("Job '{}' of queue '{}': {}", job.id(), queue.id(), warning);
+			}
+			return accepted(warning, job);
 		}
 		catch (JobRunningException ex) {
 			return Problem.jobRunning(ex).response();
 		}
 	}
 
-	private static WebEndpointResponse<Started> accepted(JobView job) {
-		return new WebEndpointResponse<>(new Started(job), 202);
+	private static WebEndpointResponse<Started> accepted(@Nullable String warning, JobView job) {
+		return new WebEndpointResponse<>(new Started(warning, job), 202);
 	}
 
 	/**
@@ -323,7 +342,7 @@ public final class DeadLetterActions {
 			String startedJobId = this.job;
 			if (startedJobId != null) {
 				return DeadLetterActions.this.jobs.find(startedJobId)
-					.<WebEndpointResponse<?>>map(DeadLetterActions::accepted)
+					.<WebEndpointResponse<?>>map((started) -> accepted(null, started))
 					.orElseGet(() -> forgotten(startedJobId));
 			}
 			WebEndpointResponse<?> response = start.get();
@@ -346,32 +365,37 @@ public final class DeadLetterActions {
 	/**
 	 * Response to a started job.
 	 *
+	 * @param warning why the request may not mean what it does, or {@code null}
 	 * @param job the job
 	 */
-	public record Started(JobView job) {
+	public record Started(@Nullable String warning, JobView job) {
 
 	}
 
 	/**
 	 * Response to a dry run.
 	 *
+	 * @param warning why the request may not mean what it does, or {@code null}
 	 * @param action the requested action
 	 * @param filter the filter as parsed
 	 * @param target target of the dead letters, or {@code null} for a purge
 	 * @param deletes whether a purge deletes records instead of marking them as resolved
+	 * @param rate maximum number of dead letters per second, 0 for no limit
 	 * @param plan expected counts
 	 * @param planId id to execute the plan with
 	 * @param expiresAt when the plan expires
 	 * @param confirm the text that its execution needs as {@code confirm}, or
 	 * {@code null}
 	 */
-	public record Planned(String action, Map<String, Object> filter, @Nullable String target, boolean deletes,
-			Counts plan, String planId, Instant expiresAt, @Nullable String confirm) {
+	public record Planned(@Nullable String warning, String action, Map<String, Object> filter, @Nullable String target,
+			boolean deletes, int rate, Counts plan, String planId, Instant expiresAt, @Nullable String confirm) {
 
 		static Planned of(Plan plan, String id, Instant expires, @Nullable String confirm) {
 			JobRequest request = plan.request();
-			return new Planned(request.action().name().toLowerCase(Locale.ROOT), request.filter().parsedValues(),
+			return new Planned(MistakenComment.warning(request), request.action().name().toLowerCase(Locale.ROOT),
+					request.filter().parsedValues(),
 					(request.action() != JobAction.PURGE) ? request.target().toString() : null, request.isPurgeOfAll(),
+					request.rate(),
 					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.scanned(), plan.toScan(),
 							plan.complete(), plan.perException(), plan.perTarget(), plan.old(), plan.skipped(),
 							plan.estimated(), plan.obstacles(), plan.unseenByListener()),

@@ -4,11 +4,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.boot.actuate.audit.AuditEvent;
 import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
 
 import io.queuestarter.internal.control.jobs.JobListener;
+import io.queuestarter.internal.control.jobs.model.JobOptions;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
@@ -40,8 +42,11 @@ public final class QueueAudit implements JobListener {
 	@Override
 	public void started(JobView job, JobRequest request) {
 		Map<String, @Nullable Object> data = dataOf(job);
-		if (request.ignoresListener()) {
-			data.put(JobRequest.IGNORE_LISTENER, true);
+		if (request.options().ignoresListener()) {
+			data.put(JobOptions.IGNORE_LISTENER, true);
+		}
+		if (request.options().ignoresMaxMerges()) {
+			data.put(JobOptions.IGNORE_MAX_MERGES, true);
 		}
 		publish("QUEUE_JOB_STARTED", job.by(), data);
 	}

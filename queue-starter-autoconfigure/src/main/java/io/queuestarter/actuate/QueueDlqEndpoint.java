@@ -209,8 +209,12 @@ public class QueueDlqEndpoint {
 	 * @param lane as in a search
 	 * @param securityContext the user
 	 * @param ignoreListener {@code true} to let a purge of all delete letters that the
-	 * dead-letter listener has not finished; last, because JMX clients pass arguments by
-	 * position
+	 * dead-letter listener has not finished. Newer parameters come last, because JMX
+	 * clients pass arguments by position
+	 * @param ignoreMaxMerges {@code true} to run letters that have reached
+	 * {@code kafka-queue.dlq.max-merges}
+	 * @param tryFirst number of letters that a merge runs first; it pauses unless one of
+	 * them succeeds
 	 * @return a plan, a job, or a problem
 	 */
 	@WriteOperation
@@ -220,12 +224,14 @@ public class QueueDlqEndpoint {
 			@Nullable String exception, @Nullable String deadLetterReason, @Nullable String header,
 			@Nullable String key, @Nullable String contains, @Nullable String topic, @Nullable String partition,
 			@Nullable String offsets, @Nullable String from, @Nullable String to, @Nullable String lane,
-			@Nullable SecurityContext securityContext, @Nullable String ignoreListener) {
+			@Nullable SecurityContext securityContext, @Nullable String ignoreListener,
+			@Nullable String ignoreMaxMerges, @Nullable String tryFirst) {
 		Map<String, String> parameters = parameterMap("action", action, "dryRun", dryRun, "planId", planId, "target",
 				target, "rate", rate, "max", max, "value", value, "headers", headers, "reason", reason, "confirm",
-				confirm, "ignoreListener", ignoreListener, "exception", exception, "deadLetterReason", deadLetterReason,
-				"header", header, "key", key, "contains", contains, "topic", topic, "partition", partition, "offsets",
-				offsets, "from", from, "to", to, "lane", lane);
+				confirm, "ignoreListener", ignoreListener, "ignoreMaxMerges", ignoreMaxMerges, "tryFirst", tryFirst,
+				"exception", exception, "deadLetterReason", deadLetterReason, "header", header, "key", key, "contains",
+				contains, "topic", topic, "partition", partition, "offsets", offsets, "from", from, "to", to, "lane",
+				lane);
 		return withLetters(id, (queue) -> this.actions.act(queue, parameters, securityContext));
 	}
 

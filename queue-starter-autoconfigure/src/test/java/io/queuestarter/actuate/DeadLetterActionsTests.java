@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 import javax.management.MBeanServer;
@@ -27,12 +29,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
 import org.springframework.boot.actuate.audit.AuditEvent;
 import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.kafka.support.KafkaHeaders;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
@@ -59,7 +62,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class DeadLetterActionsTests {
 
 	private static final List<String> QUEUES = List.of("plans", "merging", "oneshot", "purging", "replaying", "slow",
-			"audited", "managed", "pair", "pair2", "left", "right", "renewed");
+			"audited", "managed", "pair", "pair2", "left", "right", "renewed", "early", "limited");
 
 	private final String prefix = Broker.newTopic("actions", 1);
 
@@ -166,7 +169,8 @@ class DeadLetterActionsTests {
 		assertProblem(post("merging", "action", "purge", "planId", plan, "dryRun", false), 404, "queue/unknown-plan");
 		assertProblem(post("oneshot", "action", "merge", "planId", plan, "dryRun", false), 404, "queue/unknown-plan");
 		assertProblem(post("merging", "action", "merge", "planId", "p0", "dryRun", false), 404, "queue/unknown-plan");
-		for (String parameter : List.of("rate", "max", "target", "exception", "offsets", "deadLetterReason")) {
+		for (String parameter : List.of("ignoreMaxMerges", "max", "target", "exception", "offsets",
+				"deadLetterReason")) {
 			Answer changed = post("merging", "action", "merge", "planId", plan, "dryRun", false, parameter, "5");
 			assertThat(changed.at("/detail")).as(parameter).contains("'" + parameter + "' is '5'");
 			assertInvalid(changed);
@@ -207,6 +211,10 @@ class DeadLetterActionsTests {
 			action=merge rate=fast                           | rate
 			action=merge rate=2000000                        | rate
 			action=merge max=0                               | max
+			action=merge tryFirst=true                       | tryFirst
+			action=purge tryFirst=10                         | tryFirst
+			action=merge ignoreMaxMerges=5                   | ignoreMaxMerges
+			action=purge ignoreMaxMerges=true                | ignoreMaxMerges
 			action=merge planId=p1                           | planId
 			action=merge planId=p1 dryRun=true               | planId
 			action=merge topic=other                         | topic
@@ -465,6 +473,65 @@ class DeadLetterActionsTests {
 	}
 
 	@Test
+	void mergePausesUnlessOneOfItsFirstLettersSucceeds() {
+		IntStream.range(0, 7).forEach((number) -> letter("early", "bad-" + number, "com.acme.Declined"));
+		Stream.of("bad-a", "bad-b", "order-c", "bad-d", "bad-e")
+			.forEach((value) -> letter("early", value, "com.acme.Expired"));
+		String plan = post("early", "action", "merge", "exception", "Declined").at("/planId");
+
+		Answer started = post("early", "action", "merge", "planId", plan, "dryRun", false, "tryFirst", 3, "rate", 0);
+
+		String id = started.at("/job/id");
+		assertThat(started.at("/job/rate")).isEqualTo("0");
+		assertThat(awaitPause(id)).isEqualTo("action resume, because its first 3 letters failed again");
+		assertThat(handlers().of("early")).containsExactlyInAnyOrder("bad-0 1", "bad-1 1", "bad-2 1");
+		this.http.post("queuejobs/" + id, Map.of("action", "resume"));
+		assertThat(await(id).failedAgain()).isEqualTo(7);
+
+		JobView repaired = await(
+				post("early", "action", "merge", "exception", "Expired", "dryRun", false, "tryFirst", 3).at("/job/id"));
+		assertThat(List.of(repaired.moved(), repaired.failedAgain())).containsExactly(5L, 4L);
+
+		String passedOn = post("early", "action", "merge", "max", 2, "target", "source", "dryRun", false, "tryFirst", 1)
+			.at("/job/id");
+		assertThat(awaitPause(passedOn)).endsWith("it has passed on its first letter and cannot see the result");
+		this.http.delete("queuejobs/" + passedOn);
+		assertThat(await(passedOn).moved()).isEqualTo(1);
+	}
+
+	@Test
+	void oneJobCanIgnoreTheLimitOfMerges() {
+		Stream.of("order-1", "bad-2")
+			.forEach((value) -> letter("limited", value, "com.acme.Declined",
+					(headers) -> headers.add(HeaderHistory.MERGES, Broker.bytes("3"))));
+
+		Answer plan = post("limited", "action", "merge", "max", 5, "ignoreMaxMerges", true);
+		String id = post("limited", "action", "merge", "planId", plan.at("/planId"), "dryRun", false).at("/job/id");
+		await(id);
+
+		assertThat(plan.at("/plan/toMove")).isEqualTo("2");
+		assertThat(handlers().of("limited")).containsExactlyInAnyOrder("order-1 4", "bad-2 4");
+		assertThat(this.app.bean(Audited.class).of(id).get(0).getData()).containsEntry("ignoreMaxMerges", true);
+		assertThat(post("limited", "action", "merge").at("/plan/skipped/max_merges")).isEqualTo("1");
+	}
+
+	@Test
+	void commentThatNamesAReasonIsWarnedOfFirst() {
+		Answer plan = post("plans", "action", "purge", "reason", "unprocessable");
+		Answer unconfirmed = post("plans", "action", "purge", "reason", "Retries-Exhausted", "dryRun", false);
+		Answer started = post("oneshot", "action", "merge", "exception", "Unheard", "reason", "nack", "dryRun", false);
+		await(started.at("/job/id"));
+
+		assertThat(plan.body()).startsWith("{\"warning\":\"'reason' is only your comment");
+		assertThat(plan.at("/warning")).endsWith("add \"deadLetterReason\": \"unprocessable\".");
+		assertThat(unconfirmed.at("/detail")).startsWith("'reason' is only your comment").endsWith("A purge is final.");
+		assertThat(started.at("/warning")).contains("deadLetterReason");
+		assertThat(List.of(post("plans", "action", "purge", "reason", "nack after INC-7"),
+				post("plans", "action", "purge", "reason", "nack", "deadLetterReason", "nack")))
+			.allMatch((answer) -> answer.json().get("warning").isNull());
+	}
+
+	@Test
 	void auditTrailTellsWhoDidWhatAndWhy() {
 		letter("audited", "order-1", "com.acme.Declined");
 		letter("audited", "bad-2", "com.acme.Declined");
@@ -572,6 +639,12 @@ class DeadLetterActionsTests {
 		return jobs.find(id).orElseThrow();
 	}
 
+	/** Returns what the job waits for. */
+	private String awaitPause(String id) {
+		return QueueApp.eventually()
+			.until(() -> this.http.get("queuejobs/" + id).at("/waitsFor"), (text) -> text.startsWith("action resume"));
+	}
+
 	private List<String> jobs(String queue) {
 		return StreamSupport.stream(this.http.get("queuejobs").json().at("/jobs").spliterator(), false)
 			.filter((job) -> job.at("/queue").asString().equals(queue))
@@ -672,6 +745,16 @@ class DeadLetterActionsTests {
 		@QueueListener(id = "renewed", topics = "${prefix}-renewed", groupId = "${prefix}-renewed")
 		void renewed(String value, QueueContext context) {
 			handle("renewed", value, context);
+		}
+
+		@QueueListener(id = "early", topics = "${prefix}-early", groupId = "${prefix}-early")
+		void early(String value, QueueContext context) {
+			handle("early", value, context);
+		}
+
+		@QueueListener(id = "limited", topics = "${prefix}-limited", groupId = "${prefix}-limited")
+		void limited(String value, QueueContext context) {
+			handle("limited", value, context);
 		}
 
 		@QueueListener(id = "left", topics = "${prefix}-left", groupId = "${prefix}-left")

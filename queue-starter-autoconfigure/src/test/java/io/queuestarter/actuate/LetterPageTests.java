@@ -209,7 +209,7 @@ class LetterPageTests extends BrowserVisits {
 	@Test
 	void retryThatFailsAgainLeadsToTheNewLetterWhichHasReachedTheLimit() {
 		this.refusals = "400";
-		deadLetter(" padded ", "{}");
+		deadLetter(" padded ", "{\"padded\":1}");
 
 		as("ops", (page) -> {
 			find(page, " padded ");
@@ -220,8 +220,7 @@ class LetterPageTests extends BrowserVisits {
 			PlaywrightAssertions.assertThat(page.locator(".outcome strong")).hasText("failed again");
 			look(page, "failed-again");
 			link(page, "Open the new dead letter").click();
-			sees(page, "Raise kafka-queue.dlq.max-merges");
-			PlaywrightAssertions.assertThat(page.getByRole(AriaRole.BUTTON)).hasText(new String[] { "Delete" });
+			sees(page, "Retried before");
 
 			page.setViewportSize(400, 800);
 			link(page, "Dead letters").click();
@@ -238,11 +237,39 @@ class LetterPageTests extends BrowserVisits {
 			PlaywrightAssertions.assertThat(page.getByLabel("Key")).hasValue(" padded ");
 			choose(page, "padded", "Retry selected");
 			sees(page, "Nothing to retry");
-			sees(page, "Raise kafka-queue.dlq.max-merges");
+			sees(page, "the limit of retries and replays is reached");
+			this.shop.isRepaired = true;
+			button(page, "Ignore the limit this time").click();
+			carryOut(page, "Retry 1", "retried");
 
 			goTo(page, "letter/billing/other-0@0");
 			sees(page, "the dead letters of billing are in " + this.topic + "-dlq.");
 		});
+	}
+
+	@Test
+	void retryBeforeTheFixPausesAfterItsFirstLetters() {
+		IntStream.range(0, 14).forEach((number) -> send("early", "{}"));
+		awaitCommitted();
+
+		as("ops", (page) -> {
+			page.locator("#letters-billing").click();
+			page.getByLabel("Key").fill("early");
+			button(page, "Search").click();
+			button(page, "Retry all matches").click();
+			PlaywrightAssertions.assertThat(page.getByLabel("Letters a second")).hasValue("50");
+			page.getByLabel("Letters a second").fill("30");
+			page.getByLabel("Reason, for").fill("INC-7");
+			look(page, "rate");
+			button(page, "Retry 14").click();
+			sees(page, "is paused: 10 retried, of which 10 failed again.");
+			sees(page, "because its first 10 letters failed again");
+			look(page, "first-letters");
+			link(page, "Resume or cancel it").click();
+			button(page, "Cancel").click();
+			PlaywrightAssertions.assertThat(page.locator("tbody tr").first()).containsText("cancelled");
+		});
+		assertThat(http("ops").get("queuejobs").at("/jobs/0/rate")).isEqualTo("30");
 	}
 
 	@Test

@@ -10,7 +10,7 @@ const ACTIONS = { merge: ['Retry', 'retried', 'The handler gets {} again.'], rep
   purge: ['Delete', 'deleted', 'Nobody can retry {} afterwards.'] };
 
 /** @type {Record<string, string>} */
-const STAYS = { max_merges: 'the limit of retries and replays is reached. Raise kafka-queue.dlq.max-merges and restart, or send a new record and delete the letter',
+const STAYS = { max_merges: 'the limit of retries and replays is reached (kafka-queue.dlq.max-merges)',
   no_value: 'the payload was too large to keep. Supply it with "Edit and replay"', refused: 'scheduled for later, or of a lane that is not served here',
   no_origin: 'the headers name no source topic', foreign_origin: 'this queue does not read the source topic', unreadable: 'written by a later version',
   not_compared: 'their key or payload cannot be decoded, so the filter may have missed a match', masked: 'their visible text does not match, and the masked part is not compared' };
@@ -43,6 +43,9 @@ export async function resultOf({ queue, action, target, moved, failedAgain, fail
     : target && target !== 'handler' ? 'sent to ' + target : ACTIONS[plain(action)]?.[1] ?? 'resolved';
   return [`${number(moved)} ${done}`, failedAgain > 0 && [', of which ', h('strong', { className: 'bad' }, `${number(failedAgain)} failed again`)], stay > 0 && `; ${number(stay)} left as before`];
 }
+
+/** A retry runs this many letters first, and pauses unless one of them succeeds. */
+const TRY_FIRST = 10;
 
 /** Milliseconds between two looks at a job. */
 const LOOK = 500;
@@ -100,6 +103,7 @@ async function follow(started, parent, atEnd) {
   for (let job = started; panel.isConnected; job = await get(['queuejobs', job.id])) {
     const { id, status, scanned, toScan, waitsFor, lastError, ended } = job;
     show(panel, h('p', {}, h('a', { href: '#/jobs' }, 'Job ' + id), ` is ${plain(status)}: `, await resultOf(job), '.', waitsFor && ` It waits for: ${waitsFor}.`),
+    status === 'PAUSED' && h('p', { className: 'bad' }, 'No other job can start meanwhile. ', h('a', { href: '#/jobs' }, 'Resume or cancel it')),
     staying(job.skipped), lastError && h('p', { className: 'bad' }, lastError), ended ? atEnd : bar(`${number(scanned)} of ${number(toScan)} read`, [['done', scanned], ['rest', toScan - scanned]]));
     if (ended) {
       return;
@@ -113,7 +117,8 @@ async function follow(started, parent, atEnd) {
  * @param {HTMLElement} parent
  * @param {() => unknown} ended called after the job
  */
-export const preview = ({ id, request, chosen, isPicked = false, atEnd }, parent, ended) => act(async () => {
+export const preview = (wanted, parent, ended) => act(async () => {
+  const { id, request, chosen, isPicked = false, atEnd } = wanted;
   const planned = await completePlan(id, request, parent);
   if (!planned) {
     return '';
@@ -124,8 +129,11 @@ export const preview = ({ id, request, chosen, isPicked = false, atEnd }, parent
   // A purge of all also erases resolved letters, which the listener may still need.
   const count = Math.max(toMove, unseenByListener);
   const cancel = h('button', { type: 'button', onclick: () => parent.replaceChildren() }, count > 0 ? 'Cancel' : 'Close');
+  const overrule = skipped.max_merges > 0 && h('button', { type: 'button', onclick: () => {
+    preview({ ...wanted, request: { ...request, ignoreMaxMerges: 'true' } }, parent, ended);
+  } }, 'Ignore the limit this time');
   if (count === 0) {
-    show(parent, h('form', { className: 'panel', ariaLabel: 'Plan' }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), cancel));
+    show(parent, h('form', { className: 'panel', ariaLabel: 'Plan' }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), overrule, cancel));
     cancel.focus();
     return '';
   }
@@ -134,11 +142,12 @@ export const preview = ({ id, request, chosen, isPicked = false, atEnd }, parent
   // Whoever has picked each letter knows what the action covers.
   const confirm = h('input', { id: 'confirm', required: true, value: isPicked ? planned.confirm ?? '' : '' });
   const ignore = h('input', { type: 'checkbox' });
+  const rate = action === 'merge' && count > 1 && h('input', { id: 'rate', type: 'number', required: true, min: '0', max: '1000000', value: String(planned.rate) });
   const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go' }, `${name} ${number(count)}`);
   const start = async () => {
     button.disabled = true;
     const { job } = await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value.trim() }),
-      ...(ignore.checked && { ignoreListener: true }) })
+      ...(ignore.checked && { ignoreListener: true }), ...(rate && { rate: String(rate.valueAsNumber), tryFirst: String(TRY_FIRST) }) })
       .finally(() => button.disabled = false);
     follow(job, parent, atEnd).catch((error) => show(parent, h('p', { className: 'bad' }, `Job ${job.id} has started, but cannot be shown. ${explain(error)}`))).then(() => parent.isConnected && ended());
     return '';
@@ -148,14 +157,15 @@ export const preview = ({ id, request, chosen, isPicked = false, atEnd }, parent
     act(start);
   } },
   h('p', {}, h('strong', {}, `${name} ${some(count, 'dead letter')}`), ` (${chosen}). `, effect.replace('{}', them),
-    action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` The topic keeps ${them} until its retention ends.`)),
+    action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` The topic keeps ${them} until its retention ends.`),
+    rate && count > TRY_FIRST && ` The job tries ${TRY_FIRST} first, and pauses unless it sees one of them succeed.`),
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
   unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them. The job waits for it, and fails if it stalls.`),
   unseenByListener > 0 && h('label', {}, 'Do not wait; the listener may never get them', ignore),
   notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
   [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
   h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),
-  button, cancel));
+  rate && h('label', {}, 'Letters a second; 0 for no limit', rate), button, overrule, cancel));
   reason.focus();
   return '';
 });

@@ -256,14 +256,12 @@ public final class LetterFilter {
 
 		private void reason(String value) {
 			String tag = value.toLowerCase(Locale.ROOT).replace('-', '_');
-			List<List<String>> reasons = Arrays.stream(DeadLetterReason.values())
-				.map(DeadLetterReason::storedTags)
-				.toList();
-			List<String> equivalentTags = reasons.stream()
-				.filter((tags) -> tags.contains(tag))
-				.findAny()
+			List<String> equivalentTags = DeadLetterReason.named(value)
 				.orElseThrow(() -> new InvalidParameterException("reason", value,
-						reasons.stream().flatMap(List::stream).toList()));
+						Arrays.stream(DeadLetterReason.values())
+							.flatMap((each) -> each.storedTags().stream())
+							.toList()))
+				.storedTags();
 			add("reason", tag, (letter) -> equivalentTags.contains(Objects.toString(letter.reason(), "")));
 		}
 

@@ -2,6 +2,8 @@ package io.queuestarter.internal.engine.deadletter;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Why a record was dead-lettered. The reason is stored in a header of the dead letter,
@@ -51,6 +53,15 @@ public enum DeadLetterReason {
 
 	/** The process crashed or ran out of memory, again and again, while it ran. */
 	CRASH;
+
+	/**
+	 * Finds a reason by one of its {@link #storedTags() tags}, in any case, and with
+	 * hyphens or underscores.
+	 */
+	public static Optional<DeadLetterReason> named(String name) {
+		String tag = name.toLowerCase(Locale.ROOT).replace('-', '_');
+		return Stream.of(values()).filter((reason) -> reason.storedTags().contains(tag)).findAny();
+	}
 
 	/**
 	 * The reason as meter tag and header value.

@@ -22,20 +22,16 @@ import io.queuestarter.internal.control.browse.LetterFilter;
  * offsets; {@code null} without a plan
  * @param by who requested the job
  * @param reason reason given by the requester
- * @param ignoresListener whether a purge of all deletes letters that the dead-letter
- * listener has not finished
+ * @param options the safeguards that the requester has added or waived
  */
 public record JobRequest(JobAction action, LetterFilter filter, JobTarget target, int rate, long max,
 		@Nullable Edit edit, @Nullable PlanEnds ends, @Nullable String by, @Nullable String reason,
-		boolean ignoresListener) {
+		JobOptions options) {
 
-	/** The name of {@link #ignoresListener()} in requests and audit events. */
-	public static final String IGNORE_LISTENER = "ignoreListener";
-
-	/** Creates a request that does not ignore the dead-letter listener. */
+	/** Creates a request without options. */
 	public JobRequest(JobAction action, LetterFilter filter, JobTarget target, int rate, long max, @Nullable Edit edit,
 			@Nullable PlanEnds ends, @Nullable String by, @Nullable String reason) {
-		this(action, filter, target, rate, max, edit, ends, by, reason, false);
+		this(action, filter, target, rate, max, edit, ends, by, reason, JobOptions.NONE);
 	}
 
 	/**
@@ -44,7 +40,7 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	 */
 	public JobRequest until(PlanEnds limits) {
 		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, limits, this.by,
-				this.reason, this.ignoresListener);
+				this.reason, this.options);
 	}
 
 	/**
@@ -71,7 +67,7 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	 */
 	public JobRequest by(@Nullable String who, @Nullable String why) {
 		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, this.ends, who,
-				(why != null) ? why : this.reason, this.ignoresListener);
+				(why != null) ? why : this.reason, this.options);
 	}
 
 	/**

@@ -117,7 +117,7 @@ public final class HandlerMover implements Mover {
 		 */
 		@Nullable MoveResult result() {
 			return switch (this.delivery.state()) {
-				case SETTLED -> MoveResult.DONE;
+				case SETTLED -> MoveResult.PROCESSED;
 				case COPIED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
 				case RELEASED -> MoveResult.RELEASED;
 				default -> null;

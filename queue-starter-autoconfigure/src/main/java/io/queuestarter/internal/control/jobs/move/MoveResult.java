@@ -9,13 +9,16 @@ import io.queuestarter.internal.engine.deadletter.WriteErrors;
 
 /**
  * The result that a {@link Mover} reports for a dead letter. The job resolves the letter
- * after {@code DONE} or {@code FAILED_AGAIN}. Repeated {@code FAILED} results stop the
- * job, but {@code UNFIT} results do not, because they concern only one record.
+ * after {@code PROCESSED}, {@code DONE} or {@code FAILED_AGAIN}. Repeated {@code FAILED}
+ * results stop the job, but {@code UNFIT} results do not, because they concern only one
+ * record.
  *
  * @param end kind of result
  * @param error the error, or {@code null}
  */
 public record MoveResult(End end, @Nullable Throwable error) {
+
+	static final MoveResult PROCESSED = new MoveResult(End.PROCESSED, null);
 
 	static final MoveResult DONE = new MoveResult(End.DONE, null);
 
@@ -35,7 +38,10 @@ public record MoveResult(End end, @Nullable Throwable error) {
 
 	public enum End {
 
-		/** Processed, written or marked as resolved. */
+		/** The queue has processed or skipped it. */
+		PROCESSED,
+
+		/** Written to a topic or marked as resolved. */
 		DONE,
 
 		/** The handler failed again, and the broker acknowledged the new dead letter. */

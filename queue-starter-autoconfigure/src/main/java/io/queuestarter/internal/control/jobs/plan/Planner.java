@@ -48,7 +48,7 @@ public final class Planner {
 	public Plan plan(Queue queue, JobRequest request) {
 		LetterSource source = LetterSource.of(queue);
 		List<Object> key = List.of(queue.id(), request.action(), request.filter().parsedValues(), request.target(),
-				request.rate(), request.max());
+				request.rate(), request.max(), request.options());
 		this.unfinished.values().removeIf((other) -> other.expires().isBefore(queue.time().now()));
 		Unfinished earlier = this.unfinished.remove(key);
 		PlanCount count = (earlier != null) ? earlier.count() : null;

@@ -70,6 +70,8 @@ final class LetterLoop {
 
 	private final ListenerWait listener;
 
+	private final FirstLetters firstLetters;
+
 	private final @Nullable RateLimiter limiter;
 
 	private long startedMoves;
@@ -105,6 +107,7 @@ final class LetterLoop {
 		this.resolved = resolved;
 		this.mover = mover;
 		this.selector = selector;
+		this.firstLetters = new FirstLetters(job);
 		this.limiter = limiter(job.request().rate());
 	}
 
@@ -128,7 +131,8 @@ final class LetterLoop {
 		while (!this.job.isCancelled() && !(isDone() && this.mover.inFlight() == 0)) {
 			this.lockCheck.run();
 			collect();
-			String obstacle = this.job.isPaused() ? "action resume" : this.mover.obstacle();
+			String obstacle = this.job.isPaused() ? "action resume" + this.firstLetters.pauseReason()
+					: this.mover.obstacle();
 			boolean more = obstacle == null && takeAll();
 			this.job.progress(this.feed.positions(), this.mover.inFlight(),
 					(obstacle != null) ? obstacle : stallReason());
@@ -223,14 +227,16 @@ final class LetterLoop {
 	}
 
 	private boolean mayMove() {
-		return this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasCapacity()
+		return this.firstLetters.allowsNext(this.startedMoves)
+				&& this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasCapacity()
 				&& (this.limiter == null || this.limiter.acquirePermission());
 	}
 
 	private void collect() {
 		this.mover.collect((letter, result) -> {
+			this.firstLetters.ended(result.end());
 			switch (result.end()) {
-				case DONE, FAILED_AGAIN -> {
+				case PROCESSED, DONE, FAILED_AGAIN -> {
 					this.failuresInARow = 0;
 					this.journal.resolved(letter);
 					this.resolved.resolved(letter.partition(), letter.offset());

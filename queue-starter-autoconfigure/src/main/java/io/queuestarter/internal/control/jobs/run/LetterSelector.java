@@ -127,7 +127,7 @@ public final class LetterSelector {
 		if (this.request.action() == JobAction.PURGE) {
 			return null;
 		}
-		if (letter.merges() >= this.rules.maxMerges()) {
+		if (letter.merges() >= this.rules.maxMerges() && !this.request.options().ignoresMaxMerges()) {
 			return SkipReason.MAX_MERGES;
 		}
 		boolean edited = this.request.edit() != null && this.request.edit().value() != null;

@@ -11,7 +11,7 @@ import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.ListenerProgress;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
-import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobOptions;
 
 /**
  * Holds a purge of all at each letter that the dead-letter listener has not finished. So
@@ -58,7 +58,7 @@ final class ListenerWait {
 		if (!this.job.request().isPurgeOfAll() || !this.progress.needs(letter)) {
 			return false;
 		}
-		if (this.job.request().ignoresListener()) {
+		if (this.job.request().options().ignoresListener()) {
 			this.ignored++;
 			return false;
 		}
@@ -93,7 +93,7 @@ final class ListenerWait {
 	private static JobFailedException notDeleted(String why) {
 		return new JobFailedException(
 				"Nothing was erased: " + why + ". Then purge again. To erase the letters anyway, purge with \""
-						+ JobRequest.IGNORE_LISTENER + "\": true",
+						+ JobOptions.IGNORE_LISTENER + "\": true",
 				null);
 	}
 

@@ -1,0 +1,26 @@
+package io.queuestarter.internal.control.jobs.model;
+
+/**
+ * The safeguards of a job that an operator has added or waived.
+ *
+ * @param ignoresListener whether a purge of all deletes letters that the dead-letter
+ * listener has not finished
+ * @param ignoresMaxMerges whether letters run although they have reached
+ * {@link MergeRules#maxMerges()}
+ * @param tryFirst number of letters that a merge runs first. It pauses unless one of them
+ * succeeds. 0 for no such check
+ */
+public record JobOptions(boolean ignoresListener, boolean ignoresMaxMerges, int tryFirst) {
+
+	/** The name of {@link #ignoresListener()} in requests and audit events. */
+	public static final String IGNORE_LISTENER = "ignoreListener";
+
+	/** The name of {@link #ignoresMaxMerges()} in requests and audit events. */
+	public static final String IGNORE_MAX_MERGES = "ignoreMaxMerges";
+
+	/** The name of {@link #tryFirst()} in requests. */
+	public static final String TRY_FIRST = "tryFirst";
+
+	static final JobOptions NONE = new JobOptions(false, false, 0);
+
+}
