@@ -23,14 +23,17 @@ import io.queuestarter.internal.base.names.Quotes;
  * The roles of {@code kafka-queue.security}, which may use the queues' actuator
  * endpoints. {@link EndpointSecurityChain} checks them in a servlet filter. As an
  * advisor, this record checks them again in each web operation, because an application
- * can exempt paths from all filter chains. JMX calls are not checked.
+ * can exempt paths from all filter chains. JMX calls are not checked, nor are the static
+ * files of the page, which hold no data.
  *
  * @param readers roles that may read; the writers are among them
  * @param writers roles that may also use write and delete operations
  */
 record EndpointRoles(Set<String> readers, Set<String> writers) implements OperationInvokerAdvisor {
 
-	static final List<String> ENDPOINTS = List.of("queueui", "queues", "queuesearch", "queuedlq", "queuejobs");
+	static final String PAGE = "queueui";
+
+	static final List<String> ENDPOINTS = List.of(PAGE, "queues", "queuesearch", "queuedlq", "queuejobs");
 
 	static EndpointRoles of(KafkaQueueProperties.Security settings) {
 		Set<String> writers = names(settings.writeRoles());
@@ -59,7 +62,7 @@ record EndpointRoles(Set<String> readers, Set<String> writers) implements Operat
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
 			OperationInvoker invoker) {
-		if (!ENDPOINTS.contains(endpoint.toLowerCaseString())) {
+		if (!ENDPOINTS.contains(endpoint.toLowerCaseString()) || endpoint.toLowerCaseString().equals(PAGE)) {
 			return invoker;
 		}
 		return (context) -> {

@@ -13,7 +13,9 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.http.HttpHeaders;
@@ -41,11 +43,13 @@ import org.springframework.web.filter.CompositeFilter;
  * handled it, so a form, OAuth2 or a token works as on any other path. Only that chain's
  * access rules and CSRF check are replaced, by a check of the roles in {@code
  * kafka-queue.security} and a CSRF cookie. If that chain has no login, the request needs
- * HTTP Basic.
+ * HTTP Basic. If a browser cannot use the login, it gets the {@link PageWithoutLogin}.
  */
 final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdered {
 
 	private final RequestMatcher endpoints;
+
+	private final RequestMatcher page;
 
 	private final EndpointRoles roles;
 
@@ -58,13 +62,15 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	/**
 	 * Creates the chain.
 	 * @param endpoints matches the requests to our endpoints
+	 * @param page matches those for the static files of the page
 	 * @param roles who may read and write
 	 * @param chains returns all chains of the application in their order
 	 * @param basicLogin returns a chain with HTTP Basic
 	 */
-	EndpointSecurityChain(RequestMatcher endpoints, EndpointRoles roles, Supplier<List<SecurityFilterChain>> chains,
-			Supplier<SecurityFilterChain> basicLogin) {
+	EndpointSecurityChain(RequestMatcher endpoints, RequestMatcher page, EndpointRoles roles,
+			Supplier<List<SecurityFilterChain>> chains, Supplier<SecurityFilterChain> basicLogin) {
 		this.endpoints = endpoints;
+		this.page = page;
 		this.roles = roles;
 		this.chains = SingletonSupplier.of(chains)::obtain;
 		this.basicLogin = SingletonSupplier.of(basicLogin)::obtain;
@@ -111,13 +117,19 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 
 	private void filter(ServletRequest request, ServletResponse response, FilterChain rest)
 			throws IOException, ServletException {
-		List<Filter> filters = new ArrayList<>(loginFor((HttpServletRequest) request).getFilters());
-		filters.removeIf((filter) -> isReplaced(filter, (HttpServletRequest) request));
+		HttpServletRequest http = (HttpServletRequest) request;
+		List<Filter> filters = new ArrayList<>(loginFor(http).getFilters());
+		filters.removeIf((filter) -> isReplaced(filter, http));
 		filters.add(this::requireRole);
 		filters.add(this.csrf);
 		CompositeFilter all = new CompositeFilter();
 		all.setFilters(filters);
-		all.doFilter(request, response, rest);
+		if (isRead(http) && http.getHeader(HttpHeaders.AUTHORIZATION) == null && this.page.matches(http)) {
+			PageWithoutLogin.serve(http, (HttpServletResponse) response, all, rest);
+		}
+		else {
+			all.doFilter(request, response, rest);
+		}
 	}
 
 	/**

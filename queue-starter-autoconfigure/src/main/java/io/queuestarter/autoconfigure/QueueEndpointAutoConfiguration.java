@@ -14,6 +14,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -114,6 +115,12 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnAvailableEndpoint
 	QueueUiEndpoint queueStarterUiEndpoint() {
 		return new QueueUiEndpoint();
+	}
+
+	@Bean
+	@ConditionalOnWebApplication
+	PageAddress queueStarterPageAddress(ApplicationContext context) {
+		return new PageAddress(context);
 	}
 
 	// Applied after Spring Boot's caching advisor, so that problems are not cached.

@@ -86,19 +86,19 @@ public final class QueueSecurityAutoConfiguration {
 
 		SecurityFilterChain queueStarterSecurityFilterChain(EndpointRoles roles,
 				ObjectProvider<SecurityFilterChain> chains, ObjectProvider<HttpSecurity> http) {
-			return new EndpointSecurityChain(endpoints(), roles, () -> chains.orderedStream().toList(),
+			return new EndpointSecurityChain(requestsTo(EndpointRoles.ENDPOINTS),
+					requestsTo(List.of(EndpointRoles.PAGE)), roles, () -> chains.orderedStream().toList(),
 					ThrowingSupplier.of(() -> basicLogin(http.getObject())));
 		}
 
-		private static RequestMatcher endpoints() {
+		private static RequestMatcher requestsTo(List<String> endpoints) {
 			Class<?> type = ENDPOINT_REQUEST.stream()
 				.filter((name) -> ClassUtils.isPresent(name, null))
 				.findFirst()
 				.map((name) -> ClassUtils.resolveClassName(name, null))
 				.orElseThrow(QueueSecurityAutoConfiguration::missingSecurity);
-			return (RequestMatcher) Objects
-				.requireNonNull(ReflectionUtils.invokeMethod(ClassUtils.getMethod(type, "to", String[].class), null,
-						(Object) EndpointRoles.ENDPOINTS.toArray(String[]::new)));
+			return (RequestMatcher) Objects.requireNonNull(ReflectionUtils.invokeMethod(
+					ClassUtils.getMethod(type, "to", String[].class), null, (Object) endpoints.toArray(String[]::new)));
 		}
 
 		/**

@@ -13,8 +13,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
+import jakarta.servlet.http.HttpServletResponse;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -37,6 +39,7 @@ import org.springframework.security.oauth2.client.registration.InMemoryClientReg
 import org.springframework.security.oauth2.core.AuthorizationGrantType;
 import org.springframework.security.oauth2.core.DefaultOAuth2AuthenticatedPrincipal;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.authentication.www.BasicAuthenticationFilter;
 import org.springframework.security.web.csrf.CookieCsrfTokenRepository;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -94,6 +97,22 @@ class EndpointSecurityTests {
 			assertThat(Http.actuator(app).as("ops").get("queues").status()).isEqualTo(401);
 			assertThat(Http.actuator(app).with("Accept", "text/html").get("queueui").status()).isEqualTo(302);
 		});
+	}
+
+	@Test
+	void pageLoadsButShowsNoDataIfOwnFilterRefusesBrowsers() {
+		try (QueueApp app = withRoles(List.of(OwnTokens.class)).start()) {
+			Http http = Http.actuator(app);
+
+			Http.Answer page = http.get("queueui/index.html");
+
+			assertThat(page.status()).isEqualTo(200);
+			assertThat(page.contentType()).startsWith("text/html");
+			assertThat(page.body()).startsWith("<!DOCTYPE html>").endsWith("</html>\n");
+			assertThat(Stream.of("queues", "queuedlq/charges", "queuejobs", "queueui/../queues"))
+				.allMatch((path) -> http.get(path).status() >= 400);
+			assertThat(http.post("queueui/index.html", RESUME).status()).isEqualTo(401);
+		}
 	}
 
 	@Test
@@ -205,8 +224,15 @@ class EndpointSecurityTests {
 	}
 
 	private static void requireRoles(Http http, BiFunction<Http, String, Http> login) {
-		for (String path : List.of("queueui", "queueui/index.html", "queues/charges", "queuedlq", "queuejobs",
-				"queuesearch/charges?scheduled=true")) {
+		for (String path : List.of("queueui", "queueui/index.html")) {
+			// Only a request for a password keeps the files of the page from a browser.
+			boolean takesTokens = login.apply(http, "ops").get("queues").status() != http.as("ops")
+				.get("queues")
+				.status();
+			assertThat(statuses(http, login, (caller) -> caller.get(path))).as(path)
+				.containsExactly(takesTokens ? 200 : 401, 403, 200, 200);
+		}
+		for (String path : List.of("queues/charges", "queuedlq", "queuejobs", "queuesearch/charges?scheduled=true")) {
 			assertThat(statuses(http, login, (caller) -> caller.get(path))).as(path)
 				.containsExactly(401, 403, 200, 200);
 		}
@@ -350,6 +376,21 @@ class EndpointSecurityTests {
 					.introspector((token) -> new DefaultOAuth2AuthenticatedPrincipal(Map.of("sub", token),
 							AuthorityUtils.createAuthorityList("ROLE_" + token.toUpperCase(Locale.ROOT))))))
 				.build();
+		}
+
+	}
+
+	/** Answers by itself if a request has no token. */
+	static class OwnTokens {
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http.addFilterBefore((request, response, rest) -> {
+				((HttpServletResponse) response).setStatus(401);
+				response.setContentType("application/json");
+				response.getWriter().write("{\"error\":\"no token\"}");
+				response.flushBuffer();
+			}, BasicAuthenticationFilter.class).build();
 		}
 
 	}

@@ -30,9 +30,19 @@ public final class Balancer implements AutoCloseable {
 
 	private final List<String> ports;
 
+	private final String contextPath;
+
 	private final HttpServer server;
 
 	public Balancer(List<String> ports) throws IOException {
+		this(ports, "");
+	}
+
+	/**
+	 * Creates a gateway that hides the context path of the instances from its clients.
+	 */
+	public Balancer(List<String> ports, String contextPath) throws IOException {
+		this.contextPath = contextPath;
 		this.ports = new CopyOnWriteArrayList<>(ports);
 		this.server = HttpServer.create(new InetSocketAddress("localhost", 0), 0);
 		this.server.setExecutor(this.threads);
@@ -48,11 +58,11 @@ public final class Balancer implements AutoCloseable {
 		List<String> alive = List.copyOf(this.ports);
 		String port = alive.get(this.turn.getAndIncrement() % alive.size());
 		HttpRequest.Builder request = HttpRequest
-			.newBuilder(URI.create("http://localhost:" + port + exchange.getRequestURI()))
+			.newBuilder(URI.create("http://localhost:" + port + this.contextPath + exchange.getRequestURI()))
 			.method(exchange.getRequestMethod(),
 					HttpRequest.BodyPublishers.ofByteArray(exchange.getRequestBody().readAllBytes()));
 		for (String name : List.of("Accept", "Content-Type", "Authorization", "Cookie", "X-XSRF-TOKEN",
-				"X-Requested-With")) {
+				"X-Requested-With", "Origin")) {
 			exchange.getRequestHeaders().getOrDefault(name, List.of()).forEach((value) -> request.header(name, value));
 		}
 		try (exchange) {
@@ -64,7 +74,7 @@ public final class Balancer implements AutoCloseable {
 			for (String name : List.of("Content-Type", "WWW-Authenticate", "Set-Cookie")) {
 				response.headers().allValues(name).forEach((value) -> exchange.getResponseHeaders().add(name, value));
 			}
-			exchange.sendResponseHeaders(response.statusCode(), 0);
+			exchange.sendResponseHeaders(response.statusCode(), (response.body().length > 0) ? 0 : -1);
 			exchange.getResponseBody().write(response.body());
 		}
 	}

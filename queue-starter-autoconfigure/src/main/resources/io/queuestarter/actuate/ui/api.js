@@ -1,7 +1,12 @@
 // Calls the actuator endpoints beside this page, and explains their errors.
 
+import { withCsrfToken } from './csrf.js';
+import { authorization, offerLogin } from './login.js';
+
 /** The second type asks for the documented JSON, whatever the application's mapper would write. */
 const ACCEPT = 'application/json, application/vnd.queue-starter.page';
+
+const JSON_BODY = { 'Content-Type': 'application/json' };
 
 export class Failure extends Error {
 
@@ -30,21 +35,23 @@ function reason(code, endpoint, isRead) {
   switch (code) {
     case 400: case 414: case 431: return `The server refused the request with status ${code}. Is your text too long?`;
     case 401: return 'Please sign in again.';
-    case 403: return isRead ? 'You may not see this.' : 'You may not do this.' + (token() ? '' : ' If you may, the page lacks a CSRF token; see the page Setup.');
+    case 403: return isRead ? 'You may not see this.' : 'You may not do this. If you should, see the page Setup.';
     case 404: return endpoint ? `The endpoint '${endpoint}' is not exposed. See the page Setup.` : 'No instance reports on this queue or partition.';
     case 405: return `The endpoint '${endpoint || 'queues'}' is read-only. See the page Setup.`;
     default: return `The request failed with status ${code}.`;
   }
 }
 
-const token = () => /(?:^|; )XSRF-TOKEN=([^;]+)/.exec(document.cookie)?.[1];
-
 /**
  * @param {string[]} parts
  * @param {RequestInit} options
  * @param {Record<string, string>} query
  */
-const request = (parts, options, query = {}) => fetch(['../' + parts.map(encodeURIComponent).join('/'), String(new URLSearchParams(query))].filter(Boolean).join('?'), options);
+function request(parts, options, query = {}) {
+  const address = ['../' + parts.map(encodeURIComponent).join('/'), String(new URLSearchParams(query))].filter(Boolean).join('?');
+  const send = (header = {}) => fetch(address, { ...options, headers: { Accept: ACCEPT, ...authorization(), ...options.headers, ...header } });
+  return options.method ? withCsrfToken(send) : send();
+}
 
 /**
  * @param {string[]} parts
@@ -54,6 +61,11 @@ const request = (parts, options, query = {}) => fetch(['../' + parts.map(encodeU
 async function answer(parts, response, isRead) {
   const text = await response.text();
   const json = text.startsWith('{') ? JSON.parse(text) : {};
+  const needsLogin = response.status === 401 || (response.status === 403 && isRead && !json.type?.startsWith('queue/'));
+  const detail = needsLogin && await offerLogin(response);
+  if (detail) {
+    throw new Failure(response.status, parts[0], isRead, { type: 'queue/token', detail });
+  }
   if (response.redirected || !response.ok) {
     // The endpoint 'queues' answers 404 for what it does not know.
     throw new Failure(response.redirected ? 401 : response.status, parts[0] === 'queues' && parts.length > 1 ? '' : parts[0], isRead, json);
@@ -67,7 +79,7 @@ async function answer(parts, response, isRead) {
  * @param {Record<string, string>} query
  */
 export async function get(parts, query = {}) {
-  const ask = () => request(parts, { headers: { Accept: ACCEPT } }, query);
+  const ask = () => request(parts, {}, query);
   return answer(parts, await ask().then((response) => response.status === 502 || response.status === 504 ? ask() : response, ask), true);
 }
 
@@ -77,7 +89,7 @@ export async function get(parts, query = {}) {
  * @param {Record<string, string | boolean> | null} body null for DELETE
  */
 export async function send(parts, body) {
-  return answer(parts, await (body ? post(parts, body, { headers: headers(true) }) : request(parts, { method: 'DELETE', headers: headers(false) })), false);
+  return answer(parts, await (body ? post(parts, body, { headers: JSON_BODY }) : request(parts, { method: 'DELETE' })), false);
 }
 
 /**
@@ -101,19 +113,13 @@ async function post(parts, body, options) {
   return request(parts, { ...options, method: 'POST' }, JSON.parse(json));
 }
 
-/** @param {boolean} hasBody */
-function headers(hasBody) {
-  const secret = token();
-  return { Accept: ACCEPT, ...(secret && { 'X-XSRF-TOKEN': decodeURIComponent(secret) }), ...(hasBody && { 'Content-Type': 'application/json' }) };
-}
-
 /**
  * The status of an action that does nothing. Only a real request meets all rules, also those of a gateway.
  * @param {string[]} parts of the path
  */
 export async function tryAction(parts) {
   // With this header, Spring Security asks for no password if it refuses.
-  const response = await post(parts, { action: 'check' }, { redirect: 'manual', headers: { ...headers(true), 'X-Requested-With': 'XMLHttpRequest' } });
+  const response = await post(parts, { action: 'check' }, { redirect: 'manual', headers: { ...JSON_BODY, 'X-Requested-With': 'XMLHttpRequest' } });
   return response.type === 'opaqueredirect' ? 401 : response.status;
 }
 

@@ -4,7 +4,7 @@ import { say } from './actions.js';
 import { explain } from './api.js';
 import { show } from './dom.js';
 import { overview } from './overview.js';
-import { learnRights } from './rights.js';
+import { forgetRights, learnRights } from './rights.js';
 
 /** An idle instance reports every four seconds, so figures are at most five seconds old. */
 const REFRESH = 1000;
@@ -81,11 +81,17 @@ async function open() {
   }
 }
 
-addEventListener('hashchange', () => {
+function reopen() {
   scrollTo(0, 0);
   // A browser does not try again to load a script that has failed.
   open().catch(() => say('This view could not be loaded. Please reload the page.', true));
   main.focus();
+}
+
+addEventListener('hashchange', reopen);
+addEventListener('login', () => {
+  forgetRights();
+  reopen();
 });
 addEventListener('acted', () => update(false));
 ['pointerdown', 'pointerup', 'pointercancel'].forEach((type) => addEventListener(type, () => isPressed = type === 'pointerdown'));

@@ -17,6 +17,12 @@ const known = new Map();
  */
 const ALL = { payloads: true, keyLookup: true, control: true, letters: true, isReadOnly: false };
 
+/** Must follow each login. */
+export function forgetRights() {
+  statuses.clear();
+  known.clear();
+}
+
 /**
  * Asks once for each path.
  * @param {...string} parts

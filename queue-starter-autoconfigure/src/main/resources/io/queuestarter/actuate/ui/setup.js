@@ -35,7 +35,7 @@ async function missingFor(endpoint, method, id) {
   if (status === 404 || status === 405) {
     return h('code', {}, method === 'GET' ? EXPOSE : `management.endpoint.${endpoint}.access: unrestricted`);
   }
-  return !allows(status) && `You need a role that may ${method} to '${endpoint}'.`;
+  return !allows(status) && `You need a role that may ${method} to '${endpoint}'.` + (method === 'POST' ? ' If you have one, a CSRF check refuses the page; see below.' : '');
 }
 
 /**
@@ -61,6 +61,7 @@ export function setup() {
     rows ??= queues[0] && await functions(queues[0].id);
     show(body, table('Functions', ['Function', 'Available to you', 'What it needs'], [row('See all instances, and the outcomes of records', problem && withCommands(problem)), ...rows ?? []]),
       quiet(`Instance ${instance} has answered.`),
-      quiet('With Spring Security, actions also need the cookie ', h('code', {}, 'XSRF-TOKEN'), '. It is sent if you set ', h('code', {}, 'kafka-queue.security.write-roles'), '.'));
+      quiet('For CSRF protection, the page sends the cookie ', h('code', {}, 'XSRF-TOKEN'), ' and the header ', h('code', {}, 'X-XSRF-TOKEN'),
+        '. A gateway must pass both on, and a security chain of your own must keep its CSRF token in that cookie.'));
   } };
 }

@@ -116,6 +116,11 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 				&& this.origins.keySet().stream().noneMatch((other) -> other.endsWith(ofLane));
 	}
 
+	public boolean isLoweredByPool(String key) {
+		Origin origin = this.origins.get(key);
+		return origin != null && origin.source().equals(Origin.POOL);
+	}
+
 	public boolean isFromPreset(String key) {
 		Origin origin = this.origins.get(key);
 		return origin != null && origin.source().startsWith(Origin.PRESET);
