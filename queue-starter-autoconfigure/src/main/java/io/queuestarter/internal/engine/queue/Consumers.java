@@ -534,7 +534,7 @@ final class Consumers implements ConsumerHost {
 			cutOffPauses.pause(consumer, partitions);
 			this.findings.report("session", cutOffPauses.targets().isEmpty() ? List.of() : List.of(Finding.of(
 					Finding.Kind.CUT_OFF, null, this.time.now(),
-					"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers")));
+					"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers, and whether this process has paused")));
 		}
 	}
 

@@ -215,7 +215,11 @@ public final class Queue {
 		this.lanes.start();
 		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}", id(), this.group,
 				configuredLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
-				this.settings.lanes().summary(), this.settings.isLoweredByPool("dispatch.max-in-flight") ? "; each record holds a database connection, so the size of the pool lowers dispatch.max-in-flight" : "", (bytes().limit() < this.settings.limits().bytes())
+				this.settings.lanes().summary(),
+				this.settings.isLoweredByPool("dispatch.max-in-flight")
+						? "; each record holds a database connection, so the size of the pool lowers dispatch.max-in-flight"
+						: "",
+				(bytes().limit() < this.settings.limits().bytes())
 						? "; its share of the heap lowers buffer.max-size to " + bytes().limit() / 1024 + "KB" : "");
 	}
 

@@ -45,6 +45,8 @@ final class BrokerSession implements SessionPolicy {
 
 	private final SessionTimes defaults;
 
+	private final boolean needsLongSession;
+
 	private final Supplier<CompletableFuture<Map<String, String>>> configuration;
 
 	private final LongSupplier nanoTime;
@@ -58,19 +60,19 @@ final class BrokerSession implements SessionPolicy {
 
 	/**
 	 * Creates the session.
-	 * @param defaults the default times of Kafka
 	 * @param configuration requests the configuration of the group, without waiting
 	 */
-	BrokerSession(QueueSettings queue, SessionTimes defaults,
+	BrokerSession(QueueSettings queue, ConsumerSettings settings,
 			Supplier<CompletableFuture<Map<String, String>>> configuration, LongSupplier nanoTime) {
 		this.queue = queue;
-		this.defaults = defaults;
+		this.defaults = settings.sessionTimes();
+		this.needsLongSession = ClassicSession.needsLongSession(queue, settings);
 		this.configuration = configuration;
 		this.nanoTime = nanoTime;
 		this.dueNanos = new AtomicLong(nanoTime.getAsLong());
 		Duration takeover = queue.properties().takeoverTime();
-		this.times = (takeover != null && takeover.compareTo(defaults.timeout()) < 0
-				&& !queue.isFromPreset(ClassicSession.SETTING)) ? SessionTimes.ofTakeover(takeover) : defaults;
+		this.times = (takeover != null && takeover.compareTo(this.defaults.timeout()) < 0
+				&& !queue.isFromPreset(ClassicSession.SETTING)) ? SessionTimes.ofTakeover(takeover) : this.defaults;
 	}
 
 	@Override
@@ -96,7 +98,7 @@ final class BrokerSession implements SessionPolicy {
 	private void follow(Map<String, String> group) {
 		this.times = new SessionTimes(millis(group, TIMEOUT), millis(group, HEARTBEAT));
 		Duration takeover = this.queue.properties().takeoverTime();
-		if (takeover != null && takeover.compareTo(this.times.timeout()) < 0 && !this.queue.properties().isOrdered()
+		if (takeover != null && takeover.compareTo(this.times.timeout()) < 0 && !this.needsLongSession
 				&& this.hasAdvised.compareAndSet(false, true)) {
 			LOGGER.info(
 					"Queue '{}' is taken over {} ms after a crash, because with group.protocol=consumer the broker decides, and not takeover-time. "

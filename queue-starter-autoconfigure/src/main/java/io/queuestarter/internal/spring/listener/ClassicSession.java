@@ -62,16 +62,36 @@ final class ClassicSession implements SessionPolicy {
 		SessionTimes given = settings.sessionTimes();
 		Duration heartbeat = (settings.get(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG) != null) ? given.heartbeat()
 				: min(given.heartbeat(), max(wanted.heartbeat(), HEARTBEAT_PER_CONSUMER.multipliedBy(consumers)));
-		// A false eviction could run a key twice at once, and a static member needs its
-		// session to restart in.
-		boolean needsLongSession = queue.properties().isOrdered()
-				|| StringUtils.hasText(Objects.toString(settings.get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG), ""));
 		if (settings.get(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG) != null
-				|| (needsLongSession && queue.isFromPreset(SETTING))) {
+				|| (needsLongSession(queue, settings) && queue.isFromPreset(SETTING))) {
 			return new SessionTimes(given.timeout(), heartbeat);
 		}
 		return new SessionTimes(max(wanted.timeout(), min(given.timeout(), heartbeat.multipliedBy(MIN_HEARTBEATS))),
 				heartbeat);
+	}
+
+	/**
+	 * A false eviction could run a key twice at once, and a static member needs its
+	 * session to restart in.
+	 */
+	static boolean needsLongSession(QueueSettings queue, ConsumerSettings settings) {
+		return queue.properties().isOrdered()
+				|| StringUtils.hasText(Objects.toString(settings.get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG), ""));
+	}
+
+	/** Warns if the application has set a {@code takeover-time} that does not apply. */
+	void warnIfOverruled(ConsumerSettings settings) {
+		Duration takeover = this.queue.properties().takeoverTime();
+		if (takeover == null || this.queue.isFromPreset(SETTING) || takeover.equals(this.chosen.timeout())) {
+			return;
+		}
+		LOGGER.warn("Queue '{}' is taken over {} ms after a crash, although {} sets {} ms, because {}", this.queue.id(),
+				this.chosen.timeout().toMillis(), Objects.requireNonNull(this.queue.origins().get(SETTING)).source(),
+				takeover.toMillis(),
+				(settings.get(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG) != null)
+						? "the Kafka property session.timeout.ms wins. Remove one of the two"
+						: "a session should span three heartbeats of " + this.chosen.heartbeat().toMillis()
+								+ " ms. Set a lower heartbeat.interval.ms");
 	}
 
 	private static Duration min(Duration one, Duration other) {

@@ -63,6 +63,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final AtomicBoolean isSessionRefused = new AtomicBoolean();
 
+	private final AtomicBoolean hasChosenSession = new AtomicBoolean();
+
 	private final BrokerSession brokerSession;
 
 	/** Volatile; set before the queue starts. */
@@ -81,7 +83,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		this.typeSettings = SingletonSupplier
 			.of(() -> TypeSettings.of(queue.id(), queue.settings().properties().followTypeHeader(),
 					this.consumerSettings.all(), beans.producerProperties().get()));
-		this.brokerSession = new BrokerSession(queue.settings(), this.consumerSettings.sessionTimes(),
+		this.brokerSession = new BrokerSession(queue.settings(), this.consumerSettings,
 				() -> queue.cluster().groups().requestConfiguration(queue.group()), queue.time()::nanoTime);
 		this.byteConsumers = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
 		this.interceptors = new Interceptors(this.consumerSettings, queue,
@@ -201,6 +203,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		if (settings.usesClassicProtocol()) {
 			ClassicSession session = new ClassicSession(this.queue.settings(), settings,
 					this.runtime.shares().consumerCount(), this.isSessionRefused);
+			if (!this.hasChosenSession.getAndSet(true)) {
+				session.warnIfOverruled(settings);
+			}
 			this.queue.sessionPolicy(session);
 			return session::applyTo;
 		}

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.spring.listener;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +24,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /** The timers that {@code takeover-time} leads to, with each group protocol. */
 class SessionPolicyTests {
-
-	private static final SessionTimes DEFAULTS = new SessionTimes(Duration.ofSeconds(45), Duration.ofSeconds(3));
 
 	private final List<CompletableFuture<Map<String, String>>> requests = new ArrayList<>();
 
@@ -64,9 +61,40 @@ class SessionPolicyTests {
 			.isEqualTo((session != null) ? "45000" : null);
 	}
 
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			takeover-time=8s | session.timeout.ms=45000    | 45000 ms after a crash.*session.timeout.ms wins
+			takeover-time=8s | heartbeat.interval.ms=10000 | 30000 ms after a crash.*three heartbeats of 10000 ms
+			takeover-time=8s | heartbeat.interval.ms=1000  |
+			preset=2027      | session.timeout.ms=45000    |
+			""")
+	void ownTakeoverTimeThatDoesNotApplyIsWarnedOf(String keys, String kafka, String warning) {
+		ConsumerSettings settings = new ConsumerSettings(parse(kafka), new Properties());
+		ClassicSession policy = new ClassicSession(Settings.of(parse(keys), false), settings, 1, new AtomicBoolean());
+
+		try (LogLines lines = LogLines.of(ClassicSession.class.getName(), Level.WARN)) {
+			policy.warnIfOverruled(settings);
+
+			assertThat(lines.texts(Level.WARN)).hasSize((warning != null) ? 1 : 0)
+				.allSatisfy((line) -> assertThat(line).containsPattern(warning));
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ ",1", "group.instance.id=pod-1,0" })
+	void staticMemberIsNotAdvisedToShortenItsSession(String kafka, int advice) {
+		try (LogLines lines = LogLines.of(BrokerSession.class.getName(), Level.INFO)) {
+			ofBroker("preset=2027", kafka).longestSilence();
+			this.requests.get(0)
+				.complete(Map.of("consumer.session.timeout.ms", "45000", "consumer.heartbeat.interval.ms", "5000"));
+
+			assertThat(lines.texts(Level.INFO)).hasSize(advice);
+		}
+	}
+
 	@Test
 	void consumerProtocolFollowsTheBroker() {
-		BrokerSession policy = ofBroker("preset=2027");
+		BrokerSession policy = ofBroker("preset=2027", null);
 		assertThat(policy.longestSilence()).hasMillis(36_600);
 
 		this.requests.get(0)
@@ -84,7 +112,7 @@ class SessionPolicyTests {
 	@ParameterizedTest
 	@CsvSource({ "preset=2027,36600", "takeover-time=8s,6500", "takeover-time=2m,36600" })
 	void deniedConfigurationIsMentionedOnceAndRarelyRequested(String keys, long silence) {
-		BrokerSession policy = ofBroker(keys);
+		BrokerSession policy = ofBroker(keys, null);
 		try (LogLines lines = LogLines.of(BrokerSession.class.getName(), Level.INFO)) {
 			for (int minute = 0; minute < 90; minute++) {
 				assertThat(policy.longestSilence()).hasMillis(silence);
@@ -100,11 +128,12 @@ class SessionPolicyTests {
 		}
 	}
 
-	private BrokerSession ofBroker(String keys) {
-		return new BrokerSession(Settings.of(parse(keys), false), DEFAULTS, () -> {
-			this.requests.add(new CompletableFuture<>());
-			return this.requests.get(this.requests.size() - 1);
-		}, () -> this.nanos);
+	private BrokerSession ofBroker(String keys, String kafka) {
+		return new BrokerSession(Settings.of(parse(keys), false), new ConsumerSettings(parse(kafka), new Properties()),
+				() -> {
+					this.requests.add(new CompletableFuture<>());
+					return this.requests.get(this.requests.size() - 1);
+				}, () -> this.nanos);
 	}
 
 	private static Map<String, Object> parse(String pairs) {

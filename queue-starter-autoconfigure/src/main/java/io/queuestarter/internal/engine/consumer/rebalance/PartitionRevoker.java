@@ -144,7 +144,9 @@ public final class PartitionRevoker {
 		this.lastCommit.lost(all);
 		this.noLongerOwned.addAll(all);
 		if (!partitions.isEmpty()) {
-			LOGGER.warn("Queue '{}' lost {}; their records in flight run again", this.queue.id(), all);
+			LOGGER.warn(
+					"Queue '{}' lost {}; their records in flight run again. If a pause of this process, such as a garbage collection, has ended its session in the group, raise takeover-time",
+					this.queue.id(), all);
 		}
 	}
 
