@@ -1,7 +1,7 @@
 // Calls the actuator endpoints beside this page, and explains their errors.
 
 import { withCsrfToken } from './csrf.js';
-import { authorization, offerLogin } from './login.js';
+import { offerLogin, withLogin } from './login.js';
 
 /** The second type asks for the documented JSON, whatever the application's mapper would write. */
 const ACCEPT = 'application/json, application/vnd.queue-starter.page';
@@ -49,7 +49,7 @@ function reason(code, endpoint, isRead) {
  */
 function request(parts, options, query = {}) {
   const address = ['../' + parts.map(encodeURIComponent).join('/'), String(new URLSearchParams(query))].filter(Boolean).join('?');
-  const send = (header = {}) => fetch(address, { ...options, headers: { Accept: ACCEPT, ...authorization(), ...options.headers, ...header } });
+  const send = (csrf = {}) => withLogin((login) => fetch(address, { ...options, headers: { Accept: ACCEPT, ...options.headers, ...login, ...csrf } }));
   return options.method ? withCsrfToken(send) : send();
 }
 

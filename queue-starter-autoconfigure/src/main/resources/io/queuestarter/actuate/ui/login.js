@@ -7,8 +7,16 @@ let token = '';
 /** @type {Promise<boolean> | undefined} */
 let isPageOpenForTokens;
 
-/** @returns {Record<string, string>} */
-export const authorization = () => token ? { Authorization: 'Bearer ' + token } : {};
+/**
+ * Sends a request with the token. If it is refused and the user has meanwhile entered another token, it is sent again.
+ * @param {(header: Record<string, string>) => Promise<Response>} send
+ * @returns {Promise<Response>}
+ */
+export async function withLogin(send) {
+  const used = token;
+  const response = await send(used ? { Authorization: 'Bearer ' + used } : {});
+  return used !== token && [401, 403].includes(response.status) ? withLogin(send) : response;
+}
 
 /** @param {Response} response */
 const asksForToken = (response) => /^Bearer/i.test(response.headers.get('WWW-Authenticate') ?? '');
@@ -21,7 +29,7 @@ function showForm() {
     token = input.value.replace(/^[\s"']*(Authorization:\s*)?(Bearer\s+)?|[\s"',]+$/gi, '');
     form.remove();
     dispatchEvent(new Event('login'));
-  } }, h('label', {}, 'Access token', input), h('button', { className: 'go' }, 'Sign in'),
+  } }, h('h1', {}, 'Sign in'), h('label', {}, 'Access token', input), h('button', { className: 'go' }, 'Sign in'),
   quiet('Paste a bearer token for this service. The page forgets it when you reload or close it.'));
   document.getElementById('main')?.before(form);
   input.focus();
@@ -40,5 +48,7 @@ export async function offerLogin(refusal) {
   if (!document.getElementById('login')) {
     showForm();
   }
+  // Without a login, the view below would only show empty charts.
+  document.getElementById('login')?.classList.toggle('alone', !token || refusal.status === 401);
   return !token ? 'This service needs an access token.' : refusal.status === 401 ? 'The token is not valid, or has expired.' : 'The token is not valid, or lacks a role that may see this.';
 }
