@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.internal.base.finding.Finding;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 /**
  * While hundreds of queues start, advice on topics waits for 15 seconds. What concerns
@@ -38,7 +37,8 @@ class CrowdedStartTests {
 		assertThat(world.instances.get(0).queue.findings().all())
 			.filteredOn((finding) -> finding.kind() == Finding.Kind.PERMISSION_MISSING)
 			.singleElement()
-			.extracting(Finding::text, STRING)
+			.extracting(Finding::text)
+			.asString()
 			.contains("no record is processed");
 	}
 
