@@ -1,5 +1,8 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.List;
+import java.util.stream.Collectors;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.endpoint.EndpointId;
@@ -15,8 +18,10 @@ import org.springframework.util.StringUtils;
  * are named, because an instance does not know under which host name it is reached.
  *
  * @param context the application
+ * @param pathKeys the keys whose paths its web server puts before the actuator's
  */
-record PageAddress(ApplicationContext context) implements ApplicationListener<ApplicationReadyEvent> {
+record PageAddress(ApplicationContext context,
+		List<String> pathKeys) implements ApplicationListener<ApplicationReadyEvent> {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(PageAddress.class);
 
@@ -27,17 +32,11 @@ record PageAddress(ApplicationContext context) implements ApplicationListener<Ap
 		String path = (endpoints != null) ? endpoints.getPath(EndpointId.of(EndpointRoles.PAGE)) : null;
 		String port = environment.getProperty("local.management.port");
 		if (event.getApplicationContext().equals(this.context) && path != null && port != null) {
-			String base = port.equals(environment.getProperty("local.server.port")) ? serverPath(environment)
-					: path(environment, "management.server.base-path");
+			List<String> keys = port.equals(environment.getProperty("local.server.port")) ? this.pathKeys
+					: List.of("management.server.base-path");
+			String base = keys.stream().map((key) -> path(environment, key)).collect(Collectors.joining());
 			LOGGER.info("The page for operators is at {}{} on port {}", base, path, port);
 		}
-	}
-
-	private String serverPath(Environment environment) {
-		// The interface of a reactive context has another package in Spring Boot 3.
-		boolean isReactive = this.context.containsBean("queueStarterRequestPathFilter");
-		return isReactive ? path(environment, "spring.webflux.base-path")
-				: path(environment, "server.servlet.context-path") + path(environment, "spring.mvc.servlet.path");
 	}
 
 	/** The path that a key sets: empty, or with a slash only at its start. */

@@ -1,5 +1,6 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.List;
 import java.util.Optional;
 
 import org.springframework.beans.factory.ObjectProvider;
@@ -118,9 +119,9 @@ public final class QueueEndpointAutoConfiguration {
 	}
 
 	@Bean
-	@ConditionalOnWebApplication
+	@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 	PageAddress queueStarterPageAddress(ApplicationContext context) {
-		return new PageAddress(context);
+		return new PageAddress(context, List.of("server.servlet.context-path", "spring.mvc.servlet.path"));
 	}
 
 	// Applied after Spring Boot's caching advisor, so that problems are not cached.
@@ -159,6 +160,11 @@ public final class QueueEndpointAutoConfiguration {
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
 	static class ReactiveConfiguration {
+
+		@Bean
+		PageAddress queueStarterReactivePageAddress(ApplicationContext context) {
+			return new PageAddress(context, List.of("spring.webflux.base-path"));
+		}
 
 		@Bean
 		RequestPathFilter queueStarterRequestPathFilter(ObjectProvider<PathMappedEndpoints> endpoints) {
