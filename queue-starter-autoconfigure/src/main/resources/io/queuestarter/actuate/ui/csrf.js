@@ -26,7 +26,7 @@ function secret() {
 const masked = (token) => btoa('\0'.repeat(token.length) + token).replaceAll('+', '-').replaceAll('/', '_');
 
 /**
- * Sends a request with the token. After a refusal, which has changed nothing, it tries the token's other form.
+ * Sends a request with the token. If its form may have caused a refusal, which has changed nothing, it tries the other form.
  * @param {(header: Record<string, string>) => Promise<Response>} send
  */
 export async function withCsrfToken(send) {
@@ -35,8 +35,10 @@ export async function withCsrfToken(send) {
   // A good guess matters, because a browser forgets its password after a 401.
   const wasMasked = isMasked ?? secret().startsWith(OWN);
   const first = await sendAs(wasMasked);
-  // A chain that also guards its error page turns 403 into 401 or a redirect.
-  if (first.status !== 401 && first.status !== 403 && first.type !== 'opaqueredirect') {
+  // A chain that also guards its error page turns a failed CSRF check into 401 or a redirect.
+  // With the server's own cookie, 403 means a missing role, and a second try could cause such a 401.
+  const mayBeWrongForm = first.status === 401 || first.type === 'opaqueredirect' || (first.status === 403 && secret().startsWith(OWN));
+  if (!mayBeWrongForm) {
     return first;
   }
   const second = await sendAs(!wasMasked);
