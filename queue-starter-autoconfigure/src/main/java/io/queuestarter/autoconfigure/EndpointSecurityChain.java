@@ -123,7 +123,7 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 		filters.add(this.csrf);
 		CompositeFilter all = new CompositeFilter();
 		all.setFilters(filters);
-		if (isRead(http) && http.getHeader(HttpHeaders.AUTHORIZATION) == null && this.page.matches(http)) {
+		if (isRead(http) && this.page.matches(http) && PageWithoutLogin.appliesTo(http)) {
 			PageWithoutLogin.serve(http, (HttpServletResponse) response, all, rest);
 		}
 		else {

@@ -27,10 +27,18 @@ final class PageWithoutLogin extends ContentCachingResponseWrapper {
 	private static final Pattern BROWSER_SCHEME = Pattern
 		.compile("(?i)(^|,)\\s*(Basic|Digest|Negotiate|NTLM)(\\s|,|$)");
 
+	/** Other paths below the page's may belong to the application, and hold data. */
+	private static final Pattern FILE = Pattern.compile(".*/queueui(/[a-z]+\\.(html|css|js))?");
+
 	private boolean hasPassedLogin;
 
 	private PageWithoutLogin(HttpServletResponse response) {
 		super(response);
+	}
+
+	/** Whether a request is for a file of the page, and has no credentials. */
+	static boolean appliesTo(HttpServletRequest request) {
+		return request.getHeader(HttpHeaders.AUTHORIZATION) == null && FILE.matcher(request.getRequestURI()).matches();
 	}
 
 	/**

@@ -110,6 +110,7 @@ class EndpointSecurityTests {
 			assertThat(page.body()).startsWith("<!DOCTYPE html>").endsWith("</html>\n");
 			assertThat(Stream.of("queues", "queuedlq/charges", "queuejobs", "queueui/../queues"))
 				.allMatch((path) -> http.get(path).status() >= 400);
+			assertThat(http.get("queueui/own/orders").status()).isEqualTo(401);
 			assertThat(http.post("queueui/index.html", RESUME).status()).isEqualTo(401);
 		}
 	}
@@ -426,7 +427,7 @@ class EndpointSecurityTests {
 				.build();
 		}
 
-		@RequestMapping("/orders")
+		@RequestMapping({ "/orders", "/actuator/queueui/own/orders" })
 		String orders() {
 			return "none";
 		}
