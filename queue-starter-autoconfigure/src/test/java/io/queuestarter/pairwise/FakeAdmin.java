@@ -136,6 +136,7 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 
 	private Object create(NewTopic topic) {
 		require(!this.kafka.ids.containsKey(topic.name()), Errors.TOPIC_ALREADY_EXISTS);
+		this.kafka.onCreate.run();
 		this.kafka.create(topic.name(), topic.numPartitions());
 		this.kafka.configs.put(topic.name(), topic.configs());
 		return null;

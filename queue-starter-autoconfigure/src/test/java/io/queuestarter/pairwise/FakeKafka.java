@@ -89,6 +89,10 @@ final class FakeKafka {
 	/** Whether no further consumer can be created. */
 	boolean isUnresolvable;
 
+	/** Runs while a client creates a topic. */
+	Runnable onCreate = () -> {
+	};
+
 	/** A group whose commits cannot be read, or null. */
 	String silentGroup;
 

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
@@ -31,7 +32,8 @@ public final class TakeoverCheck {
 
 	private final AtomicReference<@Nullable Start> first = new AtomicReference<>();
 
-	private boolean lackedTopics;
+	/** What the first survey of the queue's topics has found; null until then. */
+	private @Nullable Survey survey;
 
 	private boolean isDone;
 
@@ -59,12 +61,23 @@ public final class TakeoverCheck {
 		return !this.isDone && this.first.get() != null;
 	}
 
+	/** Whether {@link #surveyed} still needs a call. */
+	boolean awaitsSurvey() {
+		return !this.isDone && this.survey == null;
+	}
+
 	/**
-	 * Notes that the topics which a queue creates at its first start were all missing, so
-	 * the queue has probably never run.
+	 * Notes the state of the group when this instance started. Only the first call
+	 * counts.
+	 * @param lackedTopics whether the topics that a queue creates at its first start were
+	 * all missing, so that the queue has probably never run
 	 */
-	void markTopicsMissing() {
-		this.lackedTopics = true;
+	void surveyed(Map<TopicPartition, OffsetAndMetadata> commits, boolean lackedTopics) {
+		if (awaitsSurvey()) {
+			Set<String> own = this.queue.topics().sideAndScheduleTopics();
+			this.survey = new Survey(lackedTopics, !commits.isEmpty()
+					&& commits.keySet().stream().noneMatch((partition) -> own.contains(partition.topic())));
+		}
 	}
 
 	/** Runs the check if it is due. Waits for the broker. */
@@ -90,11 +103,16 @@ public final class TakeoverCheck {
 	 * Whether the commits seem to come from a plain consumer. Empty metadata is not
 	 * enough, because a queue that has finished all records also commits empty metadata.
 	 * So the leader epoch, which a queue commits, must be missing too, unless the queue
-	 * has never run.
+	 * has never run. The group must also have had commits when this instance started, or
+	 * they are those of an instance that has started beside it.
 	 */
 	private boolean areOfPlainConsumer(List<OffsetAndMetadata> commits) {
-		return commits.stream().anyMatch((commit) -> commit.offset() > 0) && commits.stream()
-			.allMatch((commit) -> commit.metadata().isEmpty() && (this.lackedTopics || commit.leaderEpoch().isEmpty()));
+		Survey before = this.survey;
+		return before != null && before.hadOnlySourceCommits()
+				&& commits.stream().anyMatch((commit) -> commit.offset() > 0)
+				&& commits.stream()
+					.allMatch((commit) -> commit.metadata().isEmpty()
+							&& (before.lackedTopics() || commit.leaderEpoch().isEmpty()));
 	}
 
 	private void checkGroup(List<TopicPartition> partitions) {
@@ -115,6 +133,9 @@ public final class TakeoverCheck {
 			this.isDone = ex.isDenied() || ex.isUnsupported();
 			LOGGER.debug("Queue '{}' could not look for a group that is named like it", id, ex);
 		}
+	}
+
+	private record Survey(boolean lackedTopics, boolean hadOnlySourceCommits) {
 	}
 
 	private record Start(List<TopicPartition> partitions, List<OffsetAndMetadata> commits) {

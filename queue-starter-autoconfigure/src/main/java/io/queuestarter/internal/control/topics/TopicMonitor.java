@@ -110,7 +110,7 @@ public final class TopicMonitor {
 		KafkaCluster cluster = this.queue.cluster();
 		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.formerTopics, this.queue.group());
 		try {
-			survey.prepare();
+			survey.prepare(this.takeover.awaitsSurvey());
 			this.onPrepared.run();
 			survey.findRecords();
 			survey.commits().ifPresent(this.missingCopies::check);
@@ -127,9 +127,7 @@ public final class TopicMonitor {
 			return failed(ex);
 		}
 		finally {
-			if (survey.lackedTopics()) {
-				this.takeover.markTopicsMissing();
-			}
+			survey.earliestCommits().ifPresent((commits) -> this.takeover.surveyed(commits, survey.lackedTopics()));
 		}
 		this.takeover.checkIfDue();
 		this.hasFailed = false;

@@ -47,6 +47,8 @@ final class TopicSurvey {
 
 	private static final String NOT_BROWSED = "dead letters cannot be counted, browsed, merged or purged";
 
+	private static final String NOT_PROCESSED = "no record is processed";
+
 	private static final String NOT_CHECKED = "the retention and other settings of topics are not checked";
 
 	private final KafkaCluster cluster;
@@ -69,6 +71,8 @@ final class TopicSurvey {
 
 	private boolean lackedTopics;
 
+	private Optional<Map<TopicPartition, OffsetAndMetadata>> earliestCommits = Optional.empty();
+
 	private Optional<Map<TopicPartition, OffsetAndMetadata>> commits = Optional.empty();
 
 	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics formerTopics, String group) {
@@ -81,9 +85,10 @@ final class TopicSurvey {
 
 	/**
 	 * Finds out which topics can be used, and creates those that are needed in advance.
+	 * @param wantsEarliestCommits whether {@link #earliestCommits()} will be called
 	 * @throws ClusterException if the cluster does not answer
 	 */
-	void prepare() {
+	void prepare(boolean wantsEarliestCommits) {
 		this.sources.addAll(this.topics.sources());
 		this.targets.forEach((target) -> this.sources.addAll(target.sources()));
 		this.states.putAll(this.cluster.writtenTopics()
@@ -91,17 +96,21 @@ final class TopicSurvey {
 			.states(Stream.concat(this.sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.removeIf(this::isUnneeded);
 		this.lackedTopics = lacksOwnTopics();
+		if (this.lackedTopics && wantsEarliestCommits) {
+			// While the topics are created, another new instance may commit.
+			this.earliestCommits = commitsOf(this.group, NOT_PROCESSED);
+		}
 		this.targets.forEach(this::prepare);
 	}
 
 	/**
 	 * Makes the queue read the topics in which its records wait. Follows
-	 * {@link #prepare()}.
+	 * {@link #prepare(boolean)}.
 	 */
 	void findRecords() {
 		this.targets.forEach(this::checkPermissions);
 		this.sources.forEach((source) -> checkSource(state(source)));
-		this.commits = commitsOf(this.group, "no record is processed");
+		this.commits = commitsOf(this.group, NOT_PROCESSED);
 		this.commits.ifPresent((commits) -> {
 			findWaitingRecords(commits.keySet());
 			this.findings.addAll(this.formerTopics.check(commits, this.grants));
@@ -141,6 +150,11 @@ final class TopicSurvey {
 	 */
 	boolean lackedTopics() {
 		return this.lackedTopics;
+	}
+
+	/** The group's commits from before this survey created topics, if they were read. */
+	Optional<Map<TopicPartition, OffsetAndMetadata>> earliestCommits() {
+		return this.earliestCommits.or(() -> this.commits);
 	}
 
 	/** The commits of the queue's group, unless they are denied. */
@@ -280,7 +294,7 @@ final class TopicSurvey {
 
 	private void checkSource(TopicState source) {
 		if (source.isDenied() || source.exists()) {
-			this.grants.needed(source, AclOperation.READ, "no record is processed");
+			this.grants.needed(source, AclOperation.READ, NOT_PROCESSED);
 			this.grants.optional(source, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
 			if (hasDeadLetters()) {
 				this.grants.optional(source, AclOperation.WRITE, "dead letters cannot be merged to their source topic");
