@@ -59,7 +59,11 @@ public record RigService(CompanyRig rig, String name) {
 		return named(MANAGED, rig, config);
 	}
 
-	private static RigService named(String prefix, CompanyRig rig, Map<String, String> config) {
+	/**
+	 * Creates a topic and a user whose name begins with a word that {@link RigPolicy}
+	 * knows.
+	 */
+	public static RigService named(String prefix, CompanyRig rig, Map<String, String> config) {
 		RigService service = new RigService(rig, prefix + NUMBER.incrementAndGet() + "x");
 		service.login(service.name, "secret");
 		rig.createTopic(service.name, PARTITIONS, rig.brokers().size(), config);

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -204,9 +205,21 @@ final class ReportTopic {
 				return "Topic '" + this.name + "' does not exist. Create it:\n"
 						+ cluster.scripts().create(this.name, PARTITIONS, SETTINGS.best());
 			}
-			topic = cluster.writtenTopics()
-				.withDenialBackoff()
-				.create(this.name, PARTITIONS, SETTINGS.thenReplicasOf(source));
+			try {
+				topic = cluster.writtenTopics()
+					.withDenialBackoff()
+					.create(this.name, PARTITIONS, SETTINGS.thenReplicasOf(source));
+			}
+			catch (ClusterException ex) {
+				if (ex.isDenied() || ex.isUnanswered()) {
+					throw ex;
+				}
+				return ex.getMessage()
+						+ ". Create the topic with settings that the cluster accepts; it need not be compacted. "
+						+ "Or set 'reports.topic' to the report topic of another group, which can be shared.\n"
+						+ cluster.scripts()
+							.create(this.name, PARTITIONS, Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, DELETE));
+			}
 		}
 		List<AclOperation> missing = new ArrayList<>(List.of(AclOperation.READ, AclOperation.WRITE));
 		missing.removeAll(topic.allowed());

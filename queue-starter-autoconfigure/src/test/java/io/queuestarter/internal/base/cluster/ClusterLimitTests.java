@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
@@ -27,6 +28,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -83,6 +85,30 @@ class ClusterLimitTests {
 		assertThat(Stream.of("retention.ms", "message.timestamp.type", "cleanup.policy")
 			.map((name) -> this.rig.config(reports, name)))
 			.containsExactly("604800000", "LogAppendTime", "compact,delete");
+	}
+
+	@Test
+	void reportTopicIsNotCompactedIfThePolicyRefusesThat() {
+		RigService service = RigService.named("uncompacted", this.rig, Map.of()).grantAll();
+		String reports = "queue-reports-" + service.name();
+		try (QueueApp app = service.app().start()) {
+			RigService.patiently()
+				.untilAsserted(() -> assertThat(app.bean(Reports.class).of(app.queue(Charges.ID)).problem()).isNull());
+			RigService.patiently().until(() -> this.rig.records(reports) > 0);
+		}
+		assertThat(Stream.of("message.timestamp.type", "cleanup.policy").map((name) -> this.rig.config(reports, name)))
+			.containsExactly("LogAppendTime", "delete");
+	}
+
+	@Test
+	@Variant(of = "reportTopicIsNotCompactedIfThePolicyRefusesThat")
+	void reportTopicThatThePolicyRefusesInEachFormNamesTheCure() {
+		RigService service = RigService.named("forbidden", this.rig, Map.of()).grantAll();
+		try (QueueApp app = service.app().start()) {
+			RigService.patiently()
+				.untilAsserted(() -> assertThat(app.bean(Reports.class).of(app.queue(Charges.ID)).problem())
+					.contains("No further topic", "'reports.topic'", "--create", "cleanup.policy=delete"));
+		}
 	}
 
 	@Test
