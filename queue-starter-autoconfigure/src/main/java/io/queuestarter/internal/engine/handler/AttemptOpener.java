@@ -1,9 +1,12 @@
 package io.queuestarter.internal.engine.handler;
 
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -19,14 +22,18 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * @param timeout returns the current timeout of an attempt
  * @param maxTimeout maximum duration of an attempt whose handler asks for more time
  * @param startCondition decides whether a record starts
+ * @param onFirstAttempt gets the first attempt of each record, before its handler runs
  */
 public record AttemptOpener(AttemptResultListener resultListener, TimeSource time, Supplier<Duration> timeout,
-		Duration maxTimeout, StartCondition startCondition) {
+		Duration maxTimeout, StartCondition startCondition, Consumer<Attempt> onFirstAttempt) {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(AttemptOpener.class);
 
 	/** Creates an opener whose attempts cannot be extended. */
 	public AttemptOpener(AttemptResultListener resultListener, TimeSource time, Duration timeout,
 			StartCondition startCondition) {
-		this(resultListener, time, () -> timeout, timeout, startCondition);
+		this(resultListener, time, () -> timeout, timeout, startCondition, (first) -> {
+		});
 	}
 
 	/**
@@ -38,16 +45,30 @@ public record AttemptOpener(AttemptResultListener resultListener, TimeSource tim
 	@Nullable Attempt open(Delivery delivery, int slot) {
 		try {
 			Circuit circuit = this.startCondition.admit(delivery);
+			boolean isFirst = !delivery.isBegun() && delivery.history().attempts() == 0;
 			Attempt attempt = (circuit != null)
 					? delivery.start(this.resultListener, slot, this.time, this.timeout.get(), circuit) : null;
 			if (attempt != null) {
 				attempt.setMaxTimeout(this.maxTimeout);
+				if (isFirst) {
+					report(attempt);
+				}
 			}
 			return attempt;
 		}
 		catch (Throwable ex) {
 			this.resultListener.notStarted(delivery, ex);
 			return null;
+		}
+	}
+
+	/** The attempt is open, so its handler must run even if a meter fails. */
+	private void report(Attempt first) {
+		try {
+			this.onFirstAttempt.accept(first);
+		}
+		catch (Throwable ex) {
+			LOGGER.debug("The wait of {} could not be measured", first, ex);
 		}
 	}
 

@@ -17,9 +17,11 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.admission.TenantSurplus;
+import io.queuestarter.internal.engine.admission.WaitTimes;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.RecordAge;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Batching;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -99,6 +101,8 @@ public final class LaneEngine {
 
 	private final StartCheck startCheck;
 
+	private final WaitTimes waitTimes;
+
 	private final ConcurrencyLimit concurrencyLimit;
 
 	private final Outcomes outcomes;
@@ -169,6 +173,7 @@ public final class LaneEngine {
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()));
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
 				runtime.freezeDetector());
+		this.waitTimes = new WaitTimes(new RecordAge(settings.properties().delay(), settings.followsSchedules(), time));
 		this.gate = newGate();
 		if (this.gate != null) {
 			this.dispatcher.gate(this.gate);
@@ -500,7 +505,11 @@ public final class LaneEngine {
 	 */
 	public AttemptOpener opener() {
 		return new AttemptOpener(this.settler, this.runtime.time(), () -> this.limits.timeout(),
-				this.settings.properties().maxTimeout(), this.startCheck);
+				this.settings.properties().maxTimeout(), this.startCheck, this.waitTimes::started);
+	}
+
+	public WaitTimes waitTimes() {
+		return this.waitTimes;
 	}
 
 	Outcomes outcomes() {

@@ -4,14 +4,17 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 
 import io.queuestarter.internal.base.finding.Finding;
@@ -22,6 +25,7 @@ import io.queuestarter.internal.control.jobs.model.JobTotals;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.deadletter.Destination.Kind;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueLane;
 
@@ -35,6 +39,8 @@ import io.queuestarter.internal.engine.queue.QueueLane;
  * <li>{@value #LATEST_RECORDS}: gauge of the records that the verdict judges. The tag
  * {@code outcome} is {@code processed} or {@code failed}.</li>
  * <li>{@value #WAITING}: gauge of polled records that wait, by {@code reason}.</li>
+ * <li>{@value #WAIT}: timer from the time at which a record is due to its first attempt,
+ * by {@code lane}.</li>
  * <li>{@value #FINDINGS}: gauge of current findings by {@code kind}.</li>
  * <li>{@value #WANTED_CONCURRENCY}: gauge of the records that should be in flight, so
  * that the backlog is gone within a minute; {@value #WANTED_INSTANCES}: the same in
@@ -96,6 +102,19 @@ public final class QueueMeters implements MeterBinder {
 	 * Counter of dead letters that jobs finished.
 	 */
 	public static final String JOB_RECORDS = "kafka.queue.job.records";
+
+	/** Timer of the waits for a first attempt. */
+	public static final String WAIT = "kafka.queue.wait";
+
+	/**
+	 * The bounds of the buckets from which Prometheus estimates percentiles. Micrometer's
+	 * own histogram would have over a hundred for this range.
+	 */
+	private static final Duration[] WAIT_BUCKETS = LongStream
+		.of(10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_600_000,
+				21_600_000, 86_400_000)
+		.mapToObj(Duration::ofMillis)
+		.toArray(Duration[]::new);
 
 	private final Queues queues;
 
@@ -174,7 +193,16 @@ public final class QueueMeters implements MeterBinder {
 		bindLatest(queue, "processed", OutcomeCounts::processed, registry);
 		bindLatest(queue, "failed", OutcomeCounts::failed, registry);
 		bindJobs(queue.id(), registry);
+		queue.engines().forEach((engine) -> bindWait(engine, tags, registry));
 		queue.servedLanes().forEach((lane) -> bind(lane, tags.and("lane", lane.name()), registry));
+	}
+
+	private static void bindWait(LaneEngine engine, Tags tags, MeterRegistry registry) {
+		Timer timer = Timer.builder(WAIT)
+			.tags(tags.and("lane", engine.lane()))
+			.serviceLevelObjectives(WAIT_BUCKETS)
+			.register(registry);
+		engine.waitTimes().addListener((millis) -> timer.record(millis, TimeUnit.MILLISECONDS));
 	}
 
 	private static void bind(QueueLane lane, Tags tags, MeterRegistry registry) {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.springframework.kafka.support.converter.ConversionException;
 
 import io.queuestarter.QueueContext;
@@ -82,6 +83,15 @@ public final class Schedule {
 			// The record runs at once, and check() then fails its attempt.
 			return 0;
 		}
+	}
+
+	/**
+	 * The time for which the producer has scheduled the original of a copy, even if the
+	 * queue has since added the due time of a retry.
+	 * @return milliseconds since 1970; 0 if the original had no valid schedule
+	 */
+	public static long originalDueMillis(ConsumerRecord<?, ?> copy, TimeSource time) {
+		return dueMillis(new RecordHeaders(RetryState.withoutDueTime(copy)).remove(RetryState.HEADER), time);
 	}
 
 	/**
