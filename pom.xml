@@ -64,6 +64,7 @@
 		<grpc.version>1.84.1</grpc.version>
 		<jcstress.version>0.16</jcstress.version>
 		<jmh.version>1.37</jmh.version>
+		<json-schema-validator.version>3.0.9</json-schema-validator.version>
 		<jspecify.version>1.0.1</jspecify.version>
 		<lincheck.version>3.7</lincheck.version>
 		<mariadb.server.version>11.4.5</mariadb.server.version>
@@ -358,6 +359,11 @@
 				<groupId>com.microsoft.playwright</groupId>
 				<artifactId>playwright</artifactId>
 				<version>${playwright.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>com.networknt</groupId>
+				<artifactId>json-schema-validator</artifactId>
+				<version>${json-schema-validator.version}</version>
 			</dependency>
 			<dependency>
 				<groupId>com.tngtech.archunit</groupId>

@@ -319,6 +319,18 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
+					<groupId>com.networknt</groupId>
+					<artifactId>json-schema-validator</artifactId>
+					<scope>test</scope>
+					<exclusions>
+						<!-- It would give the applications of all tests a converter for YAML. -->
+						<exclusion>
+							<groupId>tools.jackson.dataformat</groupId>
+							<artifactId>jackson-dataformat-yaml</artifactId>
+						</exclusion>
+					</exclusions>
+				</dependency>
+				<dependency>
 					<groupId>com.tngtech.archunit</groupId>
 					<artifactId>archunit-junit6</artifactId>
 					<scope>test</scope>

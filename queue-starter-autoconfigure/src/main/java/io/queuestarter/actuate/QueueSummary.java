@@ -5,7 +5,6 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -56,8 +55,8 @@ public record QueueSummary(String id, Collection<String> topics, String group, S
 				queue.figures().limit(), queue.figures().limitReason(), queue.figures().buffered(),
 				queue.figures().waitingForTurn(), queue.figures().retryWaiting(), queue.copyWriter().counts().waiting(),
 				dlqDepth, queue.figures().headAge().toString(), queue.outcomes().acknowledgedCount(),
-				queue.copyWriter().counts().published(), queue.admission().skipped(),
-				GroupSummary.of(group, QueueControl.of(queue).commands().pauses()), queue.settings().readsLetters());
+				queue.copyWriter().counts().published(), queue.admission().skipped(), GroupSummary.of(group, queue),
+				queue.settings().readsLetters());
 	}
 
 }

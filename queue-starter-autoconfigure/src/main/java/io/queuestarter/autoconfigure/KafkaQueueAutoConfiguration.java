@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.lang.management.ManagementFactory;
+import java.time.Instant;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -12,6 +13,8 @@ import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.info.BuildProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -65,6 +68,7 @@ import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.QueueSnapshots;
 import io.queuestarter.internal.view.observe.QueuesHealth;
+import io.queuestarter.internal.view.report.Application;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
@@ -231,8 +235,16 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean(initMethod = "start")
 	@ConditionalOnMissingBean
 	Reports queueStarterReports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
-			QueueRuntime runtime) {
-		return new Reports(queues, doctor, deadLetters, jobs, runtime);
+			QueueRuntime runtime, ApplicationContext context, ObjectProvider<BuildProperties> build) {
+		// Without the property, Spring Boot takes the version from the jar's manifest.
+		// Unlike the environment, a binder does not fail on an unresolved placeholder.
+		String version = Binder.get(context.getEnvironment())
+			.bind("spring.application.version", String.class)
+			.orElse(null);
+		BuildProperties built = build.getIfUnique();
+		return new Reports(queues, doctor, deadLetters, jobs, runtime,
+				new Application((version == null && built != null) ? built.getVersion() : version,
+						Instant.ofEpochMilli(context.getStartupDate())));
 	}
 
 	@Bean

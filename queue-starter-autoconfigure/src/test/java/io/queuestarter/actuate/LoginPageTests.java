@@ -25,6 +25,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,6 +38,7 @@ class LoginPageTests extends BrowserVisits {
 	private final String topic = Broker.newTopic("login", 2);
 
 	@Test
+	@Variant(of = "IncidentPageTests#pageNamesTheCauseOfEachIncident")
 	void tokenOpensThePageBehindAGatewayThatHidesTheContextPath() throws IOException {
 		this.refusals = "40[13]";
 		// Each application that starts sets logging up anew, so only the last is heard.
@@ -81,7 +83,7 @@ class LoginPageTests extends BrowserVisits {
 		}
 	}
 
-	private static void signIn(Page page, String token) {
+	static void signIn(Page page, String token) {
 		page.getByLabel("Access token").fill(token);
 		button(page, "Sign in").click();
 	}
@@ -95,7 +97,7 @@ class LoginPageTests extends BrowserVisits {
 			.hasCount(0);
 	}
 
-	private static String port(QueueApp app) {
+	static String port(QueueApp app) {
 		return app.context().getEnvironment().getProperty("local.server.port");
 	}
 

@@ -61,7 +61,7 @@ class StartWhenReadyTests {
 			assertThat(this.context.getBean(Queues.class).all()).hasSize(2)
 				.allMatch((queue) -> queue.state() == QueueState.STARTING);
 			assertThat(this.context.getBean(QueuesHealth.class).of("billing").status()).isEqualTo("UP");
-			assertThat(GroupSummary.of(this.context.getBean(Reports.class).of(queue()), List.of()).verdict().text())
+			assertThat(GroupSummary.of(this.context.getBean(Reports.class).of(queue()), queue()).verdict().text())
 				.contains("is starting");
 		}).prepare((created) -> created.registerBean(Letters.class)).start()) {
 			QueueApp.eventually().until(() -> this.billing.trips.size() == 2);

@@ -50,6 +50,7 @@ import io.queuestarter.internal.spring.background.BackgroundTasks;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.DoctorSettings;
+import io.queuestarter.internal.view.report.Application;
 import io.queuestarter.internal.view.report.GroupSummary;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.search.Hit;
@@ -196,14 +197,14 @@ final class Instance {
 		DeadLetterJobs jobs = new DeadLetterJobs(KafkaCluster::newConsumer, toString(),
 				new MergeRules(3, Duration.ofDays(1)), List.of(), this.clock);
 		this.doctor = new Doctor(this.queues, DOCTOR, this.clock);
-		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.runtime);
+		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.runtime, new Application(null, null));
 		this.reports.start();
 		tasks.startView(this.doctor, letters, this.reports);
 	}
 
 	/** The queue on all instances, as this one shows it. */
 	GroupSummary summary() {
-		return GroupSummary.of(this.reports.of(this.queue), this.commands.pauses());
+		return GroupSummary.of(this.reports.of(this.queue), this.queue);
 	}
 
 	/** All steps of a search. */

@@ -143,7 +143,84 @@ class ReportTests {
 
 		this.world.kafka.refuses = (topic) -> false;
 		this.world.run(16_000);
+		assertThat(this.other.summary().verdict().level()).isEqualTo(Verdict.Level.GOOD);
+	}
+
+	@Test
+	void topicThatHasNeverHadARecordIsNamedUntilAnyPartitionGetsOne() {
+		start(new Setup());
+		assertThat(verdict()).isEqualTo(
+				"No record is due. Topic 'trips' has never had a record. If you expect records, check its name.");
+
+		this.world.send(1, (trip, number) -> trip.partition = 0);
+		this.world.run(6_000);
+
 		assertThat(verdict()).isEqualTo("All is well: no record is due.");
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void fewRecordsThatAllMeetAnOutageNameItsException(boolean hasPreset) {
+		start(hasPreset ? new Setup().withPreset() : new Setup());
+		this.world.down.add("a");
+		this.world.send(9, (trip, number) -> trip.partition = 0);
+
+		this.world.run(9_000);
+
+		Verdict verdict = this.other.summary().verdict();
+		assertThat(verdict.text()).matches("A service fails on instance .: 9 records in a row have failed with "
+				+ "IOException at com.example.billing.Billing.charge\\(Billing.java:31\\)\\.");
+		assertThat(verdict.level()).isEqualTo(Verdict.Level.BAD);
+		this.world.run(200_000);
+		assertThat(this.other.summary().verdict()).isEqualTo(verdict).extracting(Verdict::partition).isNull();
+
+		this.world.down.clear();
+		this.world.run(20_000);
+		assertThat(verdict()).startsWith("All is well");
+	}
+
+	@Test
+	void callsThatAllHangBlameNoRecord() {
+		start(new Setup());
+		this.world.hanging.add("a");
+		this.world.send(9, (trip, number) -> trip.partition = 0);
+
+		this.world.run(16_000);
+		assertThat(verdict()).startsWith("None of the latest records has succeeded on instance")
+			.endsWith("9 calls did not return yet.");
+		assertThat(this.other.summary().verdict().partition()).isNull();
+
+		this.world.run(24_000);
+		assertThat(verdict()).endsWith("9 records in a row have failed with TimeoutException.");
+	}
+
+	@Test
+	void badRecordsAmongGoodOnesAreStillBlamed() {
+		start(new Setup().with("timeout", "10m"));
+		this.world.send(8, (trip, number) -> {
+			trip.partition = 0;
+			trip.hangs = number < 4;
+			trip.looksLikeOutage = number >= 4;
+		});
+		this.world.run(1_000);
+		this.world.send(1, (trip, number) -> trip.partition = 0);
+
+		this.world.run(16_000);
+
+		assertThat(verdict()).startsWith("Offset 0 has held trips-0 for 1");
+	}
+
+	@Test
+	void pauseOfAnOperatorReplacesTheOutageThatNoCallTests() {
+		start(new Setup());
+		this.world.down.add("a");
+		this.world.send(9, (trip, number) -> trip.partition = 0);
+		this.world.run(9_000);
+
+		this.world.operator.pause("");
+		this.world.run(12_000);
+
+		assertThat(this.other.summary().verdict().level()).as(verdict()).isEqualTo(Verdict.Level.WAITING);
 	}
 
 	private void start(Setup setup) {

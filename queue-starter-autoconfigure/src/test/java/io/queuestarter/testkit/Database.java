@@ -161,10 +161,12 @@ public final class Database {
 	public static class Beans {
 
 		@Bean
-		HikariDataSource dataSource(@Value("${url}") String url, @Value("${connections:10}") int connections) {
+		HikariDataSource dataSource(@Value("${url}") String url, @Value("${connections:10}") int connections,
+				@Value("${connection-timeout:30000}") long timeoutMillis) {
 			HikariDataSource database = new HikariDataSource();
 			database.setJdbcUrl(url);
 			database.setMaximumPoolSize(connections);
+			database.setConnectionTimeout(timeoutMillis);
 			return database;
 		}
 

@@ -14,7 +14,7 @@ export class Failure extends Error {
    * @param {number} code
    * @param {string} endpoint
    * @param {boolean} isRead
-   * @param {Problem} problem
+   * @param {Partial<Problem>} problem
    */
   constructor(code, endpoint, isRead, problem) {
     super(problem.type?.startsWith('queue/') ? [problem.detail, problem.hint, code === 400 && problem.allowed && `Allowed: ${problem.allowed.join('; ')}.`].filter(Boolean).join(' ')

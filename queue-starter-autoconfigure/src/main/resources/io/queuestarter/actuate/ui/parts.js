@@ -56,12 +56,18 @@ export function describe(record, place) {
   const refused = record.waitsFor === 'MOVE' ? 'cannot be moved yet' : 'cannot be dead-lettered yet';
   const doing = record.waitsFor ? waits(record.waitsFor) : 'is running' + (record.running ? ` (${duration(record.running)})` : '');
   const more = [record.attempt > 0 && 'attempt ' + record.attempt, `read ${duration(record.age)} ago`, record.nextAttempt && 'next attempt ' + time(record.nextAttempt)];
-  const id = `stack-${place}-${record.offset}`;
   return [`Offset ${record.offset} ${record.state === 'DEAD_LETTER_HELD' ? refused : doing}`, quiet(more.filter(Boolean).join(', ')),
     record.error && h('p', { className: 'bad' }, record.error), record.decision && quiet(record.decision),
-    record.stack.length > 0 && h('details', { id }, h('summary', { id: id + '-summary' }, 'in ', record.stack.find((frame) => !/^(java|jdk|sun)\./.test(frame)) ?? record.stack[0]),
-      h('pre', {}, record.stack.join('\n')))];
+    stack(record.stack, `stack-${place}-${record.offset}`)];
 }
+
+/**
+ * What a handler is doing.
+ * @param {string[]} frames
+ * @param {string} id of the element
+ */
+export const stack = (frames, id) => frames.length > 0 && h('details', { id },
+  h('summary', { id: id + '-summary' }, 'in ', frames.find((frame) => !/^(java|jdk|sun)\./.test(frame)) ?? frames[0]), h('pre', {}, frames.join('\n')));
 
 /**
  * Key and payload in one line.

@@ -4,7 +4,7 @@ import { get } from './api.js';
 import { charts } from './charts.js';
 import { giveUp, limits, pause } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
-import { describe, head, missing, verdict } from './parts.js';
+import { describe, head, missing, stack, verdict } from './parts.js';
 import { tenants } from './tenants.js';
 import { duration, number, plain, seconds, some, time, upTo, waits } from './words.js';
 
@@ -55,6 +55,17 @@ function problems({ summary, all }) {
 }
 
 /**
+ * An instance of an earlier release sends no stuck calls.
+ * @param {QueueDetail} detail
+ */
+function stuckCalls({ all }) {
+  const calls = all.instances.filter(({ silent }) => !silent).flatMap(({ name, stuckCalls: stuck }) => (stuck?.oldest ?? []).map((call, index) =>
+    [h('span', { className: 'name' }, call.position), name, duration(call.running), stack(call.stack, `stuck-${name}-${index}`)]));
+  return calls.length > 0 && [h('h2', {}, 'Stuck calls'), quiet('These calls were cancelled, but still run. Give them a timeout; restarting their instance ends them.'),
+    table('Stuck calls', ['Record', 'Instance', '#Running', 'Stack'], calls)];
+}
+
+/**
  * @param {string} id
  * @param {SourcePartition} partition
  * @param {CommittedPartition[]} committed what the broker knows
@@ -74,8 +85,9 @@ function partitionRow(id, { name, instance, silent, progress, side }, committed)
 }
 
 /** @param {Instance} instance */
-function instanceRow({ name, state, silent, partitions, load, limitReason, age }) {
-  return [name, h('span', { className: silent || state === 'FAILED' ? 'bad' : '' }, silent ? 'silent' : plain(state)), number(partitions), number(load.perSecond),
+function instanceRow({ name, state, silent, partitions, load, limitReason, age, version, started }) {
+  return [name, version ?? quiet('unknown'), started ? time(started) : quiet('unknown'),
+    h('span', { className: silent || state === 'FAILED' ? 'bad' : '' }, silent ? 'silent' : plain(state)), number(partitions), number(load.perSecond),
     [`${number(load.inFlight)} of ${number(load.limit)}`, limitReason in LIMIT && quiet('Not more, because ' + LIMIT[limitReason])], duration(age)];
 }
 
@@ -94,7 +106,7 @@ function tables(id, { all, pauses, limits: changeable, settings }, committed) {
     all.lanes.length > 0 && [h('h2', {}, 'Lanes'), table('Lanes', ['Lane', 'Running', '#Unfinished', '#Processed', 'Control'], all.lanes.map((lane) => [
       lane.name, `${number(lane.inFlight)} of ${number(lane.limit)}`, number(lane.outstanding), number(lane.acked), pause(id, pauses, lane.name)]))],
     h('h2', {}, 'Instances'),
-    table('Instances', ['Instance', 'State', '#Partitions', '#Per second', 'Running', '#Age of report'], all.instances.map(instanceRow)),
+    table('Instances', ['Instance', 'Version', 'Started', 'State', '#Partitions', '#Per second', 'Running', '#Age of report'], all.instances.map(instanceRow)),
     h('h2', {}, 'Limits'), limits(id, changeable),
     h('details', { id: 'settings' }, h('summary', { id: 'settings-summary' }, 'All configured settings'),
       table('Settings', ['Setting', 'Value', 'From'], Object.keys(settings).sort().map((name) => [name, settings[name].value, settings[name].source])))
@@ -112,7 +124,7 @@ export function queue(id) {
   let committed = [];
   let askAt = 0;
   /** @type {QueueHistory} */
-  let drawn = { samples: [], catchUp: null };
+  let drawn = { samples: [], catchUp: null, problem: null };
   let updates = 0;
   return { content: [head(id, 'queue'), top, plots.element, bottom], update: async () => {
     /** @type {[QueueDetail, QueueHistory]} */
@@ -126,7 +138,7 @@ export function queue(id) {
     }
     show(top, h('div', { className: 'lead' }, verdict(id, all, true), pause(id, detail.pauses, '')),
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
-      missing(all.problem), problems(detail),
+      missing(all.problem), problems(detail), stuckCalls(detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
       detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history), freshFirst(all.load.freshFirst));
     plots.draw(history.samples);

@@ -150,7 +150,12 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		OUTBOX_STRANDED,
 
 		/** A topic in which records waited was deleted, or is not on this mirror. */
-		COPIES_MISSING;
+		COPIES_MISSING,
+
+		/**
+		 * A job on dead letters makes no progress, and keeps other jobs from starting.
+		 */
+		JOB_STUCK;
 
 		/** Value of the meter tag {@code kind}. */
 		public String tag() {

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.base.log;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -76,6 +77,11 @@ public final class Errors {
 			// The exception's own methods failed; its class name is enough.
 		}
 		return text.toString();
+	}
+
+	/** The first of a stack's frames that is outside common libraries. */
+	public static Optional<String> firstOutsideLibraries(List<String> frames) {
+		return frames.stream().filter((frame) -> !isOfLibrary(frame)).findFirst();
 	}
 
 	/** A loop, because it runs for many frames of each failure. */

@@ -100,6 +100,18 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	}
 
 	/**
+	 * The active jobs of a queue on this instance that have made no progress for a time.
+	 */
+	public synchronized List<JobView> stalled(String queue, Duration time) {
+		return this.jobs.values()
+			.stream()
+			.filter((job) -> job.queue().equals(queue) && !job.status().isEnded()
+					&& job.withoutProgress().compareTo(time) >= 0)
+			.map(Job::view)
+			.toList();
+	}
+
+	/**
 	 * Starts a job in the background. First asks the broker whether another instance runs
 	 * a job for the same consumer group, which can take seconds.
 	 * @throws JobRunningException if another job is running

@@ -25,7 +25,10 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 	 */
 	public enum Kind {
 
-		/** Its handler returned after the attempt had timed out or was cancelled. */
+		/**
+		 * Its handler succeeded, or kept running, after the attempt had timed out or was
+		 * cancelled.
+		 */
 		LATE,
 
 		/**

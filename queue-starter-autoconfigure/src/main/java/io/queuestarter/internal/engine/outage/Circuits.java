@@ -264,6 +264,14 @@ public final class Circuits {
 			.toList();
 	}
 
+	/**
+	 * For each circuit that is not paused, the records that have failed since its last
+	 * success.
+	 */
+	public Stream<FailedInARow> failedInARow() {
+		return all().flatMap((circuit) -> Stream.ofNullable(circuit.pauseOfAll().failedInARow()));
+	}
+
 	private Stream<Circuit> all() {
 		return Stream.concat(Stream.of(this.common), this.keyed.values().stream());
 	}

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.outage;
 
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -73,6 +74,9 @@ final class FailureRow {
 	@GuardedBy("this")
 	private long lastStartNanos;
 
+	@GuardedBy("this")
+	private long firstEndNanos;
+
 	/** The tenants that have failed or had a trial; at most {@link Scope#MANY_PARTS}. */
 	@GuardedBy("this")
 	private final Set<String> tenants = new HashSet<>();
@@ -99,7 +103,7 @@ final class FailureRow {
 
 	private synchronized boolean add(FailedCall call) {
 		this.isEmpty = false;
-		if (call.startedNanos() - this.successStartNanos >= 0) {
+		if (isAfterSuccesses(call.startedNanos())) {
 			lengthen(call);
 		}
 		if (!call.isOutage()) {
@@ -118,6 +122,7 @@ final class FailureRow {
 		if (this.failures++ == 0) {
 			this.firstStartNanos = call.startedNanos();
 			this.lastStartNanos = call.startedNanos();
+			this.firstEndNanos = call.endedNanos();
 		}
 		this.lastStartNanos += Math.max(0, call.startedNanos() - this.lastStartNanos);
 		addTenant(call.tenant());
@@ -137,6 +142,17 @@ final class FailureRow {
 	/** Whether the row would start a pause if nothing else ran. */
 	synchronized boolean isLongEnough() {
 		return this.outages >= this.maxOutages || showsBrokenHandler(0);
+	}
+
+	/** Whether no call that started later has succeeded. */
+	boolean isAfterSuccesses(long startedNanos) {
+		return startedNanos - this.successStartNanos >= 0;
+	}
+
+	/** The row for operators, or null if it is empty. */
+	synchronized @Nullable FailedInARow snapshot(Throwable lastError, long nowNanos) {
+		return (this.failures > 0) ? new FailedInARow(this.failures, this.outages,
+				Duration.ofNanos(nowNanos - this.firstEndNanos), lastError) : null;
 	}
 
 	/** Halfway between the starts of its first and last call. */

@@ -285,6 +285,20 @@ public final class OutagePause {
 		return this.row.showsBrokenHandler(0) && canPause();
 	}
 
+	/**
+	 * The records that have failed since the last success; null in a pause, or if none
+	 * has.
+	 */
+	@Nullable FailedInARow failedInARow() {
+		Throwable error = this.lastError;
+		return (error != null && !isPaused()) ? this.row.snapshot(error, this.time.nanoTime()) : null;
+	}
+
+	/** Whether no call that started after the given time has succeeded. */
+	public boolean hasNoSuccessSince(long startedNanos) {
+		return this.row.isAfterSuccesses(startedNanos);
+	}
+
 	/** The failures since the last success or pause. */
 	public TimeWithoutSuccess withoutSuccess() {
 		return this.withoutSuccess;

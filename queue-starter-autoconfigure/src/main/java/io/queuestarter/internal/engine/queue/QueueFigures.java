@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.outage.FailedInARow;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
 import io.queuestarter.outage.CircuitState;
 
@@ -220,6 +222,21 @@ public final class QueueFigures {
 	 */
 	public List<Instant> partialOutages() {
 		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().partialOutages()).toList();
+	}
+
+	/** The records that have failed since the last success of each circuit breaker. */
+	public List<FailedInARow> failedInARow() {
+		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().failedInARow()).toList();
+	}
+
+	/** The attempts in flight. It is slow, because it visits each of them. */
+	public List<Attempt> attempts() {
+		return this.lanes.engines().stream().flatMap((engine) -> engine.attempts().stream()).toList();
+	}
+
+	/** One attempt of each call that still runs, although it was cancelled. */
+	public List<Attempt> stuckCalls() {
+		return this.lanes.engines().stream().flatMap((engine) -> engine.stuckHandlers().calls().stream()).toList();
 	}
 
 	/**

@@ -155,6 +155,16 @@ public final class Outcomes {
 		this.late.increment();
 	}
 
+	/**
+	 * Notes in the journal that a cancelled call goes on. It cannot wait for the call's
+	 * end, because an operator may ask earlier, or the process may end first.
+	 */
+	void stuck(Attempt attempt) {
+		if (attempt.isCutOff()) {
+			this.journal.add(attempt.delivery(), RecordEvent.Kind.LATE);
+		}
+	}
+
 	void abandoned() {
 		this.abandoned.increment();
 	}

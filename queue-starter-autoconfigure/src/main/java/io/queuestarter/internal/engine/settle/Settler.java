@@ -258,7 +258,7 @@ public final class Settler implements AttemptResultListener {
 				timeOut(attempt, nowNanos);
 			}
 		});
-		this.stuckHandlers.cancelAndRelease(nowNanos);
+		this.stuckHandlers.cancelAndRelease(nowNanos, this.outcomes::stuck);
 		this.parkedRecords.dispatchReady();
 		this.refusals.update(nowNanos);
 		this.slowRecords.checkIfDue(nowNanos);

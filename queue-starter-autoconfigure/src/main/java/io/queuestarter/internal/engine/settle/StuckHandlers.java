@@ -3,10 +3,14 @@ package io.queuestarter.internal.engine.settle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +36,9 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 public final class StuckHandlers {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE_LOGGER);
+
+	/** A handler that obeys its interrupt returns within this time. */
+	private static final long REACTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private final Dispatcher<?> dispatcher;
 
@@ -116,8 +123,9 @@ public final class StuckHandlers {
 	/**
 	 * Cancels settled handlers that passed their deadline, and releases slots. Must not
 	 * be called concurrently.
+	 * @param onStuck gets each attempt whose handler turns out to ignore its cancellation
 	 */
-	void cancelAndRelease(long nowNanos) {
+	void cancelAndRelease(long nowNanos, Consumer<Attempt> onStuck) {
 		for (AtomicReference<@Nullable Attempt> slot : this.handlers) {
 			Attempt attempt = slot.get();
 			if (attempt != null && attempt.isOverdueAfterResult(nowNanos)) {
@@ -129,6 +137,12 @@ public final class StuckHandlers {
 			}
 		}
 		this.cancelled.removeIf((handler) -> checkCancelled(handler, nowNanos));
+		for (Cancelled handler : this.cancelled) {
+			if (!handler.isStuck && nowNanos - handler.sinceNanos >= REACTION_NANOS) {
+				handler.isStuck = true;
+				onStuck.accept(handler.attempt);
+			}
+		}
 		this.blockage = blockageAt(nowNanos);
 	}
 
@@ -173,6 +187,20 @@ public final class StuckHandlers {
 		return false;
 	}
 
+	/** One attempt of each stuck handler, the first to be cancelled first. */
+	public List<Attempt> calls() {
+		// The attempts of a batch share a thread.
+		Set<Thread> workers = new HashSet<>();
+		List<Attempt> calls = new ArrayList<>();
+		for (Cancelled handler : this.cancelled) {
+			Thread worker = handler.attempt.worker();
+			if (handler.isStuck && worker != null && workers.add(worker)) {
+				calls.add(handler.attempt);
+			}
+		}
+		return calls;
+	}
+
 	/** Stuck handlers whose slots were released. */
 	public int leaked() {
 		return this.leaked.get();
@@ -210,6 +238,9 @@ public final class StuckHandlers {
 
 		/** Whether this entry released the slot. */
 		private boolean leaked;
+
+		/** Volatile; whether the handler has had time to return. */
+		private volatile boolean isStuck;
 
 		Cancelled(Attempt attempt, long sinceNanos) {
 			this.attempt = attempt;

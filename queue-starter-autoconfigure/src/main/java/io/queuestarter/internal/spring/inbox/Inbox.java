@@ -68,7 +68,7 @@ public final class Inbox implements AutoCloseable {
 	 * @param handler returns whether it has succeeded
 	 */
 	public void run(List<InboxRecord> records, int isolation, BooleanSupplier handler) {
-		InboxCall call = new InboxCall(this.store, this.manager, this::warn, records);
+		InboxCall call = new InboxCall(this.store, this.manager, this.running, this::warn, records);
 		if (this.store instanceof JdbcInbox table) {
 			table.checkIfUnchecked(this.manager);
 			this.running.runAlone(records, () -> call.run(isolation, handler));

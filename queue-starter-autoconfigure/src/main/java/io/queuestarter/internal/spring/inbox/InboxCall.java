@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -42,6 +43,8 @@ final class InboxCall {
 
 	private final PlatformTransactionManager manager;
 
+	private final RunningIds running;
+
 	private final Warnings warnings;
 
 	/** The records that are not known to be duplicates. */
@@ -57,9 +60,11 @@ final class InboxCall {
 
 	private boolean areUnfinishedIdsStored;
 
-	InboxCall(QueueInbox store, PlatformTransactionManager manager, Warnings warnings, List<InboxRecord> records) {
+	InboxCall(QueueInbox store, PlatformTransactionManager manager, RunningIds running, Warnings warnings,
+			List<InboxRecord> records) {
 		this.store = store;
 		this.manager = manager;
+		this.running = running;
 		this.warnings = warnings;
 		this.records = new ArrayList<>(records);
 	}
@@ -118,6 +123,12 @@ final class InboxCall {
 		catch (DuplicateKeyException ex) {
 			this.suspects.addAll(this.records);
 			return false;
+		}
+		catch (DataAccessException ex) {
+			// Drivers report the end of a wait for a lock in many ways.
+			throw this.running.stuckCallFor(this.records)
+				.<DataAccessException>map((stuck) -> new LockedByStuckCallException(stuck, ex))
+				.orElse(ex);
 		}
 	}
 

@@ -2,10 +2,12 @@ package io.queuestarter.internal.spring.inbox;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 import org.springframework.dao.CannotAcquireLockException;
 
@@ -17,6 +19,9 @@ import org.springframework.dao.CannotAcquireLockException;
 final class RunningIds {
 
 	private final Map<String, Turn> turns = new ConcurrentHashMap<>();
+
+	/** The turns of cancelled calls that others no longer wait for, until they end. */
+	private final Map<String, Turn> stuck = new ConcurrentHashMap<>();
 
 	/** Runs a call once no other call has an id of its records. */
 	void runAlone(List<InboxRecord> records, Runnable call) {
@@ -31,7 +36,17 @@ final class RunningIds {
 		finally {
 			own.forEach(this.turns::remove);
 			ended.countDown();
+			own.forEach(this.stuck::remove);
 		}
+	}
+
+	/** The record of a stuck call that has an id of these records, if there is one. */
+	Optional<InboxRecord> stuckCallFor(List<InboxRecord> records) {
+		return records.stream()
+			.flatMap((record) -> record.ids().stream())
+			.flatMap((id) -> Stream.ofNullable(this.stuck.get(id)))
+			.map(Turn::record)
+			.findFirst();
 	}
 
 	private void take(String id, Turn own) {
@@ -43,7 +58,11 @@ final class RunningIds {
 							+ " has the same id in the inbox, and is still running");
 				}
 				// That call is stuck, and can no longer store the id.
+				this.stuck.putIfAbsent(id, other);
 				this.turns.remove(id, other);
+				if (other.ended.getCount() == 0) {
+					this.stuck.remove(id, other);
+				}
 			}
 		}
 	}

@@ -67,6 +67,9 @@ public final class OutcomeWatch {
 	/** Number of records that have ended since the count of retries was reset. */
 	private double endedSinceRetryReset;
 
+	/** When a record last succeeded, or the watch began. */
+	private long successSecond;
+
 	private boolean isFailing;
 
 	/** Whether a job has resolved dead letters since the last count was asked for. */
@@ -87,6 +90,7 @@ public final class OutcomeWatch {
 	public OutcomeWatch(Queue queue, DeadLetterWatch deadLetters) {
 		this.queue = queue;
 		this.deadLetters = deadLetters;
+		this.successSecond = second();
 	}
 
 	public RecentOutcomes recent() {
@@ -104,6 +108,7 @@ public final class OutcomeWatch {
 					.add(now, key.source().partition(), block.offsets(), counts);
 				this.endedSinceRetryReset += counts.total();
 			}
+			this.successSecond = (counts.processed() > 0) ? now : this.successSecond;
 			this.hasNewLetters |= key.kind() == RecordEvent.Kind.DEAD_LETTERED;
 			if (key.action() != null && key.action().job() != null) {
 				this.hasResolved = true;
@@ -130,7 +135,8 @@ public final class OutcomeWatch {
 			.map((window) -> window.lastMinute(now))
 			.reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
 		this.recent = new RecentOutcomes(all, lastMinute, expired(now), retriedInVain(now), unacknowledged(now),
-				this.queue.topics().writesDeadLetters() && this.deadLetters.depth(this.queue) == null, outageCause());
+				this.queue.topics().writesDeadLetters() && this.deadLetters.depth(this.queue) == null, outageCause(),
+				Standstill.of(this.queue, Duration.ofSeconds(now - this.successSecond)));
 	}
 
 	/**

@@ -18,20 +18,22 @@ import org.jspecify.annotations.Nullable;
  * @param lacksLetterCount whether the queue writes dead letters, but has no count of them
  * @param outageCause class of the exception after which records were paused, or {@code
  * null}
+ * @param standstill what has happened since the last success; a sum of instances has none
  */
 public record RecentOutcomes(OutcomeCounts counts, OutcomeCounts lastMinute, long expired, long retriedInVain,
-		@Nullable String unacknowledged, boolean lacksLetterCount, @Nullable String outageCause) {
+		@Nullable String unacknowledged, boolean lacksLetterCount, @Nullable String outageCause,
+		Standstill standstill) {
 
 	/** The value before the first figures exist, and for reports of earlier versions. */
 	public static final RecentOutcomes NONE = new RecentOutcomes(OutcomeCounts.NONE, OutcomeCounts.NONE, 0, 0, null,
-			false, null);
+			false, null, Standstill.NONE);
 
 	public RecentOutcomes plus(RecentOutcomes other) {
 		return new RecentOutcomes(this.counts.plus(other.counts), this.lastMinute.plus(other.lastMinute),
 				this.expired + other.expired, this.retriedInVain + other.retriedInVain,
 				(this.unacknowledged != null) ? this.unacknowledged : other.unacknowledged,
 				this.lacksLetterCount || other.lacksLetterCount,
-				(this.outageCause != null) ? this.outageCause : other.outageCause);
+				(this.outageCause != null) ? this.outageCause : other.outageCause, Standstill.NONE);
 	}
 
 }

@@ -29,7 +29,7 @@ final class StuckHandlerCheck {
 		return List
 			.of(new Finding(Kind.HANDLERS_STUCK, null, null, null, since, "handlers that ignore their interrupt keep "
 					+ slots + ((slots == 1) ? " slot" : " slots")
-					+ ". Find them in a thread dump, and give their calls a timeout. Restarting the application frees the slots."));
+					+ ". The page shows their stacks; give these calls a timeout. Restarting the application frees the slots."));
 	}
 
 }

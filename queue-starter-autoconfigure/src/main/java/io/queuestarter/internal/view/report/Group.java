@@ -1,5 +1,6 @@
 package io.queuestarter.internal.view.report;
 
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -71,6 +72,18 @@ public record Group(List<Report> reports, @Nullable String problem) {
 			.map(PartitionStatus::name)
 			.collect(Collectors.toSet());
 		return sources().stream().filter((name) -> !reported.contains(name)).toList();
+	}
+
+	/** Those of the source topics whose partitions all end at offset 0. */
+	List<String> neverWritten(Collection<String> topics) {
+		Map<String, Owned> owned = partitions();
+		Map<String, Boolean> isUnwritten = new HashMap<>();
+		for (String name : sources()) {
+			Owned partition = owned.get(name);
+			isUnwritten.merge(name.substring(0, name.lastIndexOf('-')),
+					partition != null && partition.status().end() == 0, Boolean::logicalAnd);
+		}
+		return topics.stream().filter((topic) -> isUnwritten.getOrDefault(topic, false)).toList();
 	}
 
 	/**

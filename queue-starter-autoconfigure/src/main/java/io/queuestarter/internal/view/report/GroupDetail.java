@@ -86,15 +86,19 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	 * @param partitions number of its source partitions
 	 * @param load its records
 	 * @param limitReason why no more records may be in flight there
+	 * @param version version of its application, or {@code null} if unknown
+	 * @param started when its application was started, or {@code null} if unknown
+	 * @param stuckCalls its calls that still run, although they were cancelled
 	 */
 	public record Instance(String name, String age, boolean silent, QueueState state, long partitions, Status.Load load,
-			LimitReason limitReason) {
+			LimitReason limitReason, @Nullable String version, @Nullable Instant started, StuckCalls stuckCalls) {
 
 		static Instance of(Group group, Report report) {
 			Status status = report.status();
 			return new Instance(group.nameOf(report), report.age().toString(), !report.isFresh(), status.state(),
 					status.partitions().stream().filter(PartitionStatus::isSource).count(), status.load(),
-					status.limitReason());
+					status.limitReason(), status.application().version(), status.application().started(),
+					status.stuckCalls());
 		}
 
 	}

@@ -6,7 +6,8 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * The summary of a queue for operators, over all instances that still report.
@@ -23,7 +24,10 @@ import io.queuestarter.internal.control.commands.Command;
 public record GroupSummary(Verdict verdict, int instances, boolean complete, String age, Status.Load load,
 		@Nullable Long deadLetters, @Nullable String problem) {
 
-	public static GroupSummary of(Group group, List<Command> pauses) {
+	public static GroupSummary of(Group group, Queue queue) {
+		// A pattern matches only topics that exist, and dead letters need not come.
+		List<String> namedTopics = (queue.topics().hasPattern() || queue.settings().readsLetters()) ? List.of()
+				: queue.topics().subscription();
 		List<Report> fresh = group.fresh();
 		Status.Load load = fresh.stream()
 			.map((report) -> report.status().load())
@@ -33,7 +37,9 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 			.min(Comparator.comparing((Report report) -> report.age().plus(report.status().deadLettersAge())))
 			.map((report) -> report.status().deadLetters())
 			.orElse(null);
-		return new GroupSummary(Verdict.of(group, load, pauses, deadLetters), fresh.size(), group.isComplete(),
+		return new GroupSummary(
+				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), deadLetters, namedTopics),
+				fresh.size(), group.isComplete(),
 				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
 				group.problem());
 	}

@@ -105,17 +105,29 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 	 * to add, such as dead letters or records that wait for their time.
 	 * @param delayedRetries records of the backlog that wait for a retry delay which the
 	 * handler has requested or their copy stores, and so are not due
+	 * @param neverWritten the source topics that have never had a record. They do not
+	 * lower the level, because a new service looks the same as one with a misspelt topic.
 	 */
-	Verdict good(Status.Load load, long delayedRetries) {
+	Verdict good(Status.Load load, long delayedRetries, List<String> neverWritten) {
 		long later = load.scheduled() + delayedRetries;
 		String text = (load.backlog() > delayedRetries) ? "the queue keeps up." : "no record is due.";
 		OutcomeCounts counts = this.recent.counts();
 		// Retries and scheduled records are counted together, because a long retry looks
 		// like a schedule after a restart.
 		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
-				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "");
+				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "")
+				+ remarkOn(neverWritten);
 		return new Verdict(Verdict.Level.GOOD, (remarks.isEmpty() && !hasLetters() && !lacksCount())
 				? "All is well: " + text : StringUtils.capitalize(text) + remarks, null);
+	}
+
+	private static String remarkOn(List<String> neverWritten) {
+		if (neverWritten.isEmpty()) {
+			return "";
+		}
+		return " Topic '" + neverWritten.get(0) + "' has never had a record"
+				+ ((neverWritten.size() > 1) ? ", like " + Verdict.count(neverWritten.size() - 1L, "other topic") : "")
+				+ ". If you expect records, check its name.";
 	}
 
 	/**

@@ -44,7 +44,7 @@ final class PartitionStatuses {
 
 	private static final int GAPS_PER_PARTITION = 16;
 
-	private static final int MAX_STACK_FRAMES = 40;
+	static final int MAX_STACK_FRAMES = 40;
 
 	/**
 	 * Only a handler that has run this long gets a stack trace. Taking one stops the

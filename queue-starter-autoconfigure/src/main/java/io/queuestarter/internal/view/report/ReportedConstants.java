@@ -39,6 +39,7 @@ final class ReportedConstants {
 			Map.entry(Finding.Kind.OUTBOX_BEHIND, Finding.Kind.TOPIC_UNUSABLE),
 			Map.entry(Finding.Kind.OUTBOX_STRANDED, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.COPIES_MISSING, Finding.Kind.TOPIC_UNUSABLE),
+			Map.entry(Finding.Kind.JOB_STUCK, Finding.Kind.WATERMARK_STUCK),
 			Map.entry(Finding.Kind.CLOCK_SKEW, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.SOURCE_RESET, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.GROUP_STOPPED, Finding.Kind.TOPIC_WEAK),

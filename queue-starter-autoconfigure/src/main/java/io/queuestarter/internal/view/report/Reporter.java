@@ -271,7 +271,8 @@ final class Reporter {
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
 						QueueControl.of(own).commands().oneTimeCommands().results(), own.deadLetterPaused(true)),
 				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
-				TenantStatus.largest(own), this.outcomes.recent(), true);
+				TenantStatus.largest(own), this.outcomes.recent(), true, StuckCalls.of(own),
+				this.instance.application());
 	}
 
 	private Status.Load load(List<PartitionView> views) {
@@ -305,10 +306,11 @@ final class Reporter {
 	 *
 	 * @param name its name for operators
 	 * @param run its id; a restart changes it
+	 * @param application what it runs
 	 * @param doctor provides its findings
 	 * @param deadLetters provides its counts of dead letters
 	 */
-	record Instance(String name, String run, Doctor doctor, DeadLetterWatch deadLetters) {
+	record Instance(String name, String run, Application application, Doctor doctor, DeadLetterWatch deadLetters) {
 	}
 
 }

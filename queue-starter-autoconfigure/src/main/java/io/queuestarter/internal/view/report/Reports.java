@@ -33,6 +33,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.JobCheck;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 
@@ -77,14 +78,14 @@ public final class Reports implements AutoCloseable {
 	};
 
 	/** Creates the reports; {@link #start()} starts them. */
-	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
-			QueueRuntime runtime) {
+	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs, QueueRuntime runtime,
+			Application application) {
 		this.queues = queues;
 
 		this.jobs = jobs;
 		this.time = runtime.time();
-		this.instance = new Reporter.Instance(jobs.instance(), runtime.randomness().newId().substring(0, 8), doctor,
-				deadLetters);
+		this.instance = new Reporter.Instance(jobs.instance(), runtime.randomness().newId().substring(0, 8),
+				application, doctor, deadLetters);
 	}
 
 	/**
@@ -146,7 +147,7 @@ public final class Reports implements AutoCloseable {
 		}
 	}
 
-	/** Updates the outcomes and samples of queues. Never waits for the broker. */
+	/** Updates the outcomes, samples and findings on jobs. Never waits for the broker. */
 	public void sample(List<Queue> visited) {
 		this.reporters.keySet().removeIf((queue) -> queue.isClosed() && !this.queues.all().contains(queue));
 		for (Queue queue : this.queues.all()) {
@@ -157,6 +158,7 @@ public final class Reports implements AutoCloseable {
 			}
 		}
 		for (Queue queue : visited) {
+			JobCheck.report(queue, this.jobs);
 			if (queue.isStarted()) {
 				reporter(queue).sampleIfDue(queue.time().brokerNow());
 				link(queue.cluster());

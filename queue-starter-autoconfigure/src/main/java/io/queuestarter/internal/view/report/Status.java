@@ -37,12 +37,15 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * @param recent how its latest records have ended
  * @param awaitsCalls whether, when it gets a partition, it waits for calls that still run
  * on the former owner; false before format version 14
+ * @param stuckCalls its calls that ignore their cancellation
+ * @param application its version and start
  */
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
 		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge,
-		List<TenantStatus> tenants, RecentOutcomes recent, boolean awaitsCalls) {
+		List<TenantStatus> tenants, RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls,
+		Application application) {
 
 	/**
 	 * Records of a queue, on one instance or on all.

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.view.report;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
@@ -39,17 +40,14 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * A partition that is stuck this long is mentioned, and so is a backlog that takes
 	 * longer to process.
 	 */
-	private static final Duration SLOW = Duration.ofSeconds(10);
+	static final Duration SLOW = Duration.ofSeconds(10);
 
-	/** A partition that is stuck this long makes the verdict bad. */
-	private static final Duration STUCK = Duration.ofMinutes(1);
-
-	/** Findings that stop or endanger records. */
+	/** Findings that stop or endanger records, and that no other fact explains. */
 	private static final Set<Finding.Kind> SERIOUS = EnumSet.of(Finding.Kind.BROKER, Finding.Kind.TOPIC_MISSING,
 			Finding.Kind.NO_PARTITIONS, Finding.Kind.RETENTION, Finding.Kind.COMMITS_FAILING,
 			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.STATE_UNKNOWN, Finding.Kind.STATE_UNREADABLE,
-			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK, Finding.Kind.PARTIAL_OUTAGE,
-			Finding.Kind.SOURCE_REMOVED, Finding.Kind.CUT_OFF, Finding.Kind.OUTBOX_BEHIND, Finding.Kind.COPIES_MISSING);
+			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK, Finding.Kind.SOURCE_REMOVED, Finding.Kind.CUT_OFF,
+			Finding.Kind.OUTBOX_BEHIND, Finding.Kind.COPIES_MISSING);
 
 	Verdict(Level level, String text, @Nullable String partition) {
 		this(level, text, partition, null);
@@ -61,13 +59,17 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * latest outcomes is given only if there are neither such facts nor serious failures.
 	 * The finding {@code RECORDS_FAILING} is not among the facts, because the verdict on
 	 * failures already names it.
+	 * @param namedTopics the source topics whose names may be misspelt
 	 */
-	static Verdict of(Group group, Status.Load load, List<Command> pauses, @Nullable Long deadLetters) {
+	static Verdict of(Group group, Status.Load load, List<Command> pauses, @Nullable Long deadLetters,
+			Collection<String> namedTopics) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
+		StallVerdicts stalls = new StallVerdicts(group);
 		Optional<Verdict> state = Stream
-			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), stuckPartition(group),
+			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), stalls.causes(),
+					findings(all, Finding.Kind.PARTIAL_OUTAGE::equals, Level.BAD), stalls.stuckPartition(),
 					unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
@@ -79,7 +81,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.map((failures) -> state.map(failures::followedBy).orElse(failures))
 			.or(() -> state)
 			.or(() -> outcomes.advice(load).findFirst())
-			.orElseGet(() -> outcomes.good(load, delayedRetries(all))));
+			.orElseGet(() -> outcomes.good(load, delayedRetries(all), group.neverWritten(namedTopics))));
 	}
 
 	/**
@@ -156,22 +158,6 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		return pauses.isEmpty() ? Stream.empty() : Stream.of(new Verdict(Level.WAITING, sentence(text), null));
 	}
 
-	private static Stream<Verdict> stuckPartition(Group group) {
-		return group.partitions()
-			.values()
-			.stream()
-			.filter((owned) -> owned.report().isFresh())
-			.map(Group.Owned::status)
-			.filter((partition) -> partition.stuck().compareTo(SLOW) >= 0)
-			.max(Comparator.comparing(PartitionStatus::stuck))
-			.stream()
-			.map((partition) -> new Verdict((partition.stuck().compareTo(STUCK) >= 0) ? Level.BAD : Level.WAITING,
-					(partition.records().isEmpty() ? "Nothing was fetched from "
-							: "Offset " + partition.records().get(0).offset() + " has held ") + partition.name()
-							+ " for " + formatDuration(partition.stuck()) + ".",
-					partition.name()));
-	}
-
 	/**
 	 * The verdict if the reports do not cover all source partitions, or if no source
 	 * partition is known at all.
@@ -230,11 +216,6 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 
 	private static String sentence(String text) {
 		return StringUtils.capitalize(text) + (text.endsWith(".") ? "" : ".");
-	}
-
-	private static String formatDuration(Duration time) {
-		return (time.toMinutes() < 2) ? time.toSeconds() + " s"
-				: (time.toHours() < 2) ? time.toMinutes() + " min" : time.toHours() + " h";
 	}
 
 	/**

@@ -105,7 +105,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 			text += " But its handler has also succeeded, so a retry would process it twice.";
 		}
 		else if (has(events, RecordEvent.Kind.LATE)) {
-			text += " At least one attempt returned without an error after it was cancelled, so it may have had its effect.";
+			text += " At least one attempt went on after it was cancelled, so it may have had its effect.";
 		}
 		if (!hasSucceeded && has(events, RecordEvent.Kind.BATCH_FAILED)) {
 			text += " Its batch failed, and this record may have been processed before that.";

@@ -562,11 +562,11 @@ class SettlerTests {
 			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.clock.advance(Duration.ofSeconds(5));
-			this.stuckHandlers.cancelAndRelease(this.clock.nanoTime());
+			this.stuckHandlers.cancelAndRelease(this.clock.nanoTime(), this.outcomes::stuck);
 		};
 
 		dispatch();
-		this.stuckHandlers.cancelAndRelease(this.clock.nanoTime());
+		this.stuckHandlers.cancelAndRelease(this.clock.nanoTime(), this.outcomes::stuck);
 
 		assertThat(this.stuckHandlers.leaked()).isZero();
 	}
@@ -707,7 +707,7 @@ class SettlerTests {
 		this.handler = (attempt) -> {
 			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.clock.advance(Duration.ofSeconds(5));
-			this.stuckHandlers.cancelAndRelease(this.clock.nanoTime());
+			this.stuckHandlers.cancelAndRelease(this.clock.nanoTime(), this.outcomes::stuck);
 		};
 		try (LogLines lines = LogLines.of("io.queuestarter.settle", Level.WARN)) {
 			dispatch();

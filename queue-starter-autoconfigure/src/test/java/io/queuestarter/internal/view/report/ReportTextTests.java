@@ -23,6 +23,7 @@ import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.observe.RecentOutcomes;
+import io.queuestarter.internal.view.observe.Standstill;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Fuzz;
 
@@ -75,8 +76,9 @@ class ReportTextTests {
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
 				List.of(new TenantStatus("0a1b2c3d", "test", 235)),
 				new RecentOutcomes(new OutcomeCounts(2, Map.of("a.B", 0.5), Map.of(), Map.of()), OutcomeCounts.NONE, 1,
-						0, null, true, "a.C"),
-				true);
+						0, null, true, "a.C", new Standstill(3, 2, 1, text)),
+				true, new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of(text)))),
+				new Application(text, Instant.EPOCH));
 	}
 
 	@Test

@@ -75,6 +75,9 @@ public final class Job {
 
 	private final List<JobView.Skipped> listed = new ArrayList<>();
 
+	/** When the job last read or finished a letter, or changed its status. */
+	private long progressNanos;
+
 	private final TimeSource time;
 
 	public Job(String id, String queue, String instance, JobRequest request, JobTotals totals, TimeSource time) {
@@ -84,6 +87,7 @@ public final class Job {
 		this.instance = instance;
 		this.request = request;
 		this.created = time.now();
+		this.progressNanos = time.nanoTime();
 		for (JobTotals.Result result : JobTotals.Result.values()) {
 			this.totals.put(result, totals.counter(queue, request.action(), result));
 		}
@@ -128,6 +132,7 @@ public final class Job {
 			return false;
 		}
 		this.status = paused ? JobStatus.PAUSED : JobStatus.RUNNING;
+		noteProgress();
 		return true;
 	}
 
@@ -145,6 +150,7 @@ public final class Job {
 			this.status = JobStatus.RUNNING;
 		}
 		this.started = now;
+		noteProgress();
 		this.ends = OrderedCopy.of(ends);
 		this.positions = OrderedCopy.of(starts);
 		ends.forEach((partition, end) -> this.toScan += Math.max(0, end - starts.getOrDefault(partition, 0L)));
@@ -167,6 +173,7 @@ public final class Job {
 	 */
 	public synchronized void scanned(boolean isPurgedButKept) {
 		this.scanned++;
+		noteProgress();
 		this.notDeleted += isPurgedButKept ? 1 : 0;
 	}
 
@@ -202,6 +209,16 @@ public final class Job {
 
 	private void count(JobTotals.Result result, long letters) {
 		Objects.requireNonNull(this.totals.get(result)).add(letters);
+		noteProgress();
+	}
+
+	private void noteProgress() {
+		this.progressNanos = this.time.nanoTime();
+	}
+
+	/** Time since the job has read or finished a letter, or was paused or resumed. */
+	public synchronized Duration withoutProgress() {
+		return Duration.ofNanos(this.time.nanoTime() - this.progressNanos);
 	}
 
 	/** Whether any unresolved dead letter matched the filter. */

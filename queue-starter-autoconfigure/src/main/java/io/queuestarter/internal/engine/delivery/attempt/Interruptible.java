@@ -49,8 +49,11 @@ public abstract class Interruptible {
 
 	private volatile boolean cancelled;
 
-	/** Set by the worker while it runs the batch that contains this task. */
-	private volatile @Nullable Thread batchRunner;
+	/**
+	 * The worker, if it must not be interrupted: it runs the batch that contains this
+	 * task, or has had its interrupt.
+	 */
+	private volatile @Nullable Thread uninterruptedRunner;
 
 	/** Set by the worker when the handler has returned. */
 	private volatile boolean left;
@@ -141,6 +144,7 @@ public abstract class Interruptible {
 		Thread worker = Thread.currentThread();
 		this.runner = worker;
 		if (this.cancelled && RUNNER.compareAndSet(this, worker, null)) {
+			this.uninterruptedRunner = worker;
 			worker.interrupt();
 		}
 	}
@@ -160,7 +164,7 @@ public abstract class Interruptible {
 
 	/** The calling thread starts the batch that contains this task. */
 	void enteredBatch() {
-		this.batchRunner = Thread.currentThread();
+		this.uninterruptedRunner = Thread.currentThread();
 	}
 
 	/** Notes that the handler has returned, for this task alone or for its batch. */
@@ -211,10 +215,16 @@ public abstract class Interruptible {
 		this.cancelled = true;
 		Object thread = this.runner;
 		if (thread instanceof Thread worker && RUNNER.compareAndSet(this, worker, INTERRUPTING)) {
+			this.uninterruptedRunner = worker;
 			worker.interrupt();
 			this.runner = null;
 		}
 		runCancellation();
+	}
+
+	/** The thread that runs the task, or null if none does. */
+	public @Nullable Thread worker() {
+		return this.left ? null : (this.runner instanceof Thread own) ? own : this.uninterruptedRunner;
 	}
 
 	/**
@@ -222,8 +232,8 @@ public abstract class Interruptible {
 	 * @return stack frames, the innermost first; empty if no thread runs the task
 	 */
 	public List<StackTraceElement> stack() {
-		Thread worker = (this.runner instanceof Thread own) ? own : this.batchRunner;
-		if (worker == null || this.left) {
+		Thread worker = worker();
+		if (worker == null) {
 			return List.of();
 		}
 		List<StackTraceElement> frames = Arrays.stream(worker.getStackTrace())
