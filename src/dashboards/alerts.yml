@@ -39,7 +39,7 @@ groups:
       - record: queue:failed_records:increase2m
         expr: |
           sum by (cluster, namespace, job, app, application, queue) (
-            increase(kafka_queue_records_total{outcome="dlq", reason!~"operator|foreign_lane"}[2m])
+            increase(kafka_queue_records_total{outcome="dlq", reason!~"operator|foreign_lane|too_old"}[2m])
             or increase(kafka_queue_recovered_total[2m]))
       # increase() misses what a process counts before its first scrape. So each counter takes the first of these that applies:
       # all of it in a new process, its increase over a reset, the difference to its earlier value, or all of it in a new series.

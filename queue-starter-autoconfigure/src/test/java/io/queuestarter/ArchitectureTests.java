@@ -63,8 +63,8 @@ class ArchitectureTests {
 	private static final Set<String> PUBLIC_ROOT_TYPES = Set.of("Ordering", "QueueBatchException", "QueueBusyException",
 			"QueueConfigurationException", "QueueCircuitKey", "QueueContext", "QueueException", "QueueInbox",
 			"QueueLaneListener", "QueueListener", "QueueMonitor", "QueuePartialCommitException", "QueuePayloadMask",
-			"QueueRejectException", "QueueRetryException", "QueueSchedule", "QueueSnapshot", "QueueOutbox",
-			"QueueDeadLetter", "QueueDeadLetterListener", "QueueTemplate");
+			"QueueRegistry", "QueueRejectException", "QueueRetryException", "QueueSchedule", "QueueSnapshot",
+			"QueueOutbox", "QueueDeadLetter", "QueueDeadLetterListener", "QueueTemplate");
 
 	private static final String INTERNAL = ROOT + ".internal.";
 

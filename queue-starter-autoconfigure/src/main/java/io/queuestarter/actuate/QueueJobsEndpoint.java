@@ -131,7 +131,11 @@ public class QueueJobsEndpoint {
 		if (before == null) {
 			return unknown(id);
 		}
-		Queue queue = this.queues.find(before.queue()).orElseThrow();
+		Queue queue = this.queues.find(before.queue()).orElse(null);
+		if (queue == null) {
+			// The removal of a queue cancels its job.
+			return refusal.apply(before).response();
+		}
 		Instant now = queue.time().brokerNow();
 		Command command = new Command(action, JobCommands.target(id), now, now.plus(GroupCommands.SHORT_VALIDITY),
 				DeadLetterActions.nameOf(user), "");

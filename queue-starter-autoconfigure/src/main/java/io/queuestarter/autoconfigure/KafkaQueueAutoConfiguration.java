@@ -34,6 +34,7 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueMonitor;
+import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.autoconfigure.settings.LenientValueBinding;
@@ -64,6 +65,8 @@ import io.queuestarter.internal.spring.listener.Expressions;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
+import io.queuestarter.internal.spring.registry.RuntimeQueues;
+import io.queuestarter.internal.spring.registry.UnregisteredQueues;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.QueueSnapshots;
@@ -196,6 +199,26 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean
+	RuntimeQueues queueStarterRuntimeQueues(ListableBeanFactory beans, QueueDefinitions definitions, Queues queues) {
+		return new RuntimeQueues(beans, definitions, queues);
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	QueueRegistry queueStarterQueueRegistry(RuntimeQueues queues) {
+		return new CodeQueues(queues);
+	}
+
+	@Bean
+	@Lazy(false)
+	UnregisteredQueues queueStarterUnregisteredQueues(ListableBeanFactory beans, QueueDefinitions definitions,
+			Queues queues) {
+		UnregisteredQueues unregistered = new UnregisteredQueues(beans, queues);
+		definitions.beforeAnnotatedQueue(unregistered::removeBefore);
+		return unregistered;
+	}
+
+	@Bean
 	ApplicationReadiness queueStarterReadiness(ApplicationContext context, Queues queues) {
 		return new ApplicationReadiness(queues, !ReadinessListener.isAnnouncedBy(context));
 	}
@@ -276,10 +299,11 @@ public final class KafkaQueueAutoConfiguration {
 	@Lazy(false)
 	@ConditionalOnMissingBean
 	BackgroundTasks queueStarterBackgroundTasks(QueueRuntime runtime, Queues queues, CommitRenewal renewal,
-			Doctor doctor, DeadLetterWatch deadLetters, Reports reports) {
+			Doctor doctor, DeadLetterWatch deadLetters, Reports reports, UnregisteredQueues unregistered) {
 		BackgroundTasks tasks = new BackgroundTasks(runtime);
 		tasks.startControl(queues, renewal);
 		tasks.startView(doctor, deadLetters, reports);
+		tasks.startRemoval(unregistered::removeStopped);
 		return tasks;
 	}
 

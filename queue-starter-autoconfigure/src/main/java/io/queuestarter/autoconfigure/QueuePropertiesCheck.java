@@ -2,13 +2,17 @@ package io.queuestarter.autoconfigure;
 
 import java.util.stream.Stream;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.autoconfigure.settings.UnknownQueues;
@@ -20,6 +24,8 @@ import io.queuestarter.internal.spring.listener.QueueDefinitions;
  * never start.
  */
 final class QueuePropertiesCheck implements SmartInitializingSingleton {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(QueuePropertiesCheck.class);
 
 	private final QueueDefinitions definitions;
 
@@ -45,11 +51,26 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 		Preset.of(this.properties.preset(), this.environment);
 		requireListenerSupport();
 		this.beans.getBean(ListenerAdoption.class).refuseUnknownIds();
-		new UnknownQueues(this.properties, this.variables, this.environment).refuse(this.definitions.ids());
+		checkIds();
 		// With AspectJ, an @Async handler would return before its work is done, because
 		// a queue can bypass only a proxy.
 		if (this.beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)) {
 			this.definitions.refuseAsync();
+		}
+	}
+
+	/** If a bean has the registry, it may add the queue of an unknown id later. */
+	private void checkIds() {
+		try {
+			new UnknownQueues(this.properties, this.variables, this.environment).refuse(this.definitions.ids());
+		}
+		catch (QueueConfigurationException ex) {
+			if (!(this.beans instanceof ConfigurableBeanFactory factory)
+					|| Stream.of(this.beans.getBeanNamesForType(QueueRegistry.class, false, false))
+						.allMatch((name) -> factory.getDependentBeans(name).length == 0)) {
+				throw ex;
+			}
+			LOGGER.info("{} Such settings apply once the QueueRegistry gets a queue with that id", ex.getDescription());
 		}
 	}
 

@@ -23,6 +23,7 @@ import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.internal.spring.push.OAuth2Token;
 import io.queuestarter.internal.spring.push.PushExtension;
 import io.queuestarter.internal.spring.push.PushTracing;
+import io.queuestarter.internal.spring.registry.RuntimeQueues;
 
 /**
  * Auto-configuration of push queues, which deliver their records to an HTTP or gRPC
@@ -41,8 +42,8 @@ public final class QueuePushAutoConfiguration {
 
 	@Bean
 	PushQueues queueStarterPushQueues(KafkaQueueProperties properties, Environment environment,
-			QueueDefinitions definitions, ConfigurableListableBeanFactory beans) {
-		return new PushQueues(new PushConfiguration(properties, environment), definitions, beans);
+			QueueDefinitions definitions, RuntimeQueues queues, ConfigurableListableBeanFactory beans) {
+		return new PushQueues(new PushConfiguration(properties, environment), definitions, queues, beans);
 	}
 
 	@Configuration(proxyBeanMethods = false)

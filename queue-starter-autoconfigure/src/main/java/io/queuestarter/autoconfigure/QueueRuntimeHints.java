@@ -35,6 +35,7 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 	public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
 		hints.resources()
 			.registerPattern("io/queuestarter/actuate/ui/*")
+			.registerPattern("io/queuestarter/actuate/openapi.yaml")
 			.registerPattern("META-INF/resources/webjars/uplot/**")
 			.registerPattern("META-INF/maven/org.webjars.npm/uplot/pom.properties")
 			.registerPattern("io/queuestarter/inbox/*.sql")

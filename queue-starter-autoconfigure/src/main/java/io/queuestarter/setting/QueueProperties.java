@@ -34,6 +34,9 @@ import io.queuestarter.context.Foreign;
  * @param batch Batches for handlers that take a list.
  * @param buffer Memory limits for polled records.
  * @param delay Minimum age at which records are processed, counted from their timestamp.
+ * @param maxAge Time after which a due record gets no further attempt. With 0, there is
+ * no limit.
+ * @param onTooOld Action for records that are older than 'max-age'.
  * @param priority Priorities of topics.
  * @param freshFirst Precedence of new records over a backlog.
  * @param timeout Maximum duration of an attempt. After that, the attempt has failed.
@@ -57,8 +60,9 @@ import io.queuestarter.context.Foreign;
 public record QueueProperties(@Nullable String group, @Setting(builtIn = "none", attribute = "inbox") String inbox,
 		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering,
 		@Setting(builtIn = "false") Boolean followTypeHeader, Dispatch dispatch, @Nullable Batch batch, Buffer buffer,
-		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay, Priority priority,
-		FreshFirst freshFirst,
+		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay,
+		@Setting(builtIn = "0s", min = "0ms", max = "3650d") Duration maxAge,
+		@Setting(builtIn = "dead_letter") TooOld onTooOld, Priority priority, FreshFirst freshFirst,
 		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,
 		@Setting(builtIn = "1h", min = "0ms", max = "1d") Duration maxTimeout, Retry retry, Ledger ledger, Dlq dlq,
 		CircuitBreaker circuitBreaker, Startup startup, Shutdown shutdown,
@@ -89,6 +93,19 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 		String header = (this.dispatch.tenantHeader() != null) ? this.dispatch.tenantHeader()
 				: this.circuitBreaker.keyHeader();
 		return (header == null || header.isEmpty()) ? null : header;
+	}
+
+	/**
+	 * Action for a record that is older than {@code max-age}.
+	 */
+	public enum TooOld {
+
+		/** It is dead-lettered with the reason {@code too_old}. */
+		DEAD_LETTER,
+
+		/** It is dropped. */
+		SKIP
+
 	}
 
 	/**
@@ -462,10 +479,14 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * as 'orders-test'.
 	 * @param pushUrl URL to which the records of the lane are delivered, instead of
 	 * 'push.url' of the queue.
+	 * @param maxAge Time after which a due record of the lane gets no further attempt.
+	 * With 0, there is no limit.
+	 * @param onTooOld Action for records of the lane that are older than 'max-age'.
 	 */
 	public record Lane(@Nullable List<String> values, @Nullable Pattern pattern, @Nullable Dispatch dispatch,
 			@Nullable Duration timeout, @Nullable Duration maxTimeout, @Nullable Retry retry, @Nullable Dlq dlq,
-			@Nullable CircuitBreaker circuitBreaker, @Nullable URI pushUrl) {
+			@Nullable CircuitBreaker circuitBreaker, @Nullable URI pushUrl, @Nullable Duration maxAge,
+			@Nullable TooOld onTooOld) {
 	}
 
 	/**

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ForkJoinPool;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 
+import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.control.Queues;
@@ -80,6 +83,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final Map<String, SimulatedConsumer> consumers = new HashMap<>();
 
+	/** The end offsets of removed queues, so that no two records get the same offset. */
+	private final Map<TopicPartition, Long> usedOffsets = new LinkedHashMap<>();
+
 	private final ConfigurableApplicationContext context;
 
 	private final RecordSerializers serializers;
@@ -105,6 +111,7 @@ public final class QueueSimulator implements AutoCloseable {
 			.initializers((created) -> register((GenericApplicationContext) created, beans))
 			.run();
 		this.serializers = QueueTester.serializersOf(this.context);
+		this.context.getBean(Queues.class).onRemoval(this::forget);
 		KafkaQueueProperties properties = this.context.getBean(KafkaQueueProperties.class);
 		QueueProperties defaults = properties.defaults();
 		this.outbox.connect(new Outbox(this.rows, this.serializers,
@@ -170,7 +177,8 @@ public final class QueueSimulator implements AutoCloseable {
 	}
 
 	/**
-	 * Gives a record with headers or a schedule to a queue.
+	 * Gives a record with headers or a schedule to a queue. Its timestamp counts only if
+	 * the queue has a {@code max-age}.
 	 * @param record a record of the first topic of a queue; count its schedule from
 	 * {@link #now()}
 	 * @return the record
@@ -200,6 +208,21 @@ public final class QueueSimulator implements AutoCloseable {
 		return this.clock.now();
 	}
 
+	/**
+	 * The registry, to add queues from code.
+	 * @return the registry of the simulated application
+	 */
+	public QueueRegistry registry() {
+		return this.context.getBean(QueueRegistry.class);
+	}
+
+	private void forget(Queue removed) {
+		SimulatedConsumer consumer = this.consumers.remove(removed.id());
+		if (consumer != null) {
+			this.usedOffsets.putAll(consumer.endOffsets());
+		}
+	}
+
 	private SimulatedConsumer start(String id) {
 		Queue queue = this.context.getBean(Queues.class)
 			.find(id)
@@ -207,7 +230,7 @@ public final class QueueSimulator implements AutoCloseable {
 					+ this.context.getBean(Queues.class).all().stream().map(Queue::id).toList()));
 		queue.applyDirectives(Directives.NONE);
 		queue.starting();
-		return new SimulatedConsumer(queue, this.clock);
+		return new SimulatedConsumer(queue, this.clock, this.usedOffsets);
 	}
 
 	/**

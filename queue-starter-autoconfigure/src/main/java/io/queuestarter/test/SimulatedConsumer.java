@@ -44,9 +44,15 @@ final class SimulatedConsumer {
 
 	private final TimeSource clock;
 
-	SimulatedConsumer(Queue queue, TimeSource clock) {
+	/** Other queues ignore the timestamp of a sent record, and tests may rely on that. */
+	private final boolean keepsTimestamps;
+
+	/** Partitions start at their entry in {@code firstOffsets}, or at 0. */
+	SimulatedConsumer(Queue queue, TimeSource clock, Map<TopicPartition, Long> firstOffsets) {
 		this.clock = clock;
+		this.keepsTimestamps = queue.hasMaxAge();
 		queue.topics().subscription().forEach((topic) -> this.endOffsets.put(new TopicPartition(topic, 0), 0L));
+		this.endOffsets.replaceAll(firstOffsets::getOrDefault);
 		this.consumer = queue.createConsumer(() -> this.mockConsumer, Readers.NONE, OffsetReset.BY_CLIENT);
 		this.consumer.subscribe(queue.topics().subscription(), new ConsumerRebalanceListener() {
 
@@ -66,13 +72,19 @@ final class SimulatedConsumer {
 		this.mockConsumer.updateBeginningOffsets(Map.copyOf(this.endOffsets));
 	}
 
+	Map<TopicPartition, Long> endOffsets() {
+		return Map.copyOf(this.endOffsets);
+	}
+
 	TopicPartition firstPartition() {
 		return this.endOffsets.keySet().iterator().next();
 	}
 
 	long send(ProducerRecord<byte[], byte[]> record) {
 		long offset = this.endOffsets.merge(new TopicPartition(record.topic(), 0), 1L, Long::sum) - 1;
-		this.mockConsumer.addRecord(new ConsumerRecord<>(record.topic(), 0, offset, this.clock.now().toEpochMilli(),
+		long timestamp = (this.keepsTimestamps && record.timestamp() != null) ? record.timestamp()
+				: this.clock.now().toEpochMilli();
+		this.mockConsumer.addRecord(new ConsumerRecord<>(record.topic(), 0, offset, timestamp,
 				TimestampType.CREATE_TIME, sizeOf(record.key()), sizeOf(record.value()), record.key(), record.value(),
 				record.headers(), Optional.empty()));
 		return offset;

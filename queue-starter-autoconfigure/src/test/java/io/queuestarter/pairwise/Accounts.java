@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
+import org.apache.kafka.common.header.Header;
+
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
@@ -167,6 +169,20 @@ final class Accounts {
 	void deadLettered(Trip trip) {
 		String reason = new String(trip.letter.headers().lastHeader(DeadLetterHeaders.REASON).value(),
 				StandardCharsets.UTF_8);
+		if (reason.equals("too_old")) {
+			this.world.history.add(trip, "is dead-lettered as too old");
+			this.rules.slots.expired(trip);
+			// After lost offsets, the original of a merged letter may be read again.
+			Header merges = trip.letter.headers().lastHeader(DeadLetterHeaders.MERGES);
+			this.rules.require(merges == null || merges.value()[0] == '0', "Healthy: merged %s is too old", trip);
+			// With reports, the brokers' clock counts, within two seconds.
+			this.rules.require(
+					this.rules.isTooOld(trip,
+							1 + Math.min(this.world.faults.clockErrorMillis(),
+									this.world.hasReports ? 2_000 : Long.MAX_VALUE)),
+					"Healthy: %s is dead-lettered as too old, but is not", trip);
+			return;
+		}
 		// failures.md, rule 3: an outage of an hour, while other records succeed.
 		boolean isGivenUp = this.rules.attempts.isPastGiveUp(trip);
 		// failure-details.md, "Records that kill the process": it looks like one in every

@@ -14,7 +14,7 @@ enum Feature {
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP, CLOCKS,
-	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN;
+	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN, MAX_AGE;
 
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
@@ -64,6 +64,7 @@ enum Feature {
 				setup;
 			case ATTEMPTS -> setup.with("retry.max-attempts", variant ? 2 : 5);
 			case GIVE_UP -> setup.with("retry.give-up-after", variant ? "10s" : "40s");
+			case MAX_AGE -> setup.with("max-age", variant ? "20s" : "90s");
 			case PRESET -> setup.withPreset();
 			case REPORTS -> setup.withReports();
 		};

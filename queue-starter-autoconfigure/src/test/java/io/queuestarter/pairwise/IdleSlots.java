@@ -79,6 +79,13 @@ final class IdleSlots {
 		use.starts.add(use.busy);
 	}
 
+	/** A record that was too old frees its key without a start. */
+	void expired(Trip trip) {
+		if (this.rules.orderKey(trip) != null) {
+			this.world.instances.forEach((instance) -> useOf(instance, trip).busy = this.world.millis());
+		}
+	}
+
 	/** A fault may keep records from starting until this time. */
 	void faultLastsUntil(long millis) {
 		this.faultEnds = Math.max(this.faultEnds, millis);
@@ -189,7 +196,7 @@ final class IdleSlots {
 		List<Trip> open = this.world.trips.stream().filter((trip) -> !trip.isFinished()).toList();
 		Set<List<Object>> blocked = new HashSet<>();
 		open.stream()
-			.filter((trip) -> !trip.starts.isEmpty() || this.world.down.contains(trip.tenant))
+			.filter((trip) -> !trip.starts.isEmpty() || this.world.down.contains(trip.tenant) || isTooOld(trip))
 			.forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		secondCopies().forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		blocked.remove(null);
@@ -199,12 +206,18 @@ final class IdleSlots {
 			boolean isNext = trip.starts.isEmpty()
 					&& this.rules.dueOnAllClocks(trip) + ARRIVAL_MILLIS < this.world.millis()
 					&& (key == null || blocked.add(key));
-			if (isNext && !this.world.operator.hasPaused(trip) && !isServiceDown(trip)
-					&& !isTenantAtItsLimit(trip, slots)) {
+			// A letter that was too old has never started either, until its merge.
+			if (isNext && !trip.isMerged && !isTooOld(trip) && !this.world.operator.hasPaused(trip)
+					&& !isServiceDown(trip) && !isTenantAtItsLimit(trip, slots)) {
 				runnable.add(trip);
 			}
 		}
 		return runnable;
+	}
+
+	/** It holds its key until its dead letter is written. */
+	private boolean isTooOld(Trip trip) {
+		return !trip.isMerged && this.rules.isTooOld(trip, this.world.faults.clockErrorMillis());
 	}
 
 	/**

@@ -173,6 +173,8 @@ final class Rules {
 			Trip trip = run.trip();
 			requireOrigin(run);
 			requireDue(trip);
+			require(trip.isMerged || !isTooOld(trip, -this.world.step - this.world.faults.clockErrorMillis()),
+					"Too old: %s starts", trip);
 			requireRate(trip);
 			require(run.instance().member.isMember(), "Owner: %s starts outside of the group", trip);
 			if (orderKey(trip) != null) {
@@ -227,6 +229,18 @@ final class Rules {
 					"Never early: %s is retried", trip);
 		}
 		trip.failed = Trip.NEVER;
+	}
+
+	/**
+	 * Whether a record has been due for longer than {@code max-age}: timing.md, "Too old
+	 * to run".
+	 * @param extraMillis added to its age
+	 */
+	boolean isTooOld(Trip trip, long extraMillis) {
+		QueueProperties settings = lane(trip).properties();
+		long delayed = trip.sent - trip.age + settings.delay().toMillis();
+		long due = (trip.due != 0) ? Math.max(trip.due, delayed) : delayed;
+		return !settings.maxAge().isZero() && this.world.millis() + extraMillis - due > settings.maxAge().toMillis();
 	}
 
 	/** timing.md: a record that waits for a time is late while a clock is behind. */
@@ -284,8 +298,10 @@ final class Rules {
 			return;
 		}
 		for (Trip other : this.world.trips) {
-			require(other.isFinished() || other.isMerged || other.hadOtherOrder || !goesFirst(other, trip)
-					|| sameCall.contains(other) || !key.equals(orderKey(other)), "Order: %s passes %s", trip, other);
+			// An older record does not wait for its dead letter, because it will not run.
+			require(other.isFinished() || isTooOld(other, this.world.faults.clockErrorMillis()) || other.isMerged
+					|| other.hadOtherOrder || !goesFirst(other, trip) || sameCall.contains(other)
+					|| !key.equals(orderKey(other)), "Order: %s passes %s", trip, other);
 		}
 	}
 
@@ -324,6 +340,11 @@ final class Rules {
 			instance.queue.records().forEach((records) -> records.first(20).forEach(this::requireReason));
 		}
 		long now = this.world.millis();
+		// timing.md, "Too old to run": the queue starts once it knows the brokers' clock.
+		if (this.world.hasReports && this.world.instances.stream()
+			.anyMatch((instance) -> instance.queue.hasMaxAge() && !instance.queue.cluster().clock().isKnown())) {
+			this.regrouped = now;
+		}
 		boolean isStable = now > this.regrouped + RECOVERY_MILLIS
 				&& this.world.instances.stream().noneMatch((instance) -> instance.member.isCutOff);
 		if (isStable) {

@@ -2,10 +2,13 @@ package io.queuestarter.autoconfigure.settings;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
@@ -16,10 +19,12 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.handler.IgnoreTopLevelConverterNotFoundBindHandler;
 import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
@@ -27,6 +32,7 @@ import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.internal.spring.compat.DeprecatedSettings;
 import io.queuestarter.internal.spring.compat.Deprecations;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Binds the {@code kafka-queue} properties of a new environment while the application
@@ -37,6 +43,9 @@ import io.queuestarter.internal.spring.listener.QueueSettingsSource;
  * @since 0.1.0
  */
 public final class ConfigurationReload {
+
+	/** The prefix under which the settings from code are bound. */
+	private static final String OF_CODE = "kafka-queue.defaults";
 
 	private final ConfigurableEnvironment environment;
 
@@ -63,6 +72,43 @@ public final class ConfigurationReload {
 		catch (BindException ex) {
 			throw explain(ex);
 		}
+	}
+
+	/**
+	 * Binds the settings that code has given a queue, by the rules of the properties.
+	 * @param id id of the queue
+	 * @param settings values by their keys below the prefix of a queue
+	 * @return the settings; those that are not set are null
+	 */
+	public static QueueProperties bindQueue(String id, Map<String, Object> settings) {
+		Map<String, Object> properties = new LinkedHashMap<>();
+		settings.forEach((key, value) -> properties.put(OF_CODE + "." + key, textOf(value)));
+		try {
+			QueueProperties bound = new Binder(
+					ConfigurationPropertySources.from(new MapPropertySource("QueueRegistry.put", properties)))
+				.bindOrCreate(OF_CODE, Bindable.of(QueueProperties.class),
+						new LenientValueBinding().apply(new NoUnboundElementsBindHandler(BindHandler.DEFAULT)));
+			if (bound.push() != null || bound.batch() != null) {
+				throw new QueueConfigurationException(
+						"Queue '" + id + "' has settings for push or batch, but its handler takes single records.",
+						"Remove them.");
+			}
+			return bound;
+		}
+		catch (BindException ex) {
+			QueueConfigurationException explained = explain(ex);
+			throw new QueueConfigurationException(
+					"Queue '" + id + "': " + explained.getDescription().replace(OF_CODE + ".", ""),
+					explained.getAction().replace(OF_CODE + ".", ""));
+		}
+	}
+
+	/** The text that stands for a value in a properties file. */
+	private static String textOf(Object value) {
+		if (value instanceof Collection<?> values) {
+			return values.stream().map(ConfigurationReload::textOf).collect(Collectors.joining(","));
+		}
+		return (value instanceof Class<?> type) ? type.getName() : SettingKey.text(value);
 	}
 
 	private static QueueConfigurationException explain(BindException error) {

@@ -168,6 +168,10 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.require(deadLetterTopic.replace("{topic}", "t").matches(TOPIC), "dlq.topic",
 				"a topic name, optionally with {topic} for the source topic");
 		lookup.require(!deadLetterTopic.equals("{topic}"), "dlq.topic", "another topic than the source topic");
+		if (!values.maxAge().isZero() && !values.dlq().enabled() && values.onTooOld() != QueueProperties.TooOld.SKIP) {
+			throw lookup.superfluous("max-age", "there is no dead-letter topic for older records",
+					"Set on-too-old to skip if they may be lost. Otherwise set max-age to 0s, or switch dead letters on.");
+		}
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(),
 						values.retry().rule() == QueueProperties.RetryRule.QUEUE, values.dlq().enabled(),

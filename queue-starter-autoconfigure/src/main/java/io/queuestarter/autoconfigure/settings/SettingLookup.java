@@ -299,7 +299,9 @@ final class SettingLookup {
 		return switch (level) {
 			case LANE -> setting.valueIn(this.laneProperties);
 			case QUEUE -> setting.valueIn(queueProperties());
-			case ANNOTATION -> (adopted != null) ? adopted.valueOf(setting.name()) : annotated(setting);
+			case ANNOTATION ->
+				(adopted != null) ? adopted.valueOf(setting.name()) : (this.definition.settings() != null)
+						? setting.valueIn(this.definition.settings()) : annotated(setting);
 			case DEFAULTS -> (adopted == null || AdoptedSettings.inherits(setting.name()))
 					? setting.valueIn(this.properties.defaults()) : null;
 			case PRESET -> (adopted != null) ? null : this.preset.defaultOf(setting);
@@ -312,7 +314,8 @@ final class SettingLookup {
 			case QUEUE -> source(queuePropertyName(setting.name()));
 			case ANNOTATION -> (adopted() != null) ? "the adopted @KafkaListener on " + this.definition.methodName()
 					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
-							: describeAttribute(setting.definition().attribute());
+							: (this.definition.settings() != null) ? this.definition.methodName()
+									: describeAttribute(setting.definition().attribute());
 			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
 			case PRESET -> Origin.PRESET + this.preset.name();
 		};

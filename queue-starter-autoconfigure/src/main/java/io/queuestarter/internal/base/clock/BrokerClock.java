@@ -61,6 +61,11 @@ public final class BrokerClock {
 		this.estimate = new Estimate(topic, Math.max(timestamp, Math.min(expected, latest)), now);
 	}
 
+	/** Whether a broker has told its time yet. */
+	public boolean isKnown() {
+		return this.estimate != null;
+	}
+
 	/**
 	 * Returns how far this host's clock is ahead of the brokers' clock; zero if the
 	 * difference is small or unknown.

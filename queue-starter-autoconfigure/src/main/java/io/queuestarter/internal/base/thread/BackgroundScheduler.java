@@ -2,6 +2,7 @@ package io.queuestarter.internal.base.thread;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -33,6 +34,8 @@ public final class BackgroundScheduler implements AutoCloseable {
 
 	private final Map<String, ExecutorService> threads = new ConcurrentHashMap<>();
 
+	private final Set<RecurringTask> tasks = ConcurrentHashMap.newKeySet();
+
 	public BackgroundScheduler(ScheduledExecutorService timer, QueueThreads threads) {
 		this(timer, (name) -> new ThreadPoolExecutor(0, MAX_THREADS_PER_POOL, 5, TimeUnit.SECONDS,
 				new SynchronousQueue<>(), threads.numbered("queue-" + name + "-")));
@@ -48,6 +51,7 @@ public final class BackgroundScheduler implements AutoCloseable {
 	 * is or has been called.
 	 */
 	public void add(String name, RecurringTask task) {
+		this.tasks.add(task);
 		task.runOn(new RecurringTask.Pool(name, this.threads.computeIfAbsent(name, this.poolFactory), this.timer));
 	}
 
@@ -83,6 +87,11 @@ public final class BackgroundScheduler implements AutoCloseable {
 	public void start(String name, Duration delay, RecurringTask task) {
 		add(name, task);
 		task.markIdleAndSchedule(delay);
+	}
+
+	/** Forgets the tasks that are over, so that what they refer to can be collected. */
+	public void removeEnded() {
+		this.tasks.removeIf(RecurringTask::cancelIfOver);
 	}
 
 	/** Interrupts the tasks, and waits briefly for them. */

@@ -95,6 +95,18 @@ public final class RecurringTask {
 		}
 	}
 
+	/**
+	 * Cancels the next run if the task is over, because the timer would keep its work in
+	 * memory until then. Returns whether it is over.
+	 */
+	synchronized boolean cancelIfOver() {
+		boolean hasEnded = this.isOver.getAsBoolean();
+		if (hasEnded && this.nextRun != null) {
+			this.nextRun.cancel(false);
+		}
+		return hasEnded;
+	}
+
 	private boolean hasEnded(Pool currentPool) {
 		return currentPool.threads().isShutdown() || this.isOver.getAsBoolean();
 	}
@@ -120,6 +132,9 @@ public final class RecurringTask {
 	 */
 	synchronized void markIdleAndSchedule(Duration pause) {
 		this.isRunning = false;
+		if (cancelIfOver()) {
+			return;
+		}
 		try {
 			this.nextRun = Objects.requireNonNull(this.pool)
 				.timer()

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -162,6 +163,11 @@ public final class DeadLetterBrowser implements AutoCloseable {
 				.putAll(this.counters.computeIfAbsent(access, (key) -> new DeadLetterCounter(access, this.scanners))
 					.count(own, isQuiet)));
 		return sources.stream().map((source) -> Objects.requireNonNull(found.get(source))).toList();
+	}
+
+	/** Drops the counts that are kept for the queues with some ids. */
+	public void forgetCounts(Predicate<String> ids) {
+		this.counters.values().forEach((counter) -> counter.forget(ids));
 	}
 
 	@Override

@@ -7,7 +7,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import org.apache.kafka.common.TopicPartition;
@@ -30,12 +32,16 @@ final class DeadLetterCounter {
 
 	private final Semaphore turn = new Semaphore(1, true);
 
-	/** By queue id. Only the caller that holds {@link #turn} uses it. */
-	private final Map<String, Map<TopicPartition, PartitionCount>> counts = new HashMap<>();
+	/** By queue id. Only the caller that holds {@link #turn} uses the values. */
+	private final Map<String, Map<TopicPartition, PartitionCount>> counts = new ConcurrentHashMap<>();
 
 	DeadLetterCounter(ReadAccess access, Scanners scanners) {
 		this.access = access;
 		this.scanners = scanners;
+	}
+
+	void forget(Predicate<String> ids) {
+		this.counts.keySet().removeIf(ids);
 	}
 
 	/**

@@ -70,6 +70,9 @@ public final class Admission {
 		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
 		add(new ForeignLaneRule(admissionSettings.group(), settings.lanes(), admissionSettings.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
+		if (lanes.stream().anyMatch((lane) -> lane.maxAge() != null)) {
+			add(MaxAgeRule::check,                                               Kind.SOURCE, Kind.SIDE, Kind.SCHEDULED);
+		}
 		add(new FailOverRule(settings.zone(), time),                             Kind.SOURCE, Kind.SIDE);
 		if (admissionSettings.followsSchedules()) {
 			add(new ScheduleRule(isOrdered, time),                               Kind.SOURCE);
@@ -110,7 +113,7 @@ public final class Admission {
 		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.range().role().kind()))) {
 			AdmissionDecision decision = rule.check(delivery, record, lane);
 			if (decision != null) {
-				this.skipped.add((decision instanceof AdmissionDecision.Skip) ? 1 : 0);
+				this.skipped.add((decision instanceof AdmissionDecision.Skip skip && skip.count() == null) ? 1 : 0);
 				if (decision instanceof AdmissionDecision.Skip && rule instanceof ForeignLaneRule) {
 					this.copyWriter.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
 				}

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.admission;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.Failure;
@@ -17,12 +19,23 @@ sealed interface AdmissionDecision {
 	/** Carries the decision out for a record in state {@code QUEUED}. */
 	void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter);
 
-	/** The record is settled without processing. */
-	record Skip() implements AdmissionDecision {
+	/**
+	 * The record is settled without processing.
+	 *
+	 * @param count counts the record, or is {@code null} if it is meant for another group
+	 * or lane, which {@link Admission} counts
+	 */
+	record Skip(@Nullable Runnable count) implements AdmissionDecision {
+
+		Skip() {
+			this(null);
+		}
 
 		@Override
 		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
-			delivery.settle(DeliveryState.QUEUED);
+			if (delivery.settle(DeliveryState.QUEUED) && this.count != null) {
+				this.count.run();
+			}
 		}
 
 	}

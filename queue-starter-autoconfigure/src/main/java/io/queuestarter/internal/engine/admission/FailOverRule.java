@@ -12,10 +12,11 @@ import io.queuestarter.setting.QueueProperties.ZoneMode;
 
 /**
  * The admission rule that parks a record from another zone in mode {@code STRICT}, so
- * that the instances of its own zone have time to process it. The wait counts from the
- * record's timestamp in its source topic: with a {@code fail-over-after} of 60 s, a
- * record that is 20 s old waits 40 s. If the record is scheduled for a time after the end
- * of that wait, this rule lets it pass, because the schedule delays it longer.
+ * that local records go first. This instance then runs it; no other gets it meanwhile.
+ * The wait counts from the record's timestamp in its source topic: with a
+ * {@code fail-over-after} of 60 s, a record that is 20 s old waits 40 s. If the record is
+ * scheduled for a time after the end of that wait, this rule lets it pass, because the
+ * schedule delays it longer.
  *
  * @param zone what happens to records of other zones
  */

@@ -27,9 +27,11 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * @param tenantSurplus finds the records that a tenant must move to the side topic, or
  * {@code
  * null} without {@code tenant-header}
+ * @param maxAge ends records that are too old, or {@code null} without {@code max-age}
  */
 public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords, Routes routes,
-		Settler settler, Duration timeout, @Nullable String sharingHeader, @Nullable TenantSurplus tenantSurplus) {
+		Settler settler, Duration timeout, @Nullable String sharingHeader, @Nullable TenantSurplus tenantSurplus,
+		@Nullable MaxAgeRule maxAge) {
 
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that

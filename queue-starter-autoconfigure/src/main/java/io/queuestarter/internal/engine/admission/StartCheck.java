@@ -21,18 +21,26 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
 /**
  * Decides whether a record that has just got a slot starts. It checks what may have
  * changed since the record's {@link Admission}: a revoked partition, a pause, content
- * that was dropped from memory, the limit of a busy service or an open circuit breaker. A
- * record that must wait is parked without a slot, and does not count towards the rate
- * limit. <em>Thread-safe.</em>
+ * that was dropped from memory, its age, the limit of a busy service or an open circuit
+ * breaker. A record that must wait is parked without a slot, and does not count towards
+ * the rate limit. <em>Thread-safe.</em>
  *
  * @param circuits circuit breakers of the lane
  * @param parkedRecords holds the records that must wait
  * @param order tells which records have the same key, or {@code null} in an unordered
  * queue
  * @param freezeDetector delays starts after the JVM was frozen
+ * @param maxAge ends records that are too old, or {@code null} without {@code max-age}
  */
 public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
-		@Nullable DeliveryOrder order, FreezeDetector freezeDetector) implements StartCondition {
+		@Nullable DeliveryOrder order, FreezeDetector freezeDetector,
+		@Nullable MaxAgeRule maxAge) implements StartCondition {
+
+	/** Creates the check of a lane without {@code max-age}. */
+	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
+			@Nullable DeliveryOrder order, FreezeDetector freezeDetector) {
+		this(dispatcher, circuits, parkedRecords, order, freezeDetector, null);
+	}
 
 	@Override
 	public @Nullable Circuit admit(Delivery delivery) {
@@ -59,7 +67,8 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 			fetch(delivery);
 			return null;
 		}
-		if (waitsAfterAssignment(delivery, record)) {
+		if (waitsAfterAssignment(delivery, record)
+				|| (this.maxAge != null && this.maxAge.endIfTooOld(delivery, record))) {
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);

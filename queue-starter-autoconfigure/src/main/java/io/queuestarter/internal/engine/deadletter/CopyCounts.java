@@ -1,8 +1,10 @@
 package io.queuestarter.internal.engine.deadletter;
 
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -16,6 +18,9 @@ import io.queuestarter.internal.engine.journal.RecordJournal;
  * <em>Thread-safe.</em>
  */
 public final class CopyCounts {
+
+	private static final Set<DeadLetterReason> INTENDED = EnumSet.of(DeadLetterReason.OPERATOR,
+			DeadLetterReason.FOREIGN_LANE, DeadLetterReason.TOO_OLD);
 
 	private final Map<DeadLetterReason, LongAdder> published = new EnumMap<>(DeadLetterReason.class);
 
@@ -66,7 +71,7 @@ public final class CopyCounts {
 	 * error.
 	 */
 	private void noteDeadLetter(Delivery delivery, Failure failure) {
-		if (failure.reason() == DeadLetterReason.OPERATOR || failure.reason() == DeadLetterReason.FOREIGN_LANE) {
+		if (INTENDED.contains(failure.reason())) {
 			this.journal.add(delivery, RecordEvent.Kind.DEAD_LETTERED);
 		}
 		else {

@@ -52,7 +52,10 @@ public enum DeadLetterReason {
 	FOREIGN_LANE,
 
 	/** The process crashed or ran out of memory, again and again, while it ran. */
-	CRASH;
+	CRASH,
+
+	/** It was due for longer than {@code max-age}. */
+	TOO_OLD;
 
 	/**
 	 * Finds a reason by one of its {@link #storedTags() tags}, in any case, and with

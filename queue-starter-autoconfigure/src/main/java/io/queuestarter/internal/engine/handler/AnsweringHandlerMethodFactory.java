@@ -59,6 +59,14 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 	}
 
 	/**
+	 * Whether a method declares a result that is complete only later.
+	 * @throws IllegalArgumentException if the queue could not await it
+	 */
+	public static boolean isAwaited(Method method) {
+		return ResultKind.of(method) != ResultKind.RETURN;
+	}
+
+	/**
 	 * Whether the return of a method always settles its record, as an inbox requires.
 	 * That is not so for a return type such as {@code Object}, because the value may be a
 	 * future.

@@ -67,6 +67,9 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		/** A filter or interceptor of the application dropped it. */
 		FILTERED,
 
+		/** It was skipped, because it was older than {@code max-age}. */
+		TOO_OLD,
+
 		/**
 		 * It failed, and an error handler or recoverer of an adopted listener took it.
 		 */

@@ -65,6 +65,8 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  */
 final class Consumers implements ConsumerHost {
 
+	private static final Duration MAX_CLOCK_WAIT = Duration.ofSeconds(30);
+
 	private final QueueSettings settings;
 
 	private final QueueLanes lanes;
@@ -86,6 +88,9 @@ final class Consumers implements ConsumerHost {
 
 	/** Volatile; set before the container starts. */
 	private volatile BooleanSupplier awaitsApplication = () -> false;
+
+	/** Volatile; set before the container starts. */
+	private volatile BooleanSupplier awaitsClock = () -> false;
 
 	/** Limits the log lines about records that are moved to unblock a partition. */
 	private final LogLimit moveLogLimit;
@@ -183,7 +188,9 @@ final class Consumers implements ConsumerHost {
 		intake.markCopiesWith(sideTopics()::copyMarkOf);
 		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		BooleanSupplier awaitsOtherQueues = this.runtime.addConsumer(this.settings);
-		added.delayFirstPollWhile(() -> awaitsApplication() || awaitsOtherQueues.getAsBoolean());
+		long createdNanos = this.time.nanoTime();
+		added.delayFirstPollWhile(() -> awaitsApplication() || awaitsOtherQueues.getAsBoolean()
+				|| (this.awaitsClock.getAsBoolean() && this.time.nanoTime() - createdNanos < MAX_CLOCK_WAIT.toNanos()));
 		this.all.add(added);
 
 		return added;
@@ -201,6 +208,10 @@ final class Consumers implements ConsumerHost {
 
 	void awaitApplicationWhile(BooleanSupplier condition) {
 		this.awaitsApplication = condition;
+	}
+
+	void awaitClockWhile(BooleanSupplier condition) {
+		this.awaitsClock = condition;
 	}
 
 	boolean awaitsApplication() {

@@ -15,6 +15,7 @@ import org.springframework.kafka.support.KafkaUtils;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.admission.TenantSurplus;
 import io.queuestarter.internal.engine.admission.WaitTimes;
@@ -168,12 +169,15 @@ public final class LaneEngine {
 				settings.properties().dispatch().maxLeaked(), runtime.time());
 		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, copyWriter, this.dispatcher,
 				this.concurrencyLimit, this.parkedRecords, this.stuckHandlers, this.outcomes, time, fatal);
+		RecordAge age = new RecordAge(settings.properties().delay(), settings.followsSchedules(), time);
+		MaxAgeRule maxAge = settings.properties().maxAge().isZero() ? null
+				: new MaxAgeRule(settings.properties(), age, routes, this.parkedRecords, copyWriter);
 		this.parts = new Lane(this.dispatcher, this.circuits, this.parkedRecords, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
-				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()));
+				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
-				runtime.freezeDetector());
-		this.waitTimes = new WaitTimes(new RecordAge(settings.properties().delay(), settings.followsSchedules(), time));
+				runtime.freezeDetector(), maxAge);
+		this.waitTimes = new WaitTimes(age);
 		this.gate = newGate();
 		if (this.gate != null) {
 			this.dispatcher.gate(this.gate);

@@ -188,6 +188,22 @@ public final class Queue {
 		this.consumers.awaitApplicationWhile(condition);
 	}
 
+	/**
+	 * Keeps a queue with {@code max-age} out of its group while the brokers' time is
+	 * about to be known, for at most 30 seconds. Otherwise a host whose clock is ahead
+	 * would take its first records for too old. Call it before the container starts.
+	 */
+	public void awaitClockWhile(BooleanSupplier mayLearnClock) {
+		if (hasMaxAge()) {
+			this.consumers.awaitClockWhile(() -> !cluster().clock().isKnown() && mayLearnClock.getAsBoolean());
+		}
+	}
+
+	/** Whether any of its lanes has a {@code max-age}. */
+	public boolean hasMaxAge() {
+		return engines().stream().anyMatch((engine) -> !engine.settings().properties().maxAge().isZero());
+	}
+
 	/** Whether no handler may run yet, because the application is not ready. */
 	public boolean awaitsApplication() {
 		return this.consumers.awaitsApplication();

@@ -5,10 +5,12 @@ import java.time.Instant;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
@@ -227,6 +229,17 @@ public final class QueueFigures {
 	/** The records that have failed since the last success of each circuit breaker. */
 	public List<FailedInARow> failedInARow() {
 		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().failedInARow()).toList();
+	}
+
+	/**
+	 * Number of records that were skipped, because they were older than {@code max-age}.
+	 */
+	public long skippedAsTooOld() {
+		return this.lanes.engines()
+			.stream()
+			.flatMap((engine) -> Stream.ofNullable(engine.parts().maxAge()))
+			.mapToLong(MaxAgeRule::skipped)
+			.sum();
 	}
 
 	/** The attempts in flight. It is slow, because it visits each of them. */

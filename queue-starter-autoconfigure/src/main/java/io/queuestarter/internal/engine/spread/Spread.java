@@ -38,7 +38,7 @@ public final class Spread {
 
 	private final Map<String, GroupMembership> memberships = new ConcurrentSkipListMap<>();
 
-	/** Ids of the queues of annotated methods, which are never removed. */
+	/** Ids of the queues that call a handler of the application. */
 	private final Set<String> annotated = ConcurrentHashMap.newKeySet();
 
 	/**
@@ -65,6 +65,13 @@ public final class Spread {
 	public void add(String queue) {
 		if (this.memberships.putIfAbsent(queue, new GroupMembership(this, queue)) == null) {
 			this.annotated.add(queue);
+		}
+	}
+
+	/** Removes a queue that {@link #add} has added. */
+	public void remove(String queue) {
+		if (this.annotated.remove(queue)) {
+			this.memberships.remove(queue);
 		}
 	}
 

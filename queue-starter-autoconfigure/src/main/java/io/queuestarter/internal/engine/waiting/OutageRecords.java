@@ -148,6 +148,18 @@ public final class OutageRecords {
 		}
 	}
 
+	/**
+	 * Dispatches another trial if a record that has ended without an attempt was to be
+	 * the trial. Otherwise each such record would prolong the pause.
+	 */
+	public void replaceTrial(Delivery ended) {
+		OutagePause pause = this.trials.remove(ended);
+		TrialOrder records = (pause != null) ? this.held.get(pause) : null;
+		if (pause != null && records != null && pause.isPaused()) {
+			dispatchTrial(records.removeSubstitute(), pause, records);
+		}
+	}
+
 	/** The records that wait for the end of a pause, including the trials. */
 	public List<Delivery> snapshot() {
 		Stream<Delivery> waiting = this.held.entrySet()

@@ -71,6 +71,7 @@ public final class BackgroundTasks implements AutoCloseable {
 		this.scheduler.start("pass", Duration.ZERO,
 				new RecurringTask(() -> this.pass.run(queues.all(), BackgroundTasks::needsEachPass), () -> false));
 		queues.onRemoval(renewal::remove);
+		queues.onRemoval((queue) -> this.scheduler.removeEnded());
 		queues.forEachPresentAndFuture((queue) -> {
 			QueueControl control = QueueControl.of(queue);
 			this.scheduler.add("commands", control.readCommands());
@@ -119,6 +120,11 @@ public final class BackgroundTasks implements AutoCloseable {
 	public void startInbox(Inbox inbox, Supplier<? extends Collection<Queue>> queues) {
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.cleanupTask());
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.grantCheck(queues));
+	}
+
+	/** Starts the removal of queues whose container the application has unregistered. */
+	public void startRemoval(Runnable removeUnregistered) {
+		this.scheduler.every("removal", Duration.ofSeconds(4), removeUnregistered);
 	}
 
 	public void startPoolCheck(PoolCheck check) {

@@ -47,7 +47,7 @@ public final class QueueBuilder {
 
 	private final Map<String, QueueBinding> bindings = new ConcurrentHashMap<>();
 
-	private final Map<String, MessageListenerContainer> containers = new HashMap<>();
+	private final Map<String, MessageListenerContainer> containers = new ConcurrentHashMap<>();
 
 	private final Map<LaneHandler, Handler> laneAdapters = new HashMap<>();
 
@@ -214,13 +214,35 @@ public final class QueueBuilder {
 		return Objects.requireNonNull(this.bindings.get(id)).typeSettings();
 	}
 
+	/** The container of a queue, or null if it has none. Any thread may call this. */
+	public @Nullable MessageListenerContainer containerOf(Queue queue) {
+		return isBound(queue) ? this.containers.get(queue.id()) : null;
+	}
+
+	/** A queue that replaces another has the same id for a while. */
+	private boolean isBound(Queue queue) {
+		QueueBinding binding = this.bindings.get(queue.id());
+		return binding != null && binding.queue() == queue;
+	}
+
 	void remove(Queue queue) {
-		QueueBinding binding = this.bindings.remove(queue.id());
-		if (binding != null) {
-			binding.close();
+		if (isBound(queue)) {
+			Objects.requireNonNull(this.bindings.remove(queue.id())).close();
+			this.containers.remove(queue.id());
+			this.queues.remove(queue);
 		}
-		this.containers.remove(queue.id());
-		this.queues.remove(queue);
+		else if (!queue.isClosed()) {
+			QueueControl.of(queue).discard();
+		}
+		freeId(queue.id());
+	}
+
+	/** Forgets what is known of an id, unless a queue has it. */
+	void freeId(String id) {
+		if (!this.bindings.containsKey(id)) {
+			this.definitions.remove(id);
+			this.runtime.spread().remove(id);
+		}
 	}
 
 	void addLane(LaneHandler handler, Handler adapter) {

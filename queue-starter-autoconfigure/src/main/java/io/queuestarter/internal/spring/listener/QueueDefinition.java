@@ -14,6 +14,7 @@ import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * What the application has declared about a queue, before its settings are resolved.
@@ -27,12 +28,21 @@ import io.queuestarter.internal.engine.queue.Queue;
  * annotation then has only defaults
  * @param lettersOf the queue whose dead letters the methods get, or {@code null}; the
  * annotation then has only defaults, too
+ * @param settings what the code has set instead of the annotation's attributes, or
+ * {@code null}
  */
 public record QueueDefinition(String id, QueueListener annotation, List<Method> methods, @Nullable Class<?> type,
-		@Nullable ApplicationFactory factory, @Nullable AdoptedListener adopted, @Nullable Queue lettersOf) {
+		@Nullable ApplicationFactory factory, @Nullable AdoptedListener adopted, @Nullable Queue lettersOf,
+		@Nullable QueueProperties settings) {
 
 	private static final AnnotationTransactionAttributeSource TRANSACTIONS = new AnnotationTransactionAttributeSource(
 			false);
+
+	/** Creates a definition without settings from code. */
+	public QueueDefinition(String id, QueueListener annotation, List<Method> methods, @Nullable Class<?> type,
+			@Nullable ApplicationFactory factory, @Nullable AdoptedListener adopted, @Nullable Queue lettersOf) {
+		this(id, annotation, methods, type, factory, adopted, lettersOf, null);
+	}
 
 	/** Creates the definition of a queue with one method. */
 	public QueueDefinition(String id, QueueListener annotation, Method method) {

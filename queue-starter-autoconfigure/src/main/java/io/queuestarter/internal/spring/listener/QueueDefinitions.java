@@ -47,6 +47,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	private volatile Consumer<AnnotatedElement> plainListeners = (element) -> {
 	};
 
+	/** Volatile; set once at startup. */
+	private volatile Consumer<String> beforeAnnotatedQueue = (id) -> {
+	};
+
 	/**
 	 * Creates an empty collection.
 	 * @param otherLanes finds the lane of a method that names it with deprecated
@@ -94,6 +98,11 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		this.plainListeners = action;
 	}
 
+	/** Sets the callback that gets the id of each annotated queue before it is added. */
+	public void beforeAnnotatedQueue(Consumer<String> action) {
+		this.beforeAnnotatedQueue = action;
+	}
+
 	/**
 	 * Resolves {@code batch}, and the attributes that use {@code __listener} (the
 	 * annotated bean). The other attributes are resolved later, when that bean is no
@@ -125,6 +134,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 			definition = new QueueDefinition(id.isBlank() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
 					MethodChecks.handlersOf(type, annotation.batch()), type, factory, null, null);
 		}
+		this.beforeAnnotatedQueue.accept(definition.id());
 		add(definition);
 		refuseInheritedDuplicate(definition);
 		return definition.id();
@@ -154,9 +164,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		}
 	}
 
-	/** Removes a queue that was defined by configuration, such as a push queue. */
+	/** Removes the definition of a queue that is gone, so that its id is free again. */
 	public void remove(String id) {
 		this.definitions.remove(id);
+		this.beanClasses.remove(id);
 	}
 
 	private String addLaneHandler(QueueLaneListener annotation, Method method) {
@@ -198,7 +209,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		return (id != null) ? this.laneHandlers.get(id) : null;
 	}
 
-	@Nullable QueueDefinition find(@Nullable String id) {
+	public @Nullable QueueDefinition find(@Nullable String id) {
 		return (id != null) ? this.definitions.get(id) : null;
 	}
 

@@ -116,10 +116,26 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 					"Annotate the method with @QueueListener, or use another container factory. "
 							+ "If a RetryTopicConfiguration has added this listener, exclude the topics of queues from it.");
 		}
-		ApplicationBeans beans = this.builder.beansOf(definition);
-		Queue queue = (endpoint instanceof DraftEndpoint draft) ? draft.queue() : this.builder.newQueue(definition,
-				methodEndpoint, this.builder.settingsOf(definition), beans, List.of());
-		QueueConsumerFactory consumers = this.builder.consumersOf(queue, definition, endpoint, beans);
+		Queue queue = (endpoint instanceof DraftEndpoint draft) ? draft.queue() : null;
+		try {
+			ApplicationBeans beans = this.builder.beansOf(definition);
+			queue = (queue != null) ? queue : this.builder.newQueue(definition, methodEndpoint,
+					this.builder.settingsOf(definition), beans, List.of());
+			return createContainer(queue, definition, methodEndpoint, beans);
+		}
+		catch (RuntimeException | LinkageError ex) {
+			// The application may go on, if it has added the queue while it runs.
+			if (queue != null) {
+				remove(queue);
+			}
+			this.builder.freeId(definition.id());
+			throw ex;
+		}
+	}
+
+	private ConcurrentMessageListenerContainer<byte[], byte[]> createContainer(Queue queue, QueueDefinition definition,
+			MethodKafkaListenerEndpoint<?, ?> methodEndpoint, ApplicationBeans beans) {
+		QueueConsumerFactory consumers = this.builder.consumersOf(queue, definition, methodEndpoint, beans);
 		warnOfIgnored();
 		methodEndpoint.setGroupId(queue.group());
 		methodEndpoint.setBatchListener(queue.settings().properties().batch() != null);
@@ -131,7 +147,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 				consumers::typeSettings);
 		this.currentConsumers = consumers;
 		try {
-			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
+			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(
+					methodEndpoint);
 			this.builder
 				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), needsBytes),
 						beans, (factory != null) ? factory.interceptor() : null), container);
@@ -143,17 +160,21 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	}
 
 	/**
-	 * Creates and checks a queue that is defined by configuration, such as a push queue.
-	 * Running queues are not affected.
+	 * Creates and checks a queue that is defined by configuration or by code. Running
+	 * queues are not affected.
 	 * @param others the queues that would run beside it
 	 * @return its endpoint; register it with a handler, or discard its queue
 	 */
-	public DraftEndpoint draft(QueueDefinition definition, QueueSettings queueSettings, Collection<Queue> others) {
-		return new DraftEndpoint(definition, (endpoint) -> this.builder.newQueue(definition, endpoint, queueSettings,
-				this.builder.beansOf(definition), others));
+	public DraftEndpoint draft(QueueDefinition definition, QueueSettings queueSettings,
+			Map<String, String> consumerProperties, Collection<Queue> others) {
+		return new DraftEndpoint(definition, consumerProperties, (endpoint) -> this.builder.newQueue(definition,
+				endpoint, queueSettings, this.builder.beansOf(definition), others));
 	}
 
-	/** Removes a queue whose container has stopped. */
+	/**
+	 * Removes a queue whose container has stopped, or discards one that has none. Does
+	 * nothing for a queue that is gone.
+	 */
 	public synchronized void remove(Queue queue) {
 		this.builder.remove(queue);
 	}

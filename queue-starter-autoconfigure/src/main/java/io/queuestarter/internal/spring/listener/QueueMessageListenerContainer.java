@@ -56,6 +56,10 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 
 	@Override
 	protected void doStart() {
+		if (this.queue.isClosed()) {
+			throw new IllegalStateException("Queue '" + this.queue.id()
+					+ "' was removed, or its application has closed. To run it again, register it again");
+		}
 		// Creates the consumers on the calling thread.
 		this.threads.withClassLoader(() -> {
 			if (!isRunning()) {

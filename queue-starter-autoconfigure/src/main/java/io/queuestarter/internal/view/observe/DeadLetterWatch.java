@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -82,10 +83,17 @@ public final class DeadLetterWatch {
 		this.countedNanos = time.nanoTime();
 		this.task = new RecurringTask(() -> {
 			count();
+			// A queue may have been removed while it was counted.
+			forgetRemoved();
 			return interval;
 		}, () -> false);
-		queues.onRemoval((queue) -> Stream.of(this.depths.keySet(), this.emptyNanos.keySet(), this.seen)
-			.forEach((ids) -> ids.remove(queue.id())));
+		queues.onRemoval((queue) -> forgetRemoved());
+	}
+
+	private void forgetRemoved() {
+		Predicate<String> isRemoved = (id) -> this.queues.find(id).isEmpty();
+		Stream.of(this.depths.keySet(), this.emptyNanos.keySet(), this.seen).forEach((ids) -> ids.removeIf(isRemoved));
+		this.browser.forgetCounts(isRemoved);
 	}
 
 	/** The regular time between two counts. It doubles while all queues are idle. */

@@ -61,6 +61,7 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 			case OTHER_LANE -> hasNoLane ? dropped("passed over, because their header names no lane", count)
 					: passed("meant for another lane", count);
 			case FILTERED -> passed("dropped by a filter or interceptor", count);
+			case TOO_OLD -> passed("skipped, because they were older than max-age", count);
 			case DUPLICATE -> passed("duplicates, according to the inbox", count);
 			case SKIPPED -> passed("skipped by an operator", count);
 			case LATE, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, ACKNOWLEDGED, MERGE_BEGUN, MERGED, REPLAYED, PURGED,

@@ -35,7 +35,8 @@ import io.queuestarter.internal.engine.queue.QueueLane;
  * <ul>
  * <li>{@value #RECORDS}: counter of settled records. The tag {@code outcome} is
  * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or {@code skipped}.
- * The tag {@code reason} says why a record was dead-lettered, else {@code none}.</li>
+ * The tag {@code reason} says why a record was dead-lettered or that a skipped one was
+ * too old, else {@code none}.</li>
  * <li>{@value #LATEST_RECORDS}: gauge of the records that the verdict judges. The tag
  * {@code outcome} is {@code processed} or {@code failed}.</li>
  * <li>{@value #WAITING}: gauge of polled records that wait, by {@code reason}.</li>
@@ -161,6 +162,9 @@ public final class QueueMeters implements MeterBinder {
 		bindCopied(queue, Kind.FORWARD, "forwarded", registry);
 		FunctionCounter.builder(RECORDS, queue, (current) -> current.admission().skipped())
 			.tags("queue", queue.id(), "outcome", "skipped", "reason", "none")
+			.register(registry);
+		FunctionCounter.builder(RECORDS, queue, (current) -> current.figures().skippedAsTooOld())
+			.tags("queue", queue.id(), "outcome", "skipped", "reason", DeadLetterReason.TOO_OLD.tag())
 			.register(registry);
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
 			FunctionCounter.builder(RECORDS, queue, (current) -> current.copyWriter().counts().published(reason))

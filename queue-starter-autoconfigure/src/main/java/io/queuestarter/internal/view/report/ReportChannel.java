@@ -263,6 +263,12 @@ final class ReportChannel {
 		return usable.isEmpty() ? null : this.reader.read(usable, kind);
 	}
 
+	/** Whether a queue has a report topic, and no check or write of it has failed. */
+	boolean mayWrite(Reporter reporter) {
+		ReportTopic topic = topicOf(reporter);
+		return topic != null && !topic.hasFailed();
+	}
+
 	/** Why the report topic of a queue cannot be used, or null. */
 	@Nullable String topicProblem(Reporter reporter) {
 		return (usableTopicOf(reporter) != null) ? null : problem(reporter);

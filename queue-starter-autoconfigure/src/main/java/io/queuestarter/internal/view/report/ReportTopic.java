@@ -75,6 +75,9 @@ final class ReportTopic {
 
 	private long checkedNanos;
 
+	/** Volatile; set once a check has had a result. */
+	private volatile boolean isChecked;
+
 	private boolean isProblemLogged;
 
 	private final TimeSource time;
@@ -92,6 +95,11 @@ final class ReportTopic {
 
 	@Nullable String problem() {
 		return this.problem;
+	}
+
+	/** Unlike {@link #problem()}, this is false before the first check. */
+	boolean hasFailed() {
+		return this.isChecked && this.problem != null;
 	}
 
 	void requestCheck() {
@@ -164,6 +172,7 @@ final class ReportTopic {
 
 	private void setCheckResult(@Nullable String current) {
 		this.problem = current;
+		this.isChecked = true;
 		this.needsCheck = current != null;
 		// Logs only when the topic becomes unusable, or usable again.
 		if (this.isProblemLogged == (current == null)) {

@@ -27,6 +27,7 @@ final class ReportedConstants {
 			Map.entry(WaitReason.CONNECTION, WaitReason.SLOT), Map.entry(WaitReason.RESULT, WaitReason.SLOT),
 			Map.entry(WaitReason.HANDOVER, WaitReason.SLOT),
 			Map.entry(RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.LATE),
+			Map.entry(RecordEvent.Kind.TOO_OLD, RecordEvent.Kind.FILTERED),
 			Map.entry(Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK),
 			Map.entry(Finding.Kind.SOURCE_REMOVED, Finding.Kind.TOPIC_UNUSABLE),
 			Map.entry(LimitReason.HEAP, LimitReason.MAX_IN_FLIGHT),

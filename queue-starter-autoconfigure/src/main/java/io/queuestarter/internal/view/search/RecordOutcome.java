@@ -35,7 +35,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 	 * twice and has several such events, the first in this list counts.
 	 */
 	private static final List<Kind> DECIDED = List.of(Kind.PROCESSED, Kind.DUPLICATE, Kind.SKIPPED, Kind.RECOVERED,
-			Kind.UNACKNOWLEDGED, Kind.FILTERED, Kind.OTHER_LANE);
+			Kind.UNACKNOWLEDGED, Kind.TOO_OLD, Kind.FILTERED, Kind.OTHER_LANE);
 
 	/** Events after which the handler's work may be done. */
 	private static final Set<RecordEvent.Kind> POSSIBLE_EFFECTS = Set.of(RecordEvent.Kind.PROCESSED,
@@ -208,6 +208,9 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 
 		/** Dropped by the application's filter or interceptor. */
 		FILTERED("A filter or interceptor dropped it before its handler."),
+
+		/** Dropped because of {@code max-age}. */
+		TOO_OLD("It was skipped, because it was older than max-age. An attempt before that may have done a part of its work."),
 
 		/** Stopped by the inbox. */
 		DUPLICATE("Its handler was not called, because the inbox already had its id."),

@@ -64,12 +64,14 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 					throw new RejectedExecutionException("Queue '" + settings.id() + "' is closed");
 				}
 				Objects.requireNonNull(virtual.newThread(worker)).start();
-			}, timeoutScheduler, () -> {
-			});
+			}, timeoutScheduler, timeoutScheduler::shutdownNow);
 		}
 		ThreadFactory threads = factory.numbered(prefix);
 		ExecutorService pool = blocks ? onDemand(threads) : smallFixedPool(threads);
-		return new WorkerThreads(pool, timeoutScheduler, pool::shutdownNow);
+		return new WorkerThreads(pool, timeoutScheduler, () -> {
+			timeoutScheduler.shutdownNow();
+			pool.shutdownNow();
+		});
 	}
 
 	/**
@@ -104,7 +106,6 @@ public final class WorkerThreads implements Executor, AutoCloseable {
 
 	@Override
 	public void close() {
-		this.timeoutScheduler.shutdownNow();
 		this.close.run();
 	}
 
