@@ -15,9 +15,9 @@ import java.util.function.Consumer;
  * A call affects only this instance, and nothing is stored. So each instance must make
  * the same calls, again after each start.
  * <p>
- * A call that stops a queue waits until its running records have drained. If a handler of
- * that queue's consumer group makes the call, it returns at once and the change follows,
- * because the handler would otherwise wait for itself.
+ * A call that stops a queue waits until its running records have drained. If a handler
+ * makes the call while its own consumer group is being stopped, the call returns at once
+ * and the change follows, because the handler would otherwise wait for itself.
  *
  * @since 0.1.0
  */

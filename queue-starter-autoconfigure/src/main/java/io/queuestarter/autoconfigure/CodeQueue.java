@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.Assert;
@@ -14,6 +15,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.listener.DraftEndpoint;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
@@ -30,14 +32,25 @@ import io.queuestarter.internal.spring.registry.TypedMethod;
 record CodeQueue(QueueDefinition definition, Map<String, String> consumerProperties,
 		Object handler) implements QueueRecipe {
 
+	private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1," + TopicState.MAX_NAME_LENGTH + "}");
+
+	/** Web servers refuse or drop these characters in a path. */
+	private static final Pattern NOT_IN_PATH = Pattern.compile("[/\\\\;%\\p{Cntrl}]");
+
 	static CodeQueue of(String id, TypedMethod method, QueueRegistry.ContextHandler<?> handler,
 			Consumer<QueueRegistry.Options> options) {
 		Choices chosen = new Choices();
 		options.accept(chosen);
-		if (chosen.topics.isEmpty()) {
-			throw new QueueConfigurationException("Queue '" + id + "' has no topic.",
-					"Call topics(...) on the options of QueueRegistry.put.");
-		}
+		require(!chosen.topics.isEmpty(), "Queue '" + id + "' has no topic.",
+				"Call topics(...) on the options of QueueRegistry.put.");
+		// The annotation would split "trips-Acme Corp", and read another customer's
+		// topic.
+		chosen.topics.forEach(
+				(topic) -> require(TOPIC.matcher(topic).matches(), "Queue '" + id + "' has the topic '" + topic + "'.",
+						"Use 1 to 249 ASCII letters, digits, '.', '_' and '-' in the name of a topic."));
+		require(!NOT_IN_PATH.matcher(id).find(),
+				"The endpoints could not be asked about a queue with the id '" + id + "'.",
+				"Use an id without '/', '\\', ';', '%' and control characters.");
 		QueueListener annotation = MergedAnnotation
 			.of(QueueListener.class, Map.of("id", id, "topics", chosen.topics.toArray(new String[0]), "groupId",
 					chosen.groupId, "batch", "false"))
@@ -46,6 +59,12 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 				new QueueDefinition(id, annotation, List.of(method.method()), null, null, null, null,
 						ConfigurationReload.bindQueue(id, chosen.settings)),
 				chosen.consumerProperties, method.implementWith(handler));
+	}
+
+	private static void require(boolean isValid, String problem, String cure) {
+		if (!isValid) {
+			throw new QueueConfigurationException(problem, cure);
+		}
 	}
 
 	@Override

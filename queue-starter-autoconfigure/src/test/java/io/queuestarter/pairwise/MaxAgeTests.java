@@ -177,6 +177,17 @@ class MaxAgeTests {
 	}
 
 	@Test
+	void allRecordsRunWhileTheBrokersClockIsUnknown() {
+		World world = this.setup.withReports().with("reports.topic", "trips").start();
+		world.isWatched = false;
+		Trip trip = world.send(1, (each, number) -> each.age = DAY).get(0);
+
+		world.run(10_000);
+
+		assertThat(trip.successes).isOne();
+	}
+
+	@Test
 	void withoutDeadLettersTheSkipMustBeExplicit() {
 		assertThatExceptionOfType(QueueConfigurationException.class)
 			.isThrownBy(this.setup.with("dlq.enabled", false)::start)

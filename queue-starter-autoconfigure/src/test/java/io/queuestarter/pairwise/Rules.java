@@ -173,8 +173,9 @@ final class Rules {
 			Trip trip = run.trip();
 			requireOrigin(run);
 			requireDue(trip);
-			require(trip.isMerged || !isTooOld(trip, -this.world.step - this.world.faults.clockErrorMillis()),
-					"Too old: %s starts", trip);
+			require(trip.isMerged || lacksClock(run.instance())
+					|| !isTooOld(trip, -this.world.step - this.world.faults.clockErrorMillis()), "Too old: %s starts",
+					trip);
 			requireRate(trip);
 			require(run.instance().member.isMember(), "Owner: %s starts outside of the group", trip);
 			if (orderKey(trip) != null) {
@@ -241,6 +242,14 @@ final class Rules {
 		long delayed = trip.sent - trip.age + settings.delay().toMillis();
 		long due = (trip.due != 0) ? Math.max(trip.due, delayed) : delayed;
 		return !settings.maxAge().isZero() && this.world.millis() + extraMillis - due > settings.maxAge().toMillis();
+	}
+
+	/**
+	 * Whether its queue waits for the brokers' clock, or lets old records run: timing.md,
+	 * "Too old to run".
+	 */
+	boolean lacksClock(Instance instance) {
+		return this.world.hasReports && instance.queue.hasMaxAge() && !instance.queue.cluster().clock().isKnown();
 	}
 
 	/** timing.md: a record that waits for a time is late while a clock is behind. */
@@ -340,9 +349,7 @@ final class Rules {
 			instance.queue.records().forEach((records) -> records.first(20).forEach(this::requireReason));
 		}
 		long now = this.world.millis();
-		// timing.md, "Too old to run": the queue starts once it knows the brokers' clock.
-		if (this.world.hasReports && this.world.instances.stream()
-			.anyMatch((instance) -> instance.queue.hasMaxAge() && !instance.queue.cluster().clock().isKnown())) {
+		if (this.world.instances.stream().anyMatch(this::lacksClock)) {
 			this.regrouped = now;
 		}
 		boolean isStable = now > this.regrouped + RECOVERY_MILLIS

@@ -84,9 +84,9 @@ public final class ConfigurationReload {
 		Map<String, Object> properties = new LinkedHashMap<>();
 		settings.forEach((key, value) -> properties.put(OF_CODE + "." + key, textOf(value)));
 		try {
-			QueueProperties bound = new Binder(
-					ConfigurationPropertySources.from(new MapPropertySource("QueueRegistry.put", properties)))
-				.bindOrCreate(OF_CODE, Bindable.of(QueueProperties.class),
+			QueueProperties bound = new Binder(ConfigurationPropertySources
+				.from(new MapPropertySource("QueueRegistry.put for queue " + id, properties))).bindOrCreate(OF_CODE,
+						Bindable.of(QueueProperties.class),
 						new LenientValueBinding().apply(new NoUnboundElementsBindHandler(BindHandler.DEFAULT)));
 			if (bound.push() != null || bound.batch() != null) {
 				throw new QueueConfigurationException(

@@ -45,8 +45,9 @@ record ForeignLaneRule(String group, Lanes lanes, Routes routes, LogLimit unknow
 		boolean isUnknown = context.lane().equals(ContextRules.UNKNOWN_LANE);
 		if (isUnknown && (this.lanes.onForeign() == Foreign.SKIP || this.lanes.onForeign() == Foreign.HOLD)) {
 			this.unknownLaneLogLimit.warn(LOGGER,
-					"Group '{}' {} {}: {}. Add the value to a lane, or serve the lane 'unknown'", this.group,
-					(this.lanes.onForeign() == Foreign.SKIP) ? "skips" : "holds", delivery, valueIn(record));
+					"Group '{}' {} {}: {}. Add the value to a lane, or serve the lane 'unknown' in one deployment, unless another does",
+					this.group, (this.lanes.onForeign() == Foreign.SKIP) ? "skips" : "holds", delivery,
+					valueIn(record));
 		}
 		return switch (this.lanes.onForeign()) {
 			case SKIP -> new AdmissionDecision.Skip();

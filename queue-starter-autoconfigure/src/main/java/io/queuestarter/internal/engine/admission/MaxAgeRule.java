@@ -1,10 +1,14 @@
 package io.queuestarter.internal.engine.admission;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.deadletter.Destination;
@@ -25,6 +29,8 @@ import io.queuestarter.setting.QueueProperties;
  */
 public final class MaxAgeRule {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(MaxAgeRule.class);
+
 	private final Duration maxAge;
 
 	private final boolean skips;
@@ -39,6 +45,11 @@ public final class MaxAgeRule {
 
 	private final LongAdder skipped = new LongAdder();
 
+	private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+	/** Volatile; set before the queue starts. */
+	private volatile BooleanSupplier isClockReliable = () -> true;
+
 	public MaxAgeRule(QueueProperties lane, RecordAge age, Routes routes, ParkedRecords parkedRecords,
 			KafkaCopyWriter copyWriter) {
 		this.maxAge = lane.maxAge();
@@ -47,6 +58,11 @@ public final class MaxAgeRule {
 		this.routes = routes;
 		this.parkedRecords = parkedRecords;
 		this.copyWriter = copyWriter;
+	}
+
+	/** Lets all records run unless the condition holds. */
+	public void requireClock(BooleanSupplier isReliable) {
+		this.isClockReliable = isReliable;
 	}
 
 	/**
@@ -75,6 +91,14 @@ public final class MaxAgeRule {
 		long millis = this.age.millisOf(delivery, record);
 		// A letter that was merged to its source topic is known only by its headers.
 		if (millis <= this.maxAge.toMillis() || delivery.history().mergesOf(record) > 0) {
+			return null;
+		}
+		if (!this.isClockReliable.getAsBoolean()) {
+			if (!this.hasWarned.getAndSet(true)) {
+				LOGGER.warn("Records such as {}@{} run despite max-age, because the brokers' clock is not known yet. "
+						+ "The queue learns it from its report topic; the endpoint 'queues' says why that cannot be used",
+						delivery.source(), delivery.offset());
+			}
 			return null;
 		}
 		if (this.skips) {

@@ -9,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.IsolationLevel;
@@ -26,6 +27,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.engine.admission.Admission;
+import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
@@ -189,19 +191,24 @@ public final class Queue {
 	}
 
 	/**
-	 * Keeps a queue with {@code max-age} out of its group while the brokers' time is
-	 * about to be known, for at most 30 seconds. Otherwise a host whose clock is ahead
-	 * would take its first records for too old. Call it before the container starts.
+	 * Lets no record expire before the brokers' time is known, because this host's clock
+	 * may be ahead. So that old records do not run meanwhile, the queue stays out of its
+	 * group while it is about to learn that time, for at most 30 seconds. Call it before
+	 * the container starts.
 	 */
-	public void awaitClockWhile(BooleanSupplier mayLearnClock) {
-		if (hasMaxAge()) {
-			this.consumers.awaitClockWhile(() -> !cluster().clock().isKnown() && mayLearnClock.getAsBoolean());
-		}
+	public void expireOnlyByBrokerClock(BooleanSupplier mayLearnClock) {
+		BooleanSupplier isKnown = () -> cluster().clock().isKnown();
+		maxAgeRules().forEach((rule) -> rule.requireClock(isKnown));
+		this.consumers.awaitClockWhile(() -> !isKnown.getAsBoolean() && mayLearnClock.getAsBoolean());
 	}
 
 	/** Whether any of its lanes has a {@code max-age}. */
 	public boolean hasMaxAge() {
-		return engines().stream().anyMatch((engine) -> !engine.settings().properties().maxAge().isZero());
+		return maxAgeRules().findAny().isPresent();
+	}
+
+	private Stream<MaxAgeRule> maxAgeRules() {
+		return engines().stream().flatMap((engine) -> Stream.ofNullable(engine.parts().maxAge()));
 	}
 
 	/** Whether no handler may run yet, because the application is not ready. */

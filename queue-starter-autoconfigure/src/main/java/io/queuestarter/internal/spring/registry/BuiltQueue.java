@@ -66,6 +66,19 @@ final class BuiltQueue {
 		registry.registerListenerContainer(this.endpoint, this.factory, false);
 	}
 
+	/** Starts the container if it has auto-startup, or in any case if that is forced. */
+	void start(boolean isForced) {
+		MessageListenerContainer container = container();
+		if (container != null && (isForced || container.isAutoStartup())) {
+			container.start();
+		}
+	}
+
+	boolean isRunning() {
+		MessageListenerContainer container = container();
+		return container != null && container.isRunning();
+	}
+
 	/** Removes a queue that has stopped. A second call does nothing. */
 	void remove(KafkaListenerEndpointRegistry registry) {
 		MessageListenerContainer container = container();

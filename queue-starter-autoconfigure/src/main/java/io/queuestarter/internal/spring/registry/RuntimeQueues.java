@@ -10,11 +10,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
@@ -24,7 +26,6 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.kafka.config.KafkaListenerConfigUtils;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
-import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -98,7 +99,8 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 
 	/**
 	 * Removes some queues, and adds or replaces others. It waits until that is done,
-	 * unless the calling thread belongs to a consumer group that must drain first.
+	 * unless the calling thread belongs to a consumer group that this or another change
+	 * drains.
 	 * @param kind the caller's kind of recipe; queues of another kind are not touched
 	 * @param checked runs when the new queues are known to be valid, before their
 	 * handlers are created
@@ -110,21 +112,24 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 	public <R extends QueueRecipe> boolean change(Class<R> kind, Collection<String> removed, Collection<R> added,
 			Runnable checked) {
 		Change change = accept(kind, removed, added, checked);
-		String group = KafkaUtils.getConsumerGroupId();
-		if (group != null && change.drainedGroups().contains(group)) {
-			change.queues()
-				.findFirst()
-				.orElseThrow()
-				.queue()
-				.cluster()
-				.threads()
-				.create("queue-change", () -> carryOutLogged(change))
-				.start();
+		Queue draining = drainingIn(KafkaUtils.getConsumerGroupId());
+		if (draining != null) {
+			draining.cluster().threads().create("queue-change", () -> carryOutLogged(change)).start();
 		}
 		else {
 			carryOut(change);
 		}
 		return !change.stopping().isEmpty();
+	}
+
+	/** Any queue of a group that an unfinished change stops, or null. */
+	private synchronized @Nullable Queue drainingIn(@Nullable String group) {
+		return this.unfinished.stream()
+			.flatMap((change) -> change.stopping().stream())
+			.map(BuiltQueue::queue)
+			.filter((queue) -> queue.group().equals(group))
+			.findAny()
+			.orElse(null);
 	}
 
 	private synchronized <R extends QueueRecipe> Change accept(Class<R> kind, Collection<String> removed,
@@ -142,7 +147,7 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 		List<BuiltQueue> starting = build(added, stopping, checked);
 		stopping.forEach((queue) -> this.wanted.remove(queue.id()));
 		starting.forEach((queue) -> this.wanted.put(queue.id(), queue));
-		Change change = Change.after(this.unfinished, stopping, starting);
+		Change change = Change.after(this.unfinished, removed, stopping, starting);
 		this.unfinished.add(change);
 		return change;
 	}
@@ -215,15 +220,16 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 	private void carryOut(Change change) {
 		try {
 			change.earlier().forEach(CompletableFuture::join);
+			List<String> ran = change.stopping().stream().filter(BuiltQueue::isRunning).map(BuiltQueue::id).toList();
 			remove(change.stopping());
 			Map<String, RuntimeException> failures = new TreeMap<>();
 			for (BuiltQueue queue : change.starting()) {
 				try {
-					start(queue);
+					start(queue, ran);
 				}
 				catch (RuntimeException ex) {
 					failures.put(queue.id(), ex);
-					restore(queue, change, ex);
+					restore(queue, change, ran, ex);
 				}
 			}
 			if (!failures.isEmpty()) {
@@ -247,19 +253,15 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 		stopping.forEach((queue) -> queue.remove(this.registry.get()));
 	}
 
-	/** The lock keeps a container from starting while the application stops. */
-	private synchronized void start(BuiltQueue queue) {
+	/**
+	 * The lock keeps a container from starting while the application stops.
+	 * @param ran ids of the replaced queues that were running
+	 */
+	private synchronized void start(BuiltQueue queue, List<String> ran) {
 		this.definitions.add(queue.recipe().definition());
 		queue.register(this.registry.get());
 		if (this.isRunning) {
-			startContainer(queue);
-		}
-	}
-
-	private static void startContainer(BuiltQueue queue) {
-		MessageListenerContainer container = queue.container();
-		if (container != null && container.isAutoStartup()) {
-			container.start();
+			queue.start(ran.contains(queue.id()) || queue.recipe().startsAfterEachChange());
 		}
 	}
 
@@ -267,7 +269,7 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 	 * Removes a queue that could not start, and builds the one that it was to replace
 	 * again. Some mistakes show only in a container, such as a deserializer that fails.
 	 */
-	private void restore(BuiltQueue failed, Change change, RuntimeException failure) {
+	private void restore(BuiltQueue failed, Change change, List<String> ran, RuntimeException failure) {
 		remove(List.of(failed));
 		List<QueueRecipe> former = change.stopping()
 			.stream()
@@ -282,7 +284,7 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 					restored.addAll(build(former, List.of(), () -> {
 					}));
 					for (BuiltQueue queue : restored) {
-						start(queue);
+						start(queue, ran);
 						this.wanted.put(queue.id(), queue);
 					}
 				}
@@ -300,13 +302,25 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 	@Override
 	public synchronized void start() {
 		this.isRunning = true;
-		this.wanted.values().forEach(RuntimeQueues::startContainer);
+		this.wanted.values().forEach((queue) -> queue.start(false));
 	}
 
 	/** Spring Kafka stops the containers right afterwards. */
 	@Override
 	public synchronized void stop() {
 		this.isRunning = false;
+	}
+
+	/**
+	 * Spring Kafka does not wait for a container that already drains, so its handlers
+	 * would outlive the application's beans.
+	 */
+	@Override
+	public synchronized void stop(Runnable callback) {
+		stop();
+		Future<?> unused = CompletableFuture
+			.allOf(this.unfinished.stream().map(Change::done).toArray(CompletableFuture[]::new))
+			.thenRun(callback);
 	}
 
 	@Override
@@ -337,20 +351,20 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 	 * A change that is accepted.
 	 *
 	 * @param earlier the ends of the changes that must come first
-	 * @param drainedGroups the groups in which it or these changes stop a queue
 	 */
 	private record Change(List<BuiltQueue> stopping, List<BuiltQueue> starting, List<CompletableFuture<Void>> earlier,
-			Set<String> drainedGroups, CompletableFuture<Void> done) {
+			CompletableFuture<Void> done) {
 
-		static Change after(List<Change> unfinished, List<BuiltQueue> stopping, List<BuiltQueue> starting) {
-			Set<String> own = namesOf(Stream.concat(stopping.stream(), starting.stream()));
-			List<Change> earlier = unfinished.stream()
-				.filter((other) -> !Collections.disjoint(own, namesOf(other.queues())))
-				.toList();
-			Set<String> drained = new HashSet<>();
-			stopping.forEach((queue) -> drained.add(queue.queue().group()));
-			earlier.forEach((other) -> drained.addAll(other.drainedGroups));
-			return new Change(stopping, starting, earlier.stream().map(Change::done).toList(), drained,
+		/** A removal also waits for an earlier removal of the same id. */
+		static Change after(List<Change> unfinished, Collection<String> removed, List<BuiltQueue> stopping,
+				List<BuiltQueue> starting) {
+			Set<String> own = new HashSet<>(namesOf(Stream.concat(stopping.stream(), starting.stream())));
+			removed.forEach((id) -> own.add("id " + id));
+			return new Change(stopping, starting,
+					unfinished.stream()
+						.filter((other) -> !Collections.disjoint(own, namesOf(other.queues())))
+						.map(Change::done)
+						.toList(),
 					new CompletableFuture<>());
 		}
 

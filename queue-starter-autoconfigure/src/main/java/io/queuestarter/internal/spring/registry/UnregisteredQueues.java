@@ -1,6 +1,7 @@
 package io.queuestarter.internal.spring.registry;
 
 import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -17,18 +18,37 @@ import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
  * Removes the queues whose container the application has unregistered and stopped, as it
  * does with the listener of a prototype bean. Spring Kafka announces no such removal, so
  * this class looks for it. <em>Thread-safe.</em>
- *
- * @param beans has Spring Kafka's registries
  */
-public record UnregisteredQueues(ListableBeanFactory beans, Queues queues) {
+public final class UnregisteredQueues {
+
+	/** Keeps a queue from being defined while one with its id is half removed. */
+	private final ReentrantLock lock = new ReentrantLock();
+
+	/** Has Spring Kafka's registries. */
+	private final ListableBeanFactory beans;
+
+	private final Queues queues;
+
+	public UnregisteredQueues(ListableBeanFactory beans, Queues queues) {
+		this.beans = beans;
+		this.queues = queues;
+	}
 
 	/** Removes those that have stopped. Never waits for a drain. */
 	public void removeStopped() {
-		for (Queue queue : this.queues.all()) {
-			MessageListenerContainer container = isStopped(queue) ? containerIfUnregistered(queue) : null;
-			if (container != null && !container.isRunning() && !container.isChildRunning()) {
-				factory().remove(queue);
+		if (!this.lock.tryLock()) {
+			return;
+		}
+		try {
+			for (Queue queue : this.queues.all()) {
+				MessageListenerContainer container = isStopped(queue) ? containerIfUnregistered(queue) : null;
+				if (container != null && !container.isRunning() && !container.isChildRunning()) {
+					factory().remove(queue);
+				}
 			}
+		}
+		finally {
+			this.lock.unlock();
 		}
 	}
 
@@ -38,13 +58,19 @@ public record UnregisteredQueues(ListableBeanFactory beans, Queues queues) {
 	 * id.
 	 */
 	public void removeBefore(String id) {
-		for (Queue queue : this.queues.all()) {
-			MessageListenerContainer container = (queue.id().equals(id) || isStopped(queue))
-					? containerIfUnregistered(queue) : null;
-			if (container != null && (queue.id().equals(id) || !container.isRunning())) {
-				Containers.stop(List.of(container));
-				factory().remove(queue);
+		this.lock.lock();
+		try {
+			for (Queue queue : this.queues.all()) {
+				MessageListenerContainer container = (queue.id().equals(id) || isStopped(queue))
+						? containerIfUnregistered(queue) : null;
+				if (container != null && (queue.id().equals(id) || !container.isRunning())) {
+					Containers.stop(List.of(container));
+					factory().remove(queue);
+				}
 			}
+		}
+		finally {
+			this.lock.unlock();
 		}
 	}
 

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -125,6 +126,7 @@ final class ReportChannel {
 		}
 		this.notices.closeIfUnused();
 		List<Reporter> all = this.reporters.get();
+		forgetTopicsExcept(all);
 		try {
 			for (Reporter reporter : all) {
 				register(reporter);
@@ -154,6 +156,14 @@ final class ReportChannel {
 		// All reports are made first and then sent together, so that they share a
 		// request.
 		sends.forEach(Runnable::run);
+	}
+
+	/** Each removed queue may have had a report topic of its own. */
+	private void forgetTopicsExcept(List<Reporter> current) {
+		Set<String> used = current.stream().map(Reporter::topic).filter(Objects::nonNull).collect(Collectors.toSet());
+		this.unanswered.entrySet().removeIf((each) -> !used.contains(each.getKey()) && each.getValue().get() == 0);
+		Stream.of(this.topics.keySet(), this.failing, this.unreadable.keySet())
+			.forEach((names) -> names.retainAll(used));
 	}
 
 	private boolean isReadyToWrite(@Nullable ReportTopic topic) {

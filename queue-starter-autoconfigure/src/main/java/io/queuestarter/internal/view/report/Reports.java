@@ -95,7 +95,9 @@ public final class Reports implements AutoCloseable {
 		this.queues.forEachPresentAndFuture((queue) -> {
 			QueueControl.of(queue).commands().oneTimeCommands().setJobHandler(new JobCommands(this.jobs)::carryOut);
 			QueueControl.of(queue).commands().onChange(() -> reportNow(queue));
-			queue.awaitClockWhile(() -> link(queue.cluster()).channel().mayWrite(reporter(queue)));
+			if (queue.hasMaxAge() && reporter(queue).topic() != null) {
+				queue.expireOnlyByBrokerClock(() -> link(queue.cluster()).channel().mayWrite(reporter(queue)));
+			}
 		});
 		this.queues.onRemoval(this::removed);
 	}

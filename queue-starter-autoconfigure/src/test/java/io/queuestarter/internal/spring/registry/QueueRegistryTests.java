@@ -178,12 +178,39 @@ class QueueRegistryTests {
 	}
 
 	@Test
+	void shutdownWaitsForHandlersThatRemoveEachOthersQueue() {
+		QueueApp app = QueueApp.of(Nothing.class).start();
+		QueueRegistry queues = app.bean(QueueRegistry.class);
+		Hold both = new Hold();
+		Map.of("a", "b", "b", "a").forEach((id, other) -> queues.put(id, String.class, (text) -> {
+			both.await();
+			queues.remove(other);
+			this.hold.await();
+		}, (queue) -> queue.topics(this.topic).groupId(this.topic + id)));
+		Broker.send(this.topic, null, "one");
+		both.awaitArrived(2);
+		both.release();
+		this.hold.awaitArrived(1);
+		RuntimeQueues changes = app.bean(RuntimeQueues.class);
+		CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+		changes.stop(() -> stopped.complete(null));
+
+		assertThat(stopped).isNotDone();
+		this.hold.release();
+		stopped.join();
+		app.close();
+		assertThat(List.of("a", "b")).allMatch((id) -> Broker.committedSum(this.topic + id, this.topic) == 1);
+	}
+
+	@Test
 	void threadsOfTwoInstancesChangeAQueueUnderLoad() {
 		try (QueueApp first = QueueApp.of(Nothing.class).start();
 				QueueApp second = QueueApp.of(Nothing.class).start()) {
 			Broker.sendNumbers(this.topic, 2, 400);
+			// A consumer that is closed just as it joins delays its group by one session.
 			Consumer<QueueRegistry> put = (queues) -> queues.put("acme", String.class, this.handled::add,
-					this.own.andThen((queue) -> queue.set("dispatch.rate.records", 100)));
+					this.own.andThen((queue) -> queue.set("dispatch.rate.records", 100).set("takeover-time", "6s")));
 
 			Stream.of(first, first, second, second).map((app) -> CompletableFuture.runAsync(() -> {
 				QueueRegistry queues = app.bean(QueueRegistry.class);

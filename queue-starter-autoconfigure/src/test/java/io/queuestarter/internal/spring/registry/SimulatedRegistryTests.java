@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.scheduling.annotation.Async;
 
 import io.queuestarter.QueueConfigurationException;
@@ -86,6 +87,29 @@ class SimulatedRegistryTests {
 			.withMessageContaining(message)
 			.withMessageNotContaining("@QueueListener");
 		assertThat(this.queues.ids()).isEmpty();
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			acme | trips-Acme Corp | 'trips-Acme Corp'
+			acme | trips,more      | 'trips,more'
+			acme | ${user.name}    | '${user.name}'
+			a/b  | trips-acme      | 'a/b'
+			""")
+	void badNameIsRefused(String id, String topic, String message) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(
+				() -> this.queues.put(id, Trip.class, this.handled::add, ACME.andThen((queue) -> queue.topics(topic))))
+			.withMessageContaining(message);
+	}
+
+	@Test
+	void idAndGroupAreNoExpressions() {
+		this.queues.put("#{1+1}", String.class, (text) -> this.handled.add(KafkaUtils.getConsumerGroupId()),
+				ACME.andThen((queue) -> queue.groupId("#{2+2}${user.name}")));
+
+		SIMULATOR.send("#{1+1}", "one").awaitProcessed();
+
+		assertThat(this.handled).containsExactly("#{2+2}${user.name}");
 	}
 
 	@Test
