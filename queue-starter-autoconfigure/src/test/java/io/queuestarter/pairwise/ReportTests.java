@@ -190,7 +190,10 @@ class ReportTests {
 			.endsWith("9 calls did not return yet.");
 		assertThat(this.other.summary().verdict().partition()).isNull();
 
-		this.world.run(24_000);
+		for (int second = 0; second < 24; second++) {
+			this.world.run(1_000);
+			assertThat(verdict()).doesNotContain("has held");
+		}
 		assertThat(verdict()).endsWith("9 records in a row have failed with TimeoutException.");
 	}
 

@@ -25,7 +25,7 @@ function control(job, label) {
 async function row(job) {
   return [[`${nameOf(job)} ${job.queue}`, quiet('on ' + job.instance)], time(job.created),
     [plain(job.status), job.waitsFor && quiet('Waits for ' + job.waitsFor), job.lastError && h('p', { className: 'bad' }, job.lastError)],
-    [bar(`${number(job.scanned)} of ${number(job.toScan)} read`, [['done', job.scanned], ['rest', job.toScan - job.scanned]]), !job.ended && job.eta && quiet(duration(job.eta) + ' left')],
+    [bar(`${number(job.scanned)} of ${number(job.toScan)} read`, [['done', job.scanned], ['rest', job.toScan - job.scanned]]), job.status === 'RUNNING' && job.eta && quiet(duration(job.eta) + ' left')],
     await resultOf(job), [job.by, job.reason].filter(Boolean).join(': '),
     !job.ended && allows(await statusOf('queuejobs', job.id)) && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
 }

@@ -112,8 +112,8 @@ public final class QueueMeters implements MeterBinder {
 	 * own histogram would have over a hundred for this range.
 	 */
 	private static final Duration[] WAIT_BUCKETS = LongStream
-		.of(10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_600_000,
-				21_600_000, 86_400_000)
+		.of(10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000, 120_000, 300_000, 900_000,
+				3_600_000, 21_600_000, 86_400_000)
 		.mapToObj(Duration::ofMillis)
 		.toArray(Duration[]::new);
 

@@ -33,17 +33,21 @@ public record Standstill(int failed, int outages, int hanging, @Nullable String 
 
 	/** Looks at a queue in which no record has succeeded for the given time. */
 	static Standstill of(Queue queue, Duration withoutSuccess) {
-		int hanging = (withoutSuccess.compareTo(MIN_AGE) >= 0) ? countHanging(queue) : 0;
+		boolean standsStill = withoutSuccess.compareTo(MIN_AGE) >= 0;
+		int hanging = standsStill ? countHanging(queue) : 0;
 		return queue.figures()
 			.failedInARow()
 			.stream()
-			.filter((row) -> row.age().compareTo(MIN_AGE) >= 0)
+			.filter((row) -> standsStill || row.age().compareTo(MIN_AGE) >= 0)
 			.max(Comparator.comparingInt(FailedInARow::outages).thenComparingInt(FailedInARow::records))
-			.map((row) -> new Standstill(row.records(),
-					// The service has answered, and asked for a delay.
-					(row.lastError() instanceof QueueBusyException) ? 0 : row.outages(), hanging,
+			.map((row) -> new Standstill(row.records(), showsOutage(row) ? row.outages() : 0, hanging,
 					Errors.describe(row.lastError())))
 			.orElseGet(() -> new Standstill(0, 0, hanging, null));
+	}
+
+	/** A busy service has answered, and asked for a delay. */
+	private static boolean showsOutage(FailedInARow row) {
+		return row.age().compareTo(MIN_AGE) >= 0 && !(row.lastError() instanceof QueueBusyException);
 	}
 
 	private static int countHanging(Queue queue) {
