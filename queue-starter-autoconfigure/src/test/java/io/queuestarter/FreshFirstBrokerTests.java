@@ -223,7 +223,7 @@ class FreshFirstBrokerTests {
 		ProcessTrial.eventually().until(() -> {
 			OffsetAndMetadata commit = Broker.committed(topic, topic, 0);
 			AckedSetText text = AckedSetText.read(commit.offset(), commit.metadata()).orElseThrow();
-			return text.set().settled().contains(end) && text.mark().crashes() <= 1;
+			return text.set().settled().contains(end) && text.mark().crash().crashes() <= 1;
 		});
 	}
 

@@ -11,8 +11,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.test.annotation.DirtiesContext;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.testkit.KafkaBasics;
 
 import static org.assertj.core.api.Assertions.assertThat;

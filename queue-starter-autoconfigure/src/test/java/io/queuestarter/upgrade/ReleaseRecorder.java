@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.springframework.core.io.ClassPathResource;
 
-import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.Resolved;
 import io.queuestarter.internal.control.browse.ResolvedCommit;
 import io.queuestarter.internal.control.browse.ResolvedNotes;

@@ -68,13 +68,13 @@ class ReleasedFormatsTests {
 		HandoverMark mark = new HandoverMark(Integer.MAX_VALUE, 15);
 
 		AckedSetText read = AckedSetText
-			.read(10, new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, mark.toStored()).text())
+			.read(10, new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, mark).text())
 			.orElseThrow();
 
 		assertThat(read.set()).isEqualTo(withGap());
-		assertThat(read.mark().next()).isEqualTo(CrashMark.NONE.next());
-		assertThat(HandoverMark.fromStored(read.mark())).isEqualTo(mark);
-		assertThat(COMMITS).allMatch((released) -> HandoverMark.fromStored(released.mark()) == null);
+		assertThat(read.mark().crash()).isEqualTo(CrashMark.NONE);
+		assertThat(read.mark()).isEqualTo(mark);
+		assertThat(COMMITS).allMatch((released) -> released.mark() instanceof CrashMark);
 	}
 
 	@ParameterizedTest
@@ -85,8 +85,7 @@ class ReleasedFormatsTests {
 
 	/** The commit of a handover, followed by its notice. */
 	static List<String> handover() {
-		String commit = new AckedSetCodec()
-			.encode(10, withGap(), PartitionStamp.NONE, new HandoverMark(4711, 15).toStored())
+		String commit = new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, new HandoverMark(4711, 15))
 			.text();
 		LongFunction<List<String>> name = (offset) -> List
 			.of(HandoverNotice.nameOf("topic-id", new ConsumerRecord<>("trips", 3, offset, "", "")));

@@ -23,6 +23,7 @@ import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
@@ -33,7 +34,6 @@ import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
-import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 import io.queuestarter.setting.QueueProperties;

@@ -6,7 +6,11 @@ import io.queuestarter.delivery.TimeSource;
  * Notices that the host's clock was set back, so that the queues can replace their Kafka
  * clients. These measure their intervals by the time of day. So until the clock has
  * caught up, they send no heartbeat, make no new connection, and do not return from an
- * empty poll. <em>Not thread-safe.</em>
+ * empty poll.
+ * <p>
+ * The writers of reports and of the outbox each have a watch of their own. They must ask
+ * it right before they send, because no other thread could free them from a stalled
+ * producer. <em>Not thread-safe.</em>
  */
 public final class ClockWatch {
 

@@ -1,5 +1,5 @@
 /**
- * Notices that the time of day has jumped, or differs from that of the brokers.
+ * Deadlines and back-offs, and clocks that jump or differ from that of the brokers.
  */
 @NullMarked
 package io.queuestarter.internal.base.clock;

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -191,6 +192,40 @@ public final class TopicAdmin {
 	public Map<TopicPartition, Long> knownOffsets(Collection<TopicPartition> partitions, OffsetSpec which,
 			IsolationLevel isolation) {
 		return offsets(partitions, which, isolation, (error) -> LOGGER.debug("An offset stays unknown", error));
+	}
+
+	/** Reads the start and end offsets of partitions. */
+	public Map<TopicPartition, LogSpan> spans(Collection<TopicPartition> partitions) {
+		return spans(partitions, this::offsets);
+	}
+
+	/**
+	 * Reads the start and end offsets of those partitions whose leader answers.
+	 * @param isolation with {@code READ_COMMITTED}, the end of a partition is before its
+	 * first open transaction
+	 */
+	public Map<TopicPartition, LogSpan> knownSpans(Collection<TopicPartition> partitions, IsolationLevel isolation) {
+		return spans(partitions, (asked, which) -> knownOffsets(asked, which, isolation));
+	}
+
+	/**
+	 * The ends are read first, because a log that ends at 0 needs no second request, and
+	 * most side and dead-letter topics do.
+	 */
+	private static Map<TopicPartition, LogSpan> spans(Collection<TopicPartition> partitions,
+			BiFunction<Collection<TopicPartition>, OffsetSpec, Map<TopicPartition, Long>> offsets) {
+		Map<TopicPartition, Long> ends = offsets.apply(partitions, OffsetSpec.latest());
+		List<TopicPartition> written = partitions.stream().filter((each) -> ends.getOrDefault(each, 0L) > 0).toList();
+		Map<TopicPartition, Long> starts = written.isEmpty() ? Map.of() : offsets.apply(written, OffsetSpec.earliest());
+		Map<TopicPartition, LogSpan> spans = new HashMap<>();
+		ends.forEach((partition, end) -> {
+			Long start = (end > 0) ? starts.get(partition) : end;
+			if (start != null) {
+				// Records may have been written and deleted between the two requests.
+				spans.put(partition, new LogSpan(start, Math.max(start, end)));
+			}
+		});
+		return spans;
 	}
 
 	/**

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.springframework.util.function.SingletonSupplier;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 

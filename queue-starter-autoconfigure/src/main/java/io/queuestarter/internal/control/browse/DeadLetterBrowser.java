@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.clock.Deadline;
 
 /**
  * Searches and counts dead letters. Read-only: it commits no offsets and joins no

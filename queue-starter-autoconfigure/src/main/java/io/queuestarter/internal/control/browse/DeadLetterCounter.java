@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.clock.Deadline;
 
 /**
  * Counts the unresolved dead letters of the queues on one cluster. That means reading

@@ -2,6 +2,7 @@ package io.queuestarter.internal.control.browse;
 
 import org.apache.kafka.common.Uuid;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**

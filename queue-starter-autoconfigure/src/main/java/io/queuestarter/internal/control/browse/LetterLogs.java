@@ -19,6 +19,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -43,9 +44,7 @@ final class LetterLogs {
 
 	private final Map<String, TopicState> topics;
 
-	private final Map<TopicPartition, Long> starts;
-
-	private final Map<TopicPartition, Long> ends;
+	private final Map<TopicPartition, LogSpan> spans;
 
 	/**
 	 * Requests for the commits that store the resolved letters, by the consumer group of
@@ -73,13 +72,11 @@ final class LetterLogs {
 			.toList();
 		// Only half of the timeout, so that a partition without a leader leaves time for
 		// the others.
-		this.starts = this.admin.withTimeout(timeout.dividedBy(2))
-			.knownOffsets(partitions, OffsetSpec.earliest(), access.isolation());
-		this.ends = this.admin.knownOffsets(this.starts.keySet(), OffsetSpec.latest(), access.isolation());
-		Set<String> filled = this.ends.entrySet()
+		this.spans = this.admin.withTimeout(timeout.dividedBy(2)).knownSpans(partitions, access.isolation());
+		Set<String> filled = this.spans.entrySet()
 			.stream()
-			.filter((end) -> !end.getValue().equals(this.starts.get(end.getKey())))
-			.map((end) -> end.getKey().topic())
+			.filter((span) -> span.getValue().size() > 0)
+			.map((span) -> span.getKey().topic())
 			.collect(Collectors.toSet());
 		// Commits are read last, so that letters which are merged meanwhile do not count
 		// as unresolved.
@@ -104,7 +101,8 @@ final class LetterLogs {
 		own.forEach((topic) -> topic.require(AclOperation.READ));
 		Map<TopicPartition, OffsetAndMetadata> stored = this.commits.getOrDefault(source.group(), HashMap::new).get();
 		stored.keySet()
-			.removeIf((partition) -> !source.topics().contains(partition.topic()) || !this.ends.containsKey(partition));
+			.removeIf(
+					(partition) -> !source.topics().contains(partition.topic()) || !this.spans.containsKey(partition));
 		UnreadableCommits.requireReadable(source, own, stored);
 		Map<TopicPartition, OffsetRanges> noted = ResolvedNotes.read(source, stored, scanner, this.timeout);
 		Map<TopicPartition, LetterLog> logs = new HashMap<>();
@@ -136,13 +134,12 @@ final class LetterLogs {
 	}
 
 	private LogSpan span(TopicPartition partition) {
-		Long start = this.starts.get(partition);
-		Long end = this.ends.get(partition);
-		if (start == null || end == null) {
+		LogSpan span = this.spans.get(partition);
+		if (span == null) {
 			throw new BrowseException("Could not read the offsets of '" + partition + "': its leader did not answer",
 					null);
 		}
-		return new LogSpan(start, end);
+		return span;
 	}
 
 }

@@ -7,6 +7,7 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**

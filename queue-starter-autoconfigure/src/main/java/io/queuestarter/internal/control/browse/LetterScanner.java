@@ -5,19 +5,23 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogReader;
+import io.queuestarter.internal.base.cluster.LogSpan;
 
 /**
  * Reads spans of offsets from several partitions in parallel, and passes each record to a
@@ -29,34 +33,23 @@ public final class LetterScanner implements AutoCloseable {
 
 	private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
-	/**
-	 * Timeout for reading the consumer's position, which blocks only while the position
-	 * is reset or validated.
-	 */
-	private static final Duration POSITION_TIMEOUT = Duration.ofSeconds(5);
-
 	private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
-	private final Consumer<byte[], byte[]> consumer;
+	private final LogReader reader;
 
 	private final LongSupplier nanoTime;
 
-	LetterScanner(Consumer<byte[], byte[]> consumer, LongSupplier nanoTime) {
-		this.consumer = consumer;
+	private LetterScanner(LogReader reader, LongSupplier nanoTime) {
+		this.reader = reader;
 		this.nanoTime = nanoTime;
 	}
 
 	/** Opens a scanner, which the caller must close. */
 	public static LetterScanner open(ReadAccess access, LongSupplier nanoTime) {
-		try {
-			return new LetterScanner(
-					access.cluster()
-						.newConsumer(Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString())),
-					nanoTime);
-		}
-		catch (KafkaException ex) {
-			throw new BrowseException("Could not create the consumer for dead letters: " + ex.getMessage(), ex);
-		}
+		return new LetterScanner(
+				new LogReader(access.cluster(),
+						Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString()), POLL_TIMEOUT),
+				nanoTime);
 	}
 
 	/**
@@ -68,11 +61,11 @@ public final class LetterScanner implements AutoCloseable {
 			return Map.of();
 		}
 		Deadline deadline = new Deadline(timeout, this.nanoTime);
-		return ask("start and end offsets of " + partitions, () -> {
+		return ask("start and end offsets of " + partitions, (consumer) -> {
 			// Kafka logs a line for each partition that is asked for and not assigned.
-			this.consumer.assign(partitions);
-			Map<TopicPartition, Long> ends = this.consumer.endOffsets(partitions, deadline.remaining());
-			Map<TopicPartition, Long> starts = this.consumer.beginningOffsets(partitions, deadline.remaining());
+			consumer.assign(partitions);
+			Map<TopicPartition, Long> ends = consumer.endOffsets(partitions, deadline.remaining());
+			Map<TopicPartition, Long> starts = consumer.beginningOffsets(partitions, deadline.remaining());
 			Map<TopicPartition, LogSpan> spans = new HashMap<>();
 			partitions.forEach((partition) -> spans.put(partition,
 					new LogSpan(starts.getOrDefault(partition, 0L), ends.getOrDefault(partition, 0L))));
@@ -89,10 +82,10 @@ public final class LetterScanner implements AutoCloseable {
 			Duration timeout) {
 		Map<TopicPartition, Long> times = new HashMap<>();
 		partitions.forEach((partition) -> times.put(partition, from.toEpochMilli()));
-		return ask("offsets for time " + from, () -> {
-			this.consumer.assign(partitions);
+		return ask("offsets for time " + from, (consumer) -> {
+			consumer.assign(partitions);
 			Map<TopicPartition, Long> offsets = new HashMap<>();
-			for (Map.Entry<TopicPartition, @Nullable OffsetAndTimestamp> found : this.consumer
+			for (Map.Entry<TopicPartition, @Nullable OffsetAndTimestamp> found : consumer
 				.offsetsForTimes(times, timeout)
 				.entrySet()) {
 				OffsetAndTimestamp first = found.getValue();
@@ -122,43 +115,31 @@ public final class LetterScanner implements AutoCloseable {
 		if (open.isEmpty()) {
 			return progress.result(StoppedBy.END);
 		}
-		return ask("records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList(), () -> {
-			// Only these partitions stay assigned. Others would keep their fetched
-			// records in memory, and cause warnings once they are deleted.
-			if (!this.consumer.assignment().equals(open)) {
-				this.consumer.assign(open);
-			}
-			this.consumer.resume(open);
-			open.forEach((partition) -> this.consumer.seek(partition, progress.position(partition)));
-			StoppedBy reason = null;
-			while (reason == null) {
-				reason = deadline.isOver() ? StoppedBy.TIMEOUT : poll(progress, deadline);
-			}
-			return progress.result(reason);
-		});
+		return ask("records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList(),
+				(consumer) -> {
+					// Only these partitions stay assigned. Others would keep their
+					// fetched
+					// records in memory, and cause warnings once they are deleted.
+					if (!consumer.assignment().equals(open)) {
+						consumer.assign(open);
+					}
+					open.forEach((partition) -> consumer.seek(partition, progress.position(partition)));
+					AtomicReference<@Nullable StoppedBy> limit = new AtomicReference<>();
+					Map<TopicPartition, Long> openEnds = new HashMap<>(ends);
+					openEnds.keySet().retainAll(open);
+					boolean isComplete = this.reader.readUpTo(openEnds, deadline, (records) -> {
+						limit.set(progress.accept(records));
+						return limit.get() == null;
+					}, progress::advanceTo);
+					return progress.result(
+							isComplete ? StoppedBy.END : Objects.requireNonNullElse(limit.get(), StoppedBy.TIMEOUT));
+				});
 	}
 
-	private @Nullable StoppedBy poll(ScanProgress progress, Deadline deadline) {
-		ConsumerRecords<byte[], byte[]> records = this.consumer.poll(deadline.within(POLL_TIMEOUT).remaining());
-		StoppedBy reason = progress.accept(records);
-		if (reason != null) {
-			return reason;
-		}
-		// A partition may end without a record, as with the marker of a transaction.
-		for (TopicPartition partition : records.isEmpty() ? progress.open() : records.partitions()) {
-			if (progress.isOpen(partition)) {
-				progress.advanceTo(partition, this.consumer.position(partition, POSITION_TIMEOUT));
-			}
-			if (!progress.isOpen(partition)) {
-				this.consumer.pause(Set.of(partition));
-			}
-		}
-		return progress.isDone() ? StoppedBy.END : null;
-	}
-
-	private static <T> T ask(String question, Supplier<T> call) {
+	private <T> T ask(String question, Function<Consumer<byte[], byte[]>, T> call) {
 		try {
-			return call.get();
+			this.reader.connect();
+			return call.apply(this.reader.consumer());
 		}
 		catch (InterruptException ex) {
 			throw ex;
@@ -168,11 +149,9 @@ public final class LetterScanner implements AutoCloseable {
 		}
 	}
 
-	/** Uses the deprecated method, because CloseOptions requires Kafka 4.1. */
 	@Override
-	@SuppressWarnings("deprecation")
 	public void close() {
-		this.consumer.close(CLOSE_TIMEOUT);
+		this.reader.disconnect(CLOSE_TIMEOUT);
 	}
 
 }

@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
+
 /**
  * Counts one queue's unresolved dead letters in one partition, and reuses the previous
  * count where it can. The count is kept in blocks of 4,096 offsets. A block is read again

@@ -123,10 +123,11 @@ public final class ResolvedNotes {
 			return Map.of();
 		}
 		TopicAdmin admin = source.cluster().topics().withTimeout(timeout);
-		Map<TopicPartition, Long> logStarts = admin.offsets(ends.keySet(), OffsetSpec.earliest());
-		Map<TopicPartition, Long> limits = admin.offsets(ends.keySet(), OffsetSpec.latest());
-		ends.forEach((partition, end) -> limits.merge(partition, end, Math::min));
-		logStarts.forEach((partition, start) -> starts.merge(partition, start, Math::max));
+		Map<TopicPartition, Long> limits = new HashMap<>(ends);
+		admin.spans(ends.keySet()).forEach((partition, log) -> {
+			starts.merge(partition, log.start(), Math::max);
+			limits.merge(partition, log.end(), Math::min);
+		});
 		Map<TopicPartition, Map<Long, OffsetRanges>> found;
 		if (isReadableUpTo(limits, source.access().isolation(), admin)) {
 			found = scan(source, scanner.get(), starts, limits, timeout);

@@ -9,6 +9,8 @@ import java.util.stream.LongStream;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.base.clock.Deadline;
+
 /**
  * Start and end offsets of a search, limited to offsets that the filter can match.
  * <em>Not thread-safe.</em>

@@ -54,14 +54,6 @@ final class ScanProgress {
 		return OrderedCopy.of(this.open);
 	}
 
-	boolean isOpen(TopicPartition partition) {
-		return this.open.contains(partition);
-	}
-
-	boolean isDone() {
-		return this.open.isEmpty();
-	}
-
 	long position(TopicPartition partition) {
 		return Objects.requireNonNull(this.next.get(partition));
 	}

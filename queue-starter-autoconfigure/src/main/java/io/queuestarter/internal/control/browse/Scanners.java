@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+
+import io.queuestarter.internal.base.clock.Deadline;
 
 /**
  * A pool of {@link LetterScanner}s, each of which has a Kafka consumer. At most four are
@@ -38,7 +41,7 @@ final class Scanners implements AutoCloseable {
 	 */
 	private final Semaphore free = new Semaphore(MAX_IN_USE, true);
 
-	private final Map<ReadAccess, Idle> idle = new ConcurrentHashMap<>();
+	private final Map<ReadAccess, LetterScanner> idle = new ConcurrentHashMap<>();
 
 	/**
 	 * Volatile; set once.
@@ -65,16 +68,16 @@ final class Scanners implements AutoCloseable {
 			throw new BrowseException("Waited " + this.timeout.toSeconds() + " s for other searches; at most "
 					+ MAX_IN_USE + " run at once", null);
 		}
-		int generation = access.cluster().generation();
 		List<LetterScanner> lent = new ArrayList<>();
 		try {
 			T result = task.apply(() -> {
 				if (lent.isEmpty()) {
-					lent.add(take(access, generation));
+					LetterScanner kept = this.idle.remove(access);
+					lent.add((kept != null) ? kept : this.opener.apply(access));
 				}
 				return lent.get(0);
 			});
-			lent.removeIf((scanner) -> this.idle.putIfAbsent(access, new Idle(scanner, generation)) == null);
+			lent.removeIf((scanner) -> this.idle.putIfAbsent(access, scanner) == null);
 			return result;
 		}
 		finally {
@@ -86,41 +89,25 @@ final class Scanners implements AutoCloseable {
 		}
 	}
 
-	private LetterScanner take(ReadAccess access, int generation) {
-		Idle kept = this.idle.remove(access);
-		if (kept != null && kept.generation() == generation) {
-			return kept.scanner();
-		}
-		if (kept != null) {
-			kept.scanner().close();
-		}
-		return this.opener.apply(access);
-	}
-
 	/** Waits for a permit until the timeout, unless too many wait already. */
 	boolean acquire(Semaphore permits) {
 		if (permits.getQueueLength() >= MAX_WAITING) {
 			throw new BrowseException(MAX_WAITING + " searches or counts wait already; try again in a few seconds",
 					null);
 		}
-		return deadline().acquire(permits);
+		try {
+			return permits.tryAcquire(this.timeout.toNanos(), TimeUnit.NANOSECONDS);
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new BrowseException("Interrupted while waiting for other searches", ex);
+		}
 	}
 
 	@Override
 	public void close() {
 		this.closed = true;
-		this.idle.keySet()
-			.stream()
-			.map(this.idle::remove)
-			.filter(Objects::nonNull)
-			.forEach((kept) -> kept.scanner().close());
-	}
-
-	/**
-	 * An idle scanner. It is not reused if the cluster's generation has changed, which
-	 * means that its clients were replaced.
-	 */
-	private record Idle(LetterScanner scanner, int generation) {
+		this.idle.keySet().stream().map(this.idle::remove).filter(Objects::nonNull).forEach(LetterScanner::close);
 	}
 
 }

@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Set;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.TopicState;
 
@@ -64,13 +64,10 @@ final class EmptyTopics {
 			.filter((topic) -> topic.allows(AclOperation.READ))
 			.toList();
 		List<TopicPartition> partitions = topics.stream().flatMap((topic) -> topic.partitions().stream()).toList();
-		Map<TopicPartition, Long> starts = admin.knownOffsets(partitions, OffsetSpec.earliest(),
-				IsolationLevel.READ_UNCOMMITTED);
-		Map<TopicPartition, Long> ends = admin.knownOffsets(starts.keySet(), OffsetSpec.latest(),
-				IsolationLevel.READ_UNCOMMITTED);
-		ends.entrySet().retainAll(starts.entrySet());
+		Map<TopicPartition, LogSpan> spans = admin.knownSpans(partitions, IsolationLevel.READ_UNCOMMITTED);
+		spans.values().removeIf((span) -> span.size() > 0);
 		return topics.stream()
-			.filter((topic) -> ends.keySet().containsAll(topic.partitions()))
+			.filter((topic) -> spans.keySet().containsAll(topic.partitions()))
 			.map(TopicState::name)
 			.toList();
 	}

@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
@@ -36,6 +37,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 public final class LogBoundsReader {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LogBoundsReader.class);
+
+	private static final LogSpan UNKNOWN = new LogSpan(-1, -1);
 
 	private LogBoundsReader() {
 	}
@@ -97,23 +100,21 @@ public final class LogBoundsReader {
 			.flatMap((topic) -> topic.partitions().stream())
 			.filter(assigned::contains)
 			.toList();
-		Map<TopicPartition, Long> starts = topics.knownOffsets(partitions, OffsetSpec.earliest(),
-				IsolationLevel.READ_UNCOMMITTED);
-		Map<TopicPartition, Long> ends = topics.knownOffsets(starts.keySet(), OffsetSpec.latest(),
-				IsolationLevel.READ_UNCOMMITTED);
+		Map<TopicPartition, LogSpan> spans = topics.knownSpans(partitions, IsolationLevel.READ_UNCOMMITTED);
 		// The last stable offsets are read after the ends, so a value below the end
 		// proves that a transaction is open.
-		Map<TopicPartition, Long> readable = topics.knownOffsets(ends.keySet(), OffsetSpec.latest(),
+		Map<TopicPartition, Long> readable = topics.knownOffsets(spans.keySet(), OffsetSpec.latest(),
 				IsolationLevel.READ_COMMITTED);
 		Map<TopicPartition, LogBounds> bounds = new HashMap<>();
 		for (TopicPartition partition : partitions) {
-			long end = ends.getOrDefault(partition, -1L);
+			LogSpan span = spans.getOrDefault(partition, UNKNOWN);
 			long visible = readable.getOrDefault(partition, -1L);
 			Config config = configs.get(partition.topic());
 			long millis = retention(config, TopicConfig.RETENTION_MS_CONFIG);
-			bounds.put(partition, new LogBounds(starts.getOrDefault(partition, -1L), end,
-					(visible >= 0 && visible < end) ? visible : -1, (millis >= 0) ? Duration.ofMillis(millis) : null,
-					retention(config, TopicConfig.RETENTION_BYTES_CONFIG)));
+			bounds.put(partition,
+					new LogBounds(span.start(), span.end(), (visible >= 0 && visible < span.end()) ? visible : -1,
+							(millis >= 0) ? Duration.ofMillis(millis) : null,
+							retention(config, TopicConfig.RETENTION_BYTES_CONFIG)));
 		}
 		return OrderedCopy.of(bounds);
 	}

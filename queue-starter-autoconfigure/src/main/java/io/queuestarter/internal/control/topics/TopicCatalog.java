@@ -1,6 +1,7 @@
 package io.queuestarter.internal.control.topics;
 
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -14,7 +15,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
@@ -130,9 +130,12 @@ public final class TopicCatalog {
 
 	/** End offsets of the partitions that hold records. Blocks. */
 	static Map<TopicPartition, Long> ends(KafkaCluster cluster, TopicState topic) {
-		Map<TopicPartition, Long> starts = cluster.topics().offsets(topic.partitions(), OffsetSpec.earliest());
-		Map<TopicPartition, Long> ends = cluster.topics().offsets(topic.partitions(), OffsetSpec.latest());
-		ends.entrySet().removeAll(starts.entrySet());
+		Map<TopicPartition, Long> ends = new HashMap<>();
+		cluster.topics().spans(topic.partitions()).forEach((partition, span) -> {
+			if (span.size() > 0) {
+				ends.put(partition, span.end());
+			}
+		});
 		return ends;
 	}
 

@@ -12,7 +12,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Config;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
@@ -23,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicSafety;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.finding.Finding;
@@ -241,18 +241,15 @@ final class TopicSurvey {
 			return;
 		}
 
-		Map<TopicPartition, Long> ends = this.cluster.topics()
-			.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
-		Map<TopicPartition, Long> starts = ends.values().stream().allMatch((end) -> end == 0) ? Map.of()
-				: this.cluster.topics()
-					.knownOffsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
+		Map<TopicPartition, LogSpan> spans = this.cluster.topics()
+			.knownSpans(partitions, IsolationLevel.READ_UNCOMMITTED);
 		Set<String> unknown = new TreeSet<>();
 		for (TopicPartition partition : partitions) {
-			Long end = ends.get(partition);
-			if (committed.contains(partition) || (end != null && end > starts.getOrDefault(partition, 0L))) {
+			LogSpan span = spans.get(partition);
+			if (committed.contains(partition) || (span != null && span.size() > 0)) {
 				this.topics.sideTopics().markForReading(partition.topic());
 			}
-			else if (end == null) {
+			else if (span == null) {
 				unknown.add(partition.topic());
 			}
 		}

@@ -15,6 +15,7 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.handover.KeptCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.OwnerMark;
 
 /**
  * Searches the partitions of one consumer for a record that kills the process. Such a
@@ -82,7 +83,8 @@ public final class CrashSearch {
 	public void begin(SearchedPartition partition, long nowNanos) {
 		if (this.host != null) {
 			this.checkedNanos = nowNanos;
-			CrashMark found = this.host.evictions().withoutEviction(partition.id(), partition.suspects().mark());
+			CrashMark found = this.host.evictions()
+				.withoutEviction(partition.id(), partition.suspects().mark().crash());
 			CrashSearchPhase phase = firstPhase(this.host, partition, found.next(), nowNanos);
 			this.watches.put(partition.ranges(), new Watch(partition, phase, this.host.endedSearches().getAsInt()));
 		}
@@ -143,7 +145,7 @@ public final class CrashSearch {
 			return;
 		}
 		this.watches.values().removeIf((watch) -> {
-			CrashMark mark = watch.partition.suspects().mark();
+			OwnerMark mark = watch.partition.suspects().mark();
 			CrashSearchPhase next = (watch.partition.isClosed()
 					|| watch.endedSearches != queue.endedSearches().getAsInt()) ? null : watch.phase.advance(nowNanos);
 			if (queue.isOutOfMemory().getAsBoolean()) {
@@ -194,7 +196,8 @@ public final class CrashSearch {
 	 */
 	public void evicted(PartitionRanges partition) {
 		if (this.host != null) {
-			this.host.evictions().add(partition.last().partition(), partition.watermark(), partition.suspects().mark());
+			this.host.evictions()
+				.add(partition.last().partition(), partition.watermark(), partition.suspects().mark().crash());
 		}
 	}
 

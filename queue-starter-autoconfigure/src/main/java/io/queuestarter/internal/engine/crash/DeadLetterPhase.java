@@ -54,7 +54,7 @@ final class DeadLetterPhase implements CrashSearchPhase {
 		this.partition = partition;
 		this.suspects = partition.suspects();
 		this.culpritMark = culpritMark;
-		this.inheritedMark = this.suspects.mark();
+		this.inheritedMark = this.suspects.mark().crash();
 		this.startNanos = nowNanos;
 		this.suspects.suspect((offset) -> true);
 	}
@@ -127,7 +127,7 @@ final class DeadLetterPhase implements CrashSearchPhase {
 
 	@Override
 	public long commitIntervalNanos(long nowNanos) {
-		return this.partition.isStored(this.suspects.mark()) ? Long.MAX_VALUE : 0;
+		return this.partition.isStored(this.suspects.mark().crash()) ? Long.MAX_VALUE : 0;
 	}
 
 	@Override

@@ -112,7 +112,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		this.partition = partition;
 		this.suspects = partition.suspects();
 		this.plan = plan;
-		this.markWithoutSuspect = isAlone() ? this.suspects.mark() : plan;
+		this.markWithoutSuspect = isAlone() ? this.suspects.mark().crash() : plan;
 		this.startNanos = nowNanos;
 		this.busyNanos = nowNanos;
 		this.suspects.mark(this.markWithoutSuspect);
@@ -210,7 +210,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	 * still waits for that commit or runs.
 	 */
 	private boolean startOrAwait(Delivery delivery) {
-		if (!this.isChosen && this.partition.isStored(this.suspects.mark())) {
+		if (!this.isChosen && this.partition.isStored(this.suspects.mark().crash())) {
 			this.isChosen = true;
 			this.suspects.choose(delivery);
 		}
@@ -333,7 +333,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 
 	@Override
 	public long commitIntervalNanos(long nowNanos) {
-		return this.partition.isStored(this.suspects.mark()) ? Long.MAX_VALUE : 0;
+		return this.partition.isStored(this.suspects.mark().crash()) ? Long.MAX_VALUE : 0;
 	}
 
 	@Override

@@ -124,7 +124,7 @@ final class WideningPhase implements CrashSearchPhase {
 		if (isOver) {
 			return MarkedRunPhase.atRepeatStep(this.host, this.partition, nowNanos);
 		}
-		if (this.partition.isStored(suspects.mark())) {
+		if (this.partition.isStored(suspects.mark().crash())) {
 			startFurther(suspects, nowNanos);
 		}
 		return this;

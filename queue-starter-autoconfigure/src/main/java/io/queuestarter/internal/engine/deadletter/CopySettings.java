@@ -6,6 +6,7 @@ import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.setting.TooLarge;
 
@@ -31,8 +32,7 @@ public record CopySettings(String queueId, String group, Function<Delivery, @Nul
 		Duration maxPause) {
 
 	Duration pauseAfter(int failures) {
-		Duration pause = this.firstPause.multipliedBy(1L << Math.min(failures - 1, 20));
-		return (pause.compareTo(this.maxPause) < 0) ? pause : this.maxPause;
+		return Backoff.doubling(this.firstPause, this.maxPause).after(failures);
 	}
 
 }

@@ -22,8 +22,11 @@ public record Decision(Action action, Count count, boolean lowersLimit, String r
 		/** An outage pause starts, and the record waits for its end. */
 		PAUSE,
 
-		/** It is dead-lettered, or retried if there is no dead-letter topic. */
-		DEAD_LETTER
+		/** It is dead-lettered. */
+		DEAD_LETTER,
+
+		/** It would be dead-lettered, but has no dead-letter topic, so it runs again. */
+		KEEP
 
 	}
 

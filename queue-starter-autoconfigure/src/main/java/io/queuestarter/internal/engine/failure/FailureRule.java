@@ -27,6 +27,9 @@ import io.queuestarter.internal.engine.outage.Scope;
  */
 public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes exceptions) {
 
+	/** The reason of {@link Action#KEEP}. */
+	public static final String NO_DEAD_LETTER_TOPIC = "not dead-lettered: dlq.enabled is false";
+
 	/**
 	 * If so many keys of an ordered queue hang at once, their service is assumed to be
 	 * down.
@@ -38,7 +41,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	}
 
 	/** The result depends on nothing but the arguments and the settings. */
-	public Decision decide(AttemptFailure failure, RecordHistory history, Evidence evidence) {
+	public Decision decide(AttemptFailure failure, RecordHistory history, Evidence evidence,
+			boolean hasDeadLetterTopic) {
 		if (failure.isRefusal()) {
 			return new Decision(Action.RETRY, Count.NO_ATTEMPT, true, switch (evidence.scope()) {
 				case LANE -> "not counted: the service is busy";
@@ -57,7 +61,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		Count count = countOf(failure.kind(), evidence.state());
 		String finalReason = reasonNotToRetry(failure.kind(), evidence.state());
 		if (finalReason != null) {
-			return new Decision(Action.DEAD_LETTER, count, lowersLimit, finalReason);
+			return giveUp(count, lowersLimit, finalReason, hasDeadLetterTopic);
 		}
 		if (!areRetriesExhausted(count, history)) {
 			return new Decision(Action.RETRY, count, lowersLimit, reasonToRetry(count, evidence.state()));
@@ -65,8 +69,14 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		if (doAllFail(evidence)) {
 			return new Decision(Action.PAUSE, count, lowersLimit, "not dead-lettered: the other records fail, too");
 		}
-		return new Decision(Action.DEAD_LETTER, count, lowersLimit,
-				(count == Count.AS_OUTAGE) ? "retry.give-up-after has passed" : "retry.max-attempts is reached");
+		return giveUp(count, lowersLimit,
+				(count == Count.AS_OUTAGE) ? "retry.give-up-after has passed" : "retry.max-attempts is reached",
+				hasDeadLetterTopic);
+	}
+
+	private static Decision giveUp(Count count, boolean lowersLimit, String reason, boolean hasDeadLetterTopic) {
+		return hasDeadLetterTopic ? new Decision(Action.DEAD_LETTER, count, lowersLimit, reason)
+				: new Decision(Action.KEEP, count, lowersLimit, NO_DEAD_LETTER_TOPIC);
 	}
 
 	private static Count countOf(Kind kind, State state) {

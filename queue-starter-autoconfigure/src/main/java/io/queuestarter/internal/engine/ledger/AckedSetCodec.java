@@ -26,8 +26,10 @@ import java.util.zip.CRC32C;
  * </ul>
  * <p>
  * A {@link CrashMark}, by which the next owner detects a crash, precedes the settled
- * offsets. The letter is then in upper case, and format versions before 6 ignore the
- * text.
+ * offsets as three numbers: step, crashes and offset. The letter is then in upper case,
+ * and format versions before 6 ignore the text. A {@link HandoverMark} takes the same
+ * place, as the step {@code NONE}, its position and its offset. Format versions 6 to 13
+ * read that as "no crash", and keep the settled offsets.
  * <p>
  * Two flags are stored by <em>padding</em> a varint with one more byte of value 0.
  * Earlier versions can read such a text, because the number keeps its value:
@@ -167,15 +169,15 @@ public final class AckedSetCodec {
 	}
 
 	/**
-	 * Encodes the settled offsets of a ledger together with a crash mark. The stamp is
+	 * Encodes the settled offsets of a ledger together with an owner's mark. The stamp is
 	 * included only if the text names an offset, either as settled or in the mark.
 	 */
-	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, CrashMark mark) {
+	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, OwnerMark mark) {
 		return encode(ledger, startedEnd, stamp, mark, CopyMark.NONE);
 	}
 
 	/** Encodes the settled offsets of a ledger together with both marks. */
-	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, CrashMark mark,
+	public Encoded encode(PartitionLedger<?> ledger, long startedEnd, PartitionStamp stamp, OwnerMark mark,
 			CopyMark copies) {
 		this.ranges.clear();
 		ledger.collectSettled(this.ranges);
@@ -200,26 +202,26 @@ public final class AckedSetCodec {
 	}
 
 	/**
-	 * Encodes the progress above a watermark together with a crash mark. The stamp is
+	 * Encodes the progress above a watermark together with an owner's mark. The stamp is
 	 * included only if the text names an offset, either as settled or in the mark.
 	 */
-	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark) {
+	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 		return encode(watermark, set, stamp, mark, CopyMark.NONE);
 	}
 
 	/** Encodes the progress above a watermark together with both marks. */
-	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark, CopyMark copies) {
+	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, OwnerMark mark, CopyMark copies) {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
 		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stampIfNeeded(stamp, mark), mark, copies);
 	}
 
-	private PartitionStamp stampIfNeeded(PartitionStamp stamp, CrashMark mark) {
+	private PartitionStamp stampIfNeeded(PartitionStamp stamp, OwnerMark mark) {
 		return (this.ranges.size() > 0 || mark.offset() >= 0) ? stamp : PartitionStamp.NONE;
 	}
 
 	private Encoded encodeRanges(long watermark, long startedEnd, List<Long> gapEnds, PartitionStamp stamp,
-			CrashMark mark, CopyMark copies) {
+			OwnerMark mark, CopyMark copies) {
 		int count = this.ranges.size();
 		if (count == 0 && startedEnd <= watermark && mark.equals(CrashMark.NONE) && copies.equals(CopyMark.NONE)) {
 			return Encoded.NOTHING;
@@ -367,10 +369,10 @@ public final class AckedSetCodec {
 	 * The part of the body between the checksum and the settled offsets.
 	 *
 	 * @param startedEnd the number of started offsets, combined with the stamp
-	 * @param mark the crash mark
+	 * @param mark the owner's mark
 	 * @param watermark the offset to which the offset of the mark is relative
 	 */
-	private record Header(long startedEnd, CrashMark mark, long watermark) {
+	private record Header(long startedEnd, OwnerMark mark, long watermark) {
 
 		/**
 		 * Whether the mark is written as three numbers, instead of by padding or not at
@@ -403,10 +405,10 @@ public final class AckedSetCodec {
 		void begin(Header header) {
 			this.length = CHECKSUM_BYTES;
 			writeVarint(header.startedEnd());
-			CrashMark mark = header.mark();
+			OwnerMark mark = header.mark();
 			if (header.hasExplicitMark()) {
-				writeVarint(mark.step().ordinal());
-				writeVarint(mark.crashes());
+				writeVarint(mark.crash().step().ordinal());
+				writeVarint((mark instanceof HandoverMark handover) ? handover.position() : mark.crash().crashes());
 				writeVarint(Math.max(0, mark.offset() - header.watermark() + 1));
 			}
 			else if (mark.equals(CrashMark.START)) {

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
  *
  * @param set the progress above the watermark
  * @param stamp identifies the partition that the metadata was written for
- * @param mark the step of the search for a crashing record that the owner had reached
+ * @param mark what the owner has left for the next one
  */
-public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
+public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 
 	private static final Pattern NEWER = Pattern.compile("qs([3-9]|[1-9][0-9])");
 
@@ -56,7 +56,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		Reader reader = new Reader(body, start);
 		long first = reader.readVarint();
 		long startedEnd = Math.addExact(watermark, PartitionStamp.unpackStartedCount(first));
-		CrashMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
+		OwnerMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
 				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
 		List<Long> gapEnds = new ArrayList<>();
 		Optional<OffsetRanges> settled = switch (Character.toLowerCase(letter)) {
@@ -101,16 +101,17 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 	 * The offset is stored as its distance from the watermark plus one, or as 0 if the
 	 * mark has none.
 	 */
-	private static CrashMark readMark(long watermark, Reader reader) {
+	private static OwnerMark readMark(long watermark, Reader reader) {
 		CrashMark.Step[] steps = CrashMark.Step.values();
 		long step = reader.readVarint();
-		int crashes = Math.toIntExact(reader.readVarint());
+		int crashesOrPosition = Math.toIntExact(reader.readVarint());
 		long storedOffset = reader.readVarint();
 		if (step >= steps.length) {
 			throw new IllegalArgumentException("Unknown step " + step);
 		}
-		return new CrashMark(steps[(int) step], crashes,
-				(storedOffset > 0) ? Math.addExact(watermark, storedOffset - 1) : -1);
+		long offset = (storedOffset > 0) ? Math.addExact(watermark, storedOffset - 1) : -1;
+		return (steps[(int) step] == CrashMark.Step.NONE && offset >= 0) ? new HandoverMark(crashesOrPosition, offset)
+				: new CrashMark(steps[(int) step], crashesOrPosition, offset);
 	}
 
 	/**

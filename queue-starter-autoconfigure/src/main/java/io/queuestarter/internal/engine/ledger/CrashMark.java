@@ -10,7 +10,7 @@ package io.queuestarter.internal.engine.ledger;
  * @param crashes number of crashes that may have had the same cause
  * @param offset the one record that was running, or -1
  */
-public record CrashMark(Step step, int crashes, long offset) {
+public record CrashMark(Step step, int crashes, long offset) implements OwnerMark {
 
 	/** No search was in progress, so no crash is known. */
 	public static final CrashMark NONE = new CrashMark(Step.NONE, 0);

@@ -1,7 +1,5 @@
 package io.queuestarter.internal.engine.ledger;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * A note in the last commit before a partition moves. It tells the next owner that a
  * former owner may still run some of the records. The former owner publishes the results
@@ -10,20 +8,11 @@ import org.jspecify.annotations.Nullable;
  * @param position offset in the report topic at which the notices begin
  * @param lastOffset highest offset of the records that may still run
  */
-/*
- * It is stored in the fields of a CrashMark with the step NONE. Format versions 6 to 13
- * read that as "no crash", and keep the settled offsets.
- */
-public record HandoverMark(int position, long lastOffset) {
+public record HandoverMark(int position, long lastOffset) implements OwnerMark {
 
-	/** Returns null if the stored mark is about crashes. */
-	public static @Nullable HandoverMark fromStored(CrashMark stored) {
-		return (stored.step() == CrashMark.Step.NONE && stored.offset() >= 0)
-				? new HandoverMark(stored.crashes(), stored.offset()) : null;
-	}
-
-	public CrashMark toStored() {
-		return new CrashMark(CrashMark.Step.NONE, this.position, this.lastOffset);
+	@Override
+	public long offset() {
+		return this.lastOffset;
 	}
 
 	/** Returns a mark that covers the calls of this mark and of the other. */

@@ -30,18 +30,19 @@ public final class TimeWithoutSuccess {
 	 */
 	private volatile int unanswered;
 
-	/**
-	 * Notes a failure. Returns the nanoseconds since the first failure, or 0 while only
-	 * one record has failed.
-	 */
-	public synchronized long failed(Object recordId, long nowNanos) {
+	/** Notes a failure with an outage exception. */
+	public synchronized void failed(Object recordId, long nowNanos) {
 		if (this.first == null) {
 			this.first = recordId;
 			this.sinceNanos = nowNanos;
 			this.hasSeveral = false;
 		}
 		this.hasSeveral |= !recordId.equals(this.first);
-		return this.hasSeveral ? nowNanos - this.sinceNanos : 0;
+	}
+
+	/** The time since the first failure, or 0 unless several records have failed. */
+	public synchronized long downNanos(long nowNanos) {
+		return (this.first != null && this.hasSeveral) ? nowNanos - this.sinceNanos : 0;
 	}
 
 	/**
@@ -54,9 +55,12 @@ public final class TimeWithoutSuccess {
 		}
 	}
 
-	/** Changes the number of records whose first attempt timed out, and returns it. */
-	public synchronized int addUnanswered(int change) {
+	/** Changes the number of records whose first attempt timed out. */
+	public synchronized void addUnanswered(int change) {
 		this.unanswered = Math.max(0, this.unanswered + change);
+	}
+
+	public int unanswered() {
 		return this.unanswered;
 	}
 

@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -44,14 +45,18 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 
 	private static final Duration LONGEST_FOR_RESOURCE = Duration.ofSeconds(5);
 
-	/** Dead-letters the record, or retries it if there is no dead-letter topic. */
+	boolean canDeadLetter(Attempt attempt) {
+		return this.routes.deadLetter(attempt.delivery()) != null;
+	}
+
+	/** Retries a record that has no dead-letter topic to go to. */
+	void keep(Attempt attempt, AttemptFailure failure, String description) {
+		retry(attempt, failure, description + " and has no dead-letter topic");
+	}
+
+	/** Dead-letters a record for which {@link #canDeadLetter} holds. */
 	void deadLetter(Attempt attempt, AttemptFailure failure, int attempts, String description) {
-		Destination destination = this.routes.deadLetter(attempt.delivery());
-		if (destination == null) {
-			attempt.delivery().failedAttempts().decided("not dead-lettered: dlq.enabled is false");
-			retry(attempt, failure, description + " and has no dead-letter topic");
-			return;
-		}
+		Destination destination = Objects.requireNonNull(this.routes.deadLetter(attempt.delivery()));
 		if (attempt.delivery().state() == DeliveryState.DECIDING) {
 			logFailure(attempt, failure, description, "it will be dead-lettered to '" + destination.topic() + "'");
 			// The message of a handler's own exception is stored unchanged.

@@ -92,8 +92,9 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			this.listenerDecisions.retryWithoutEnd(attempt, failure);
 			return;
 		}
-		Evidence evidence = this.health.failed(attempt, failure, history, nowNanos);
-		Decision decision = this.rule.decide(failure, history, evidence);
+		ServiceHealth.Noted noted = this.health.failed(attempt, failure, history, nowNanos);
+		Evidence evidence = this.health.evidence(attempt, failure, history, noted, nowNanos);
+		Decision decision = this.rule.decide(failure, history, evidence, this.failedRecords.canDeadLetter(attempt));
 
 		addToRecord(attempt, failure, history, decision, nowNanos);
 		if (decision.lowersLimit()) {
@@ -107,14 +108,13 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		}
 		String description = describe(attempt, failure, history)
 				+ FailedRecords.cureOf(attempt, failure).map(". "::concat).orElse("");
-		if (decision.action() == Action.DEAD_LETTER) {
-			if (!history.isMerged()) {
-				this.health.deadLettered(attempt, failure, nowNanos);
-			}
-			this.failedRecords.deadLetter(attempt, failure, attempt.attempt(), description);
+		if ((decision.action() == Action.DEAD_LETTER || decision.action() == Action.KEEP) && !history.isMerged()) {
+			this.health.givenUp(attempt, failure, nowNanos);
 		}
-		else {
-			this.failedRecords.retry(attempt, failure, description);
+		switch (decision.action()) {
+			case RETRY, PAUSE -> this.failedRecords.retry(attempt, failure, description);
+			case DEAD_LETTER -> this.failedRecords.deadLetter(attempt, failure, attempt.attempt(), description);
+			case KEEP -> this.failedRecords.keep(attempt, failure, description);
 		}
 	}
 

@@ -11,6 +11,7 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.failure.FailureClassifier;
+import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
@@ -105,15 +106,24 @@ public final class ListenerDecisions {
 	}
 
 	/**
-	 * Dead-letters a failed record.
+	 * Dead-letters a failed record, or retries it if there is no dead-letter topic.
 	 * @param calls how often the listener was called for it; the dead letter reports at
 	 * least this number of attempts
 	 */
 	public void deadLetter(Attempt attempt, Throwable error, DeadLetterReason reason, int calls) {
 		Throwable cause = Failures.unwrap(error);
-		this.applier.applyResult(attempt,
-				() -> this.failedRecords.deadLetter(attempt, FailureClassifier.decidedElsewhere(cause, reason),
-						Math.max(calls, attempt.attempt()), recordFailure(attempt, cause)));
+		this.applier.applyResult(attempt, () -> {
+			AttemptFailure failure = FailureClassifier.decidedElsewhere(cause, reason);
+			int attempts = Math.max(calls, attempt.attempt());
+			String description = recordFailure(attempt, cause);
+			if (this.failedRecords.canDeadLetter(attempt)) {
+				this.failedRecords.deadLetter(attempt, failure, attempts, description);
+			}
+			else {
+				attempt.delivery().failedAttempts().decided(FailureRule.NO_DEAD_LETTER_TOPIC);
+				this.failedRecords.keep(attempt, failure, description);
+			}
+		});
 	}
 
 	/**

@@ -20,9 +20,9 @@ import io.queuestarter.internal.engine.failure.Evidence.State;
 import io.queuestarter.internal.engine.failure.RecordHistory;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.FailedCall;
-import io.queuestarter.internal.engine.outage.OutagePause;
 import io.queuestarter.internal.engine.outage.PartialOutage;
 import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.outage.TimeWithoutSuccess;
 import io.queuestarter.internal.engine.outage.TimeoutShare;
 import io.queuestarter.internal.engine.outage.Traffic;
 
@@ -99,20 +99,17 @@ final class ServiceHealth {
 	}
 
 	/**
-	 * Notes a failure in the detectors that it concerns, and returns their state. Call it
-	 * before the failure is added to the record.
+	 * Notes a failure in the detectors that it concerns. Call it before the failure is
+	 * added to the record.
 	 */
-	Evidence failed(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
+	Noted failed(Attempt attempt, AttemptFailure failure, RecordHistory history, long nowNanos) {
 		if (failure.isRefusal()) {
-			return Evidence.busyFor(noteRefusal(attempt, failure, nowNanos));
+			return new Noted(noteRefusal(attempt, failure, nowNanos), null);
 		}
 		TimeoutCause cause = looksLikeTimeout(attempt, failure, nowNanos)
 				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
-		State ofLane = (cause == TimeoutCause.OVERLOAD) ? State.OVERLOADED : State.WELL;
-		// A merged dead letter or a record of a failed batch counts towards an overload,
-		// but not towards an outage.
-		if (history.isMerged() || history.isInFailedBatch()) {
-			return new Evidence(ofLane, Scope.LANE, cause, Duration.ZERO, 0);
+		if (!countsTowardsOutage(history)) {
+			return new Noted(Scope.LANE, cause);
 		}
 		// Throttling counts as an outage, and so do refusals after ten minutes. Both
 		// still concern only their tenant or circuit key.
@@ -124,26 +121,60 @@ final class ServiceHealth {
 		if (failure.kind() == Kind.UNREADABLE) {
 			circuit.partialOutage().notCalled(attempt.delivery().tenantOrNull());
 		}
-		boolean hangsForSome = failure.kind() == Kind.TIMEOUT && noteInTimeoutShares(attempt, nowNanos);
-		OutagePause ofAll = circuit.pauseOfAll();
-		// A tenant that pauses alone is no sign that all records fail.
-		boolean mayPauseAll = ofAll.canPause() && !attempt.outagePause().isPaused();
-		long downNanos = (failure.kind() == Kind.OUTAGE && mayPauseAll)
-				? ofAll.withoutSuccess().failed(idOf(attempt), circuit.workingNanos(null, nowNanos)) : 0;
-		int hangingKeys = (failure.kind() == Kind.TIMEOUT && mayPauseAll) ? noteUnanswered(attempt, nowNanos) : 0;
+		if (failure.kind() == Kind.TIMEOUT) {
+			noteInTimeoutShares(attempt, nowNanos);
+		}
+		if (failure.kind() == Kind.OUTAGE && mayPauseAll(attempt)) {
+			circuit.pauseOfAll().withoutSuccess().failed(idOf(attempt), circuit.workingNanos(null, nowNanos));
+		}
+		if (failure.kind() == Kind.TIMEOUT && mayPauseAll(attempt)) {
+			noteUnanswered(attempt, nowNanos);
+		}
+		return new Noted(scope, cause);
+	}
+
+	/** Reads the detectors that concern a failure, and changes none. */
+	Evidence evidence(Attempt attempt, AttemptFailure failure, RecordHistory history, Noted noted, long nowNanos) {
+		if (failure.isRefusal()) {
+			return Evidence.busyFor(noted.scope());
+		}
+		State ofLane = (noted.timeoutCause() == TimeoutCause.OVERLOAD) ? State.OVERLOADED : State.WELL;
+		if (!countsTowardsOutage(history)) {
+			return new Evidence(ofLane, noted.scope(), noted.timeoutCause(), Duration.ZERO, 0);
+		}
+		Circuit circuit = attempt.circuit();
+		boolean isTimeout = failure.kind() == Kind.TIMEOUT;
+		boolean hangsForSome = isTimeout && circuit.partialOutage().affects(attempt.delivery().tenantOrNull());
+		TimeWithoutSuccess failures = circuit.pauseOfAll().withoutSuccess();
+		long downNanos = (failure.kind() == Kind.OUTAGE && mayPauseAll(attempt))
+				? failures.downNanos(circuit.workingNanos(null, nowNanos)) : 0;
+		int hangingKeys = (isTimeout && mayPauseAll(attempt) && this.dispatcher.waitingForKey() > 0)
+				? failures.unanswered() : 0;
 		// The pause is read last, because another record may start a pause meanwhile,
 		// which clears the counts above.
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
 				nowNanos);
-		return new Evidence(state, scope, cause, Duration.ofNanos(downNanos), hangingKeys);
+		return new Evidence(state, noted.scope(), noted.timeoutCause(), Duration.ofNanos(downNanos), hangingKeys);
 	}
 
 	/**
-	 * Removes a dead-lettered record from the evidence for an outage. After a timeout in
-	 * an ordered queue, its key is remembered, in case the next record of that key hangs,
-	 * too.
+	 * A merged dead letter or a record of a failed batch counts only towards an overload.
 	 */
-	void deadLettered(Attempt attempt, AttemptFailure failure, long nowNanos) {
+	private static boolean countsTowardsOutage(RecordHistory history) {
+		return !history.isMerged() && !history.isInFailedBatch();
+	}
+
+	/** A tenant that pauses alone is no sign that all records fail. */
+	private static boolean mayPauseAll(Attempt attempt) {
+		return attempt.circuit().pauseOfAll().canPause() && !attempt.outagePause().isPaused();
+	}
+
+	/**
+	 * Removes a record that the rule has given up from the evidence for an outage. After
+	 * a timeout in an ordered queue, its key is remembered, in case the next record of
+	 * that key hangs, too.
+	 */
+	void givenUp(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		if (failure.kind() == Kind.OUTAGE) {
 			attempt.circuit().pauseOfAll().withoutSuccess().forget(idOf(attempt));
 		}
@@ -221,20 +252,16 @@ final class ServiceHealth {
 	 * Counts a timeout for the detection of an outage in an ordered queue, where a few
 	 * hanging keys start too few records to open the circuit breaker. Only a first
 	 * attempt counts, and only if no later call has succeeded in clearly less time.
-	 * @return the number of such timeouts since the last success, or 0 if no record waits
-	 * for its key
 	 */
-	private int noteUnanswered(Attempt attempt, long nowNanos) {
+	private void noteUnanswered(Attempt attempt, long nowNanos) {
 		boolean isNew = attempt.attempt() == 1 && !this.concurrencyLimit.isOvertaken(attempt.startedNanos(), nowNanos);
-		int unanswered = attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(isNew ? 1 : 0);
-		return (this.dispatcher.waitingForKey() > 0) ? unanswered : 0;
+		attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(isNew ? 1 : 0);
 	}
 
 	/**
-	 * Notes a timeout, and returns whether a high share of the records of the circuit or
-	 * tenant time out.
+	 * Counts a timeout in the shares of its circuit and its tenant.
 	 */
-	private boolean noteInTimeoutShares(Attempt attempt, long nowNanos) {
+	private void noteInTimeoutShares(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
 		Circuit circuit = attempt.circuit();
 		long took = nowNanos - attempt.startedNanos();
@@ -262,7 +289,6 @@ final class ServiceHealth {
 						working);
 			}
 		}
-		return outage.affects(tenant);
 	}
 
 	/**
@@ -283,6 +309,15 @@ final class ServiceHealth {
 
 	private @Nullable Object orderKey(Attempt attempt) {
 		return this.dispatcher.isOrdered() ? attempt.delivery().orderKey() : null;
+	}
+
+	/**
+	 * How the detectors have classified a failure.
+	 *
+	 * @param scope the records that share its service
+	 * @param timeoutCause why the attempt has timed out, or {@code null} if it has not
+	 */
+	record Noted(Scope scope, @Nullable TimeoutCause timeoutCause) {
 	}
 
 }

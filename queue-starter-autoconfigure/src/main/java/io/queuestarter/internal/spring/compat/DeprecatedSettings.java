@@ -16,11 +16,11 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 

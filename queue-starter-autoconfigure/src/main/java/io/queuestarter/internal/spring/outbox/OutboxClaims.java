@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.outbox;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -19,6 +20,7 @@ import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.Backoff;
 
 /**
  * The two database transactions of a round of the outbox's relay. Before the sends,
@@ -45,7 +47,8 @@ final class OutboxClaims {
 	 * ({@link DueRows#YIELD_SECONDS}), so that a healthy instance gets the row first.
 	 * Together, that is at most 30 seconds.
 	 */
-	private static final long LONGEST_DELAY_SECONDS = 30 - DueRows.YIELD_SECONDS;
+	private static final Backoff BACKOFF = Backoff.doubling(Duration.ofSeconds(1),
+			Duration.ofSeconds(30 - DueRows.YIELD_SECONDS));
 
 	/**
 	 * Time between two searches for rows to release, as a multiple of the search's
@@ -219,8 +222,7 @@ final class OutboxClaims {
 			release(session, results.freedKeys());
 			delete(session, results.sent());
 			delay(session, results.slow(), (row) -> OutboxLease.DURATION.toSeconds(), (row) -> null);
-			delay(session, results.refused().keySet(),
-					(row) -> Math.min(1L << Math.min(row.attempts(), Byte.SIZE), LONGEST_DELAY_SECONDS),
+			delay(session, results.refused().keySet(), (row) -> BACKOFF.after(row.attempts() + 1).toSeconds(),
 					(row) -> textOf(Objects.requireNonNull(results.refused().get(row))));
 			return results;
 		});

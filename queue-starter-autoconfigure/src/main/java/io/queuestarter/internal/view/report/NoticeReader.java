@@ -1,11 +1,10 @@
 package io.queuestarter.internal.view.report;
 
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -14,12 +13,12 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
-import io.queuestarter.internal.control.browse.Deadline;
+import io.queuestarter.internal.base.cluster.LogReader;
 
 /**
  * Reads handover notices from the report topics of one cluster. In a handover, a
@@ -44,7 +43,7 @@ final class NoticeReader {
 	private final KafkaCluster cluster;
 
 	@GuardedBy("lock")
-	private @Nullable Consumer<byte[], byte[]> consumer;
+	private final LogReader reader;
 
 	@GuardedBy("lock")
 	private long usedNanos;
@@ -54,6 +53,9 @@ final class NoticeReader {
 
 	NoticeReader(KafkaCluster cluster) {
 		this.cluster = cluster;
+		// A fetch that waits at the end of the log would delay the next request.
+		this.reader = new LogReader(cluster,
+				Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) POLL_TIMEOUT.toMillis()), POLL_TIMEOUT);
 	}
 
 	/**
@@ -70,7 +72,7 @@ final class NoticeReader {
 		}
 		catch (KafkaException ex) {
 			LOGGER.debug("'{}' could not be read; the queue warns if that lasts", partition, ex);
-			disconnect();
+			this.reader.disconnect(Duration.ZERO);
 			return -1;
 		}
 		finally {
@@ -82,41 +84,22 @@ final class NoticeReader {
 	@GuardedBy("lock")
 	private long read(TopicPartition partition, long from,
 			java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver, Deadline deadline) {
-		// A fetch that waits at the end of the log would delay the next request.
-		Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer : this.cluster
-			.newConsumer(Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) POLL_TIMEOUT.toMillis()));
-		this.consumer = reader;
-		long end = reader.endOffsets(List.of(partition), deadline.remaining()).getOrDefault(partition, -1L);
+		this.reader.connect();
+		Consumer<byte[], byte[]> consumer = this.reader.consumer();
+		long end = consumer.endOffsets(List.of(partition), deadline.remaining()).getOrDefault(partition, -1L);
 		if (end <= from) {
 			return end;
 		}
-		moveTo(reader, partition, from, deadline);
-		while (reader.position(partition, deadline.remaining()) < end) {
-			if (deadline.isOver()) {
-				return -1;
-			}
-			reader.poll(POLL_TIMEOUT).forEach(receiver);
+		// Kafka's client logs each seek.
+		if (this.reader.add(List.of(partition)) || consumer.position(partition, deadline.remaining()) != from) {
+			consumer.seek(partition, from);
 		}
-		return reader.position(partition, deadline.remaining());
-	}
-
-	/**
-	 * Makes the consumer fetch only this partition, from an offset. Other partitions are
-	 * paused instead of unassigned, and needless seeks are avoided, because Kafka's
-	 * client logs each such change.
-	 */
-	private static void moveTo(Consumer<byte[], byte[]> reader, TopicPartition partition, long offset,
-			Deadline deadline) {
-		Set<TopicPartition> all = new HashSet<>(reader.assignment());
-		boolean isNew = all.add(partition);
-		if (isNew) {
-			reader.assign(all);
-		}
-		if (isNew || reader.position(partition, deadline.remaining()) != offset) {
-			reader.seek(partition, offset);
-		}
-		reader.pause(all);
-		reader.resume(List.of(partition));
+		AtomicLong next = new AtomicLong();
+		boolean isComplete = this.reader.readUpTo(Map.of(partition, end), deadline, (records) -> {
+			records.forEach(receiver);
+			return true;
+		}, (read, position) -> next.set(position));
+		return isComplete ? next.get() : -1;
 	}
 
 	void close() {
@@ -129,22 +112,12 @@ final class NoticeReader {
 		if (this.lock.tryLock()) {
 			try {
 				if (this.isClosed || this.cluster.time().nanoTime() - this.usedNanos >= IDLE_NANOS) {
-					disconnect();
+					this.reader.disconnect(Duration.ZERO);
 				}
 			}
 			finally {
 				this.lock.unlock();
 			}
-		}
-	}
-
-	@GuardedBy("lock")
-	@SuppressWarnings("deprecation") // The newer close requires Kafka 4.1.
-	private void disconnect() {
-		Consumer<byte[], byte[]> reader = this.consumer;
-		this.consumer = null;
-		if (reader != null) {
-			reader.close(Duration.ZERO);
 		}
 	}
 

@@ -5,12 +5,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
@@ -26,8 +24,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
-import io.queuestarter.internal.control.browse.Deadline;
+import io.queuestarter.internal.base.cluster.LogReader;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 
 /**
@@ -54,7 +53,7 @@ final class ReportReader implements AutoCloseable {
 	private final BiConsumer<ReportTopic, ConsumerRecord<byte[], byte[]>> receiver;
 
 	@GuardedBy("lock")
-	private @Nullable Consumer<byte[], byte[]> consumer;
+	private final LogReader reader;
 
 	/**
 	 * When each partition was last read. An unfinished read is backdated by
@@ -63,19 +62,13 @@ final class ReportReader implements AutoCloseable {
 	@GuardedBy("lock")
 	private final Map<TopicPartition, Instant> lastRead = new HashMap<>();
 
-	/**
-	 * The cluster's generation at the last read. If it changes, the cluster's clients
-	 * were replaced, and the consumer must not be used again.
-	 */
-	@GuardedBy("lock")
-	private int generation;
-
 	@GuardedBy("lock")
 	private boolean isClosed;
 
 	ReportReader(KafkaCluster cluster, BiConsumer<ReportTopic, ConsumerRecord<byte[], byte[]>> receiver) {
 		this.cluster = cluster;
 		this.receiver = receiver;
+		this.reader = new LogReader(cluster, Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 2000), POLL_TIMEOUT);
 	}
 
 	/**
@@ -94,10 +87,6 @@ final class ReportReader implements AutoCloseable {
 			return timeoutMessage();
 		}
 		try {
-			if (this.generation != this.cluster.generation()) {
-				this.generation = this.cluster.generation();
-				disconnect();
-			}
 			return (this.isClosed || read(topics, kind, deadline)) ? null : timeoutMessage();
 		}
 		catch (TimeoutException ex) {
@@ -106,7 +95,7 @@ final class ReportReader implements AutoCloseable {
 		}
 		catch (KafkaException ex) {
 			topics.forEach(ReportTopic::requestCheck);
-			disconnect();
+			this.reader.disconnect(Duration.ZERO);
 			return "The reports of other instances could not be read: " + ex;
 		}
 		finally {
@@ -121,6 +110,9 @@ final class ReportReader implements AutoCloseable {
 	/** Reads up to the current end offsets. Returns false if the deadline came first. */
 	@GuardedBy("lock")
 	private boolean read(Collection<ReportTopic> topics, Kind kind, Deadline deadline) {
+		if (this.reader.connect()) {
+			this.lastRead.clear();
+		}
 		Instant now = this.cluster.time().brokerNow();
 		// The clock may have been set back.
 		this.lastRead.values().removeIf(now.plus(READ_TIMEOUT)::isBefore);
@@ -134,29 +126,17 @@ final class ReportReader implements AutoCloseable {
 		if (wanted.isEmpty()) {
 			return true;
 		}
-		Consumer<byte[], byte[]> reader = assign(wanted.keySet());
-		Map<TopicPartition, Long> ends = reader.endOffsets(wanted.keySet(), deadline.remaining());
-		skipOld(reader, wanted, ends, now.minus(kind.maxAge), deadline);
-		while (!deadline.isOver()) {
-			for (TopicPartition partition : List.copyOf(wanted.keySet())) {
-				boolean isDone = reader.position(partition, deadline.remaining()) >= ends.getOrDefault(partition, 0L);
-				this.lastRead.put(partition, isDone ? now : now.minus(MIN_READ_INTERVAL));
-				if (isDone) {
-					wanted.remove(partition);
-				}
-			}
-			if (wanted.isEmpty()) {
-				return true;
-			}
-			reader.pause(reader.assignment());
-			reader.resume(wanted.keySet());
-			for (ConsumerRecord<byte[], byte[]> record : latest(reader.poll(POLL_TIMEOUT))) {
-				this.receiver.accept(
-						Objects.requireNonNull(wanted.get(new TopicPartition(record.topic(), record.partition()))),
-						record);
-			}
-		}
-		return false;
+		this.reader.add(wanted.keySet());
+		Map<TopicPartition, Long> ends = this.reader.consumer().endOffsets(wanted.keySet(), deadline.remaining());
+		skipOld(this.reader.consumer(), wanted, ends, now.minus(kind.maxAge), deadline);
+		Map<TopicPartition, Instant> times = this.lastRead;
+		return this.reader.readUpTo(ends, deadline, (records) -> {
+			latest(records).forEach((record) -> this.receiver.accept(
+					Objects.requireNonNull(wanted.get(new TopicPartition(record.topic(), record.partition()))),
+					record));
+			return true;
+		}, (partition, position) -> times.put(partition,
+				(position >= ends.getOrDefault(partition, 0L)) ? now : now.minus(MIN_READ_INTERVAL)));
 	}
 
 	@GuardedBy("lock")
@@ -176,55 +156,28 @@ final class ReportReader implements AutoCloseable {
 	}
 
 	/**
-	 * Adds partitions to the consumer's assignment. Earlier partitions stay assigned and
-	 * keep their positions, because Kafka's client logs each change.
-	 */
-	@GuardedBy("lock")
-	private Consumer<byte[], byte[]> assign(Set<TopicPartition> partitions) {
-		Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer
-				: this.cluster.newConsumer(Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 2000));
-		this.consumer = reader;
-		Set<TopicPartition> all = new HashSet<>(reader.assignment());
-		if (all.addAll(partitions)) {
-			reader.assign(all);
-		}
-		return reader;
-	}
-
-	/**
 	 * Seeks to the given time in partitions that were not read since then. It also does
 	 * so if the position is beyond the end, because the topic was then deleted and
 	 * created again.
 	 */
 	@GuardedBy("lock")
-	private void skipOld(Consumer<byte[], byte[]> reader, Map<TopicPartition, ReportTopic> wanted,
+	private void skipOld(Consumer<byte[], byte[]> consumer, Map<TopicPartition, ReportTopic> wanted,
 			Map<TopicPartition, Long> ends, Instant from, Deadline deadline) {
 		Map<TopicPartition, Long> times = new HashMap<>();
 		for (Map.Entry<TopicPartition, ReportTopic> each : wanted.entrySet()) {
 			TopicPartition partition = each.getKey();
 			if (!isReadAfter(partition, from)
-					|| reader.position(partition, deadline.remaining()) > ends.getOrDefault(partition, 0L)) {
+					|| consumer.position(partition, deadline.remaining()) > ends.getOrDefault(partition, 0L)) {
 				times.put(partition, each.getValue().toTimestamp(from));
 			}
 		}
 		if (times.isEmpty()) {
 			return;
 		}
-		Map<TopicPartition, OffsetAndTimestamp> starts = reader.offsetsForTimes(times, deadline.remaining());
+		Map<TopicPartition, OffsetAndTimestamp> starts = consumer.offsetsForTimes(times, deadline.remaining());
 		for (TopicPartition partition : times.keySet()) {
 			OffsetAndTimestamp start = starts.get(partition);
-			reader.seek(partition, (start != null) ? start.offset() : ends.getOrDefault(partition, 0L));
-		}
-	}
-
-	@GuardedBy("lock")
-	@SuppressWarnings("deprecation")
-	private void disconnect() {
-		Consumer<byte[], byte[]> reader = this.consumer;
-		this.consumer = null;
-		this.lastRead.clear();
-		if (reader != null) {
-			reader.close(Duration.ZERO);
+			consumer.seek(partition, (start != null) ? start.offset() : ends.getOrDefault(partition, 0L));
 		}
 	}
 
@@ -233,7 +186,7 @@ final class ReportReader implements AutoCloseable {
 		this.lock.lock();
 		try {
 			this.isClosed = true;
-			disconnect();
+			this.reader.disconnect(Duration.ZERO);
 		}
 		finally {
 			this.lock.unlock();

@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobCommands;
 import io.queuestarter.internal.control.jobs.model.JobView;

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 
 import org.springframework.util.function.SingletonSupplier;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
-import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.delivery.headers.Origin;

@@ -39,6 +39,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClientFactory;
 import io.queuestarter.internal.base.cluster.Clusters;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.ledger.AckedSet;

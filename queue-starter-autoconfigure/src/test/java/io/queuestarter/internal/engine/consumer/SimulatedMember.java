@@ -293,7 +293,7 @@ final class SimulatedMember {
 	List<Delivery> convicted() {
 		List<Delivery> convicted = new ArrayList<>();
 		for (PartitionRange range : this.queue.intake().ranges()) {
-			CrashMark verdict = range.suspects().mark();
+			CrashMark verdict = range.suspects().mark().crash();
 			Delivery suspect = range.suspects().first((offset) -> offset == verdict.offset());
 			if (suspect != null && verdict.crashes() >= CRASHES_BEFORE_VERDICT) {
 				convicted.add(suspect);

@@ -101,6 +101,16 @@ class FailureRuleTests {
 			.containsExactly(Action.RETRY, Count.NO_ATTEMPT);
 	}
 
+	@ParameterizedTest
+	@EnumSource(names = { "REJECTED", "OTHER", "OUTAGE" })
+	void recordWithoutADeadLetterTopicIsKept(Kind kind) {
+		Decision decision = RULE.decide(
+				new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
+				atItsLimit(false), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0), false);
+
+		assertThat(decision.action()).isEqualTo(Action.KEEP);
+	}
+
 	private static RecordHistory atItsLimit(boolean isInFailedBatch) {
 		return new RecordHistory(2, 2, Duration.ofHours(1), Duration.ZERO, false, isInFailedBatch);
 	}
@@ -108,7 +118,7 @@ class FailureRuleTests {
 	private static Decision decide(Kind kind, RecordHistory history, Evidence evidence) {
 		return RULE.decide(
 				new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
-				history, evidence);
+				history, evidence, true);
 	}
 
 }

@@ -10,15 +10,9 @@ class HandoverMarkTests {
 	void nextOwnerReadsTheMarkFromTheCommit() {
 		HandoverMark mark = new HandoverMark(700, 0);
 
-		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.NONE, mark.toStored()).text();
+		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.NONE, mark).text();
 
-		assertThat(HandoverMark.fromStored(AckedSetText.read(0, text).orElseThrow().mark())).isEqualTo(mark);
-	}
-
-	@Test
-	void crashMarkIsNoHandover() {
-		assertThat(HandoverMark.fromStored(CrashMark.NONE)).isNull();
-		assertThat(HandoverMark.fromStored(new CrashMark(CrashMark.Step.SINGLE, 3, 52))).isNull();
+		assertThat(AckedSetText.read(0, text).orElseThrow().mark()).isEqualTo(mark);
 	}
 
 	@Test

@@ -48,7 +48,7 @@ class MetadataSpaceTests {
 
 	@Test
 	void markIsStoredAsLongAsItFits() {
-		CrashMark mark = new HandoverMark(Integer.MAX_VALUE, 3_000_000).toStored();
+		OwnerMark mark = new HandoverMark(Integer.MAX_VALUE, 3_000_000);
 		PartitionStamp stamp = new PartitionStamp(1);
 		for (int i = 0; i < 7; i++) {
 			this.codec.shorten();

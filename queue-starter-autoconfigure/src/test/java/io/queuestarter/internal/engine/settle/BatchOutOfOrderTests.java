@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueBatchException;
 import io.queuestarter.QueueRejectException;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;

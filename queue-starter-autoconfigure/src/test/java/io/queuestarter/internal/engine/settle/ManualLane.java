@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.handler.UndecodableRecordException;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.StartCheck;

@@ -26,6 +26,7 @@ import org.springframework.messaging.converter.MessageConversionException;
 import io.queuestarter.QueueBusyException;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.admission.FreezeDetector;

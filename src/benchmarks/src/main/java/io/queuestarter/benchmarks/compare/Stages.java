@@ -8,6 +8,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
@@ -23,7 +24,6 @@ import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
-import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.Settler;
 import io.queuestarter.internal.engine.settle.StuckHandlers;

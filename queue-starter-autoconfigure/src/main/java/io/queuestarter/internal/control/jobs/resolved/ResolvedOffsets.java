@@ -8,7 +8,7 @@ import java.util.function.Function;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.Resolved;
 import io.queuestarter.internal.control.browse.ResolvedCommit;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;

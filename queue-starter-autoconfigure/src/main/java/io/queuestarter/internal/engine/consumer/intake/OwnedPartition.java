@@ -18,6 +18,7 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.OwnerMark;
 
 /**
  * The state of a partition that this consumer owns: its ledgers, the readers that hold
@@ -45,10 +46,10 @@ public final class OwnedPartition {
 	private @Nullable OffsetAndMetadata committed;
 
 	/** The crash mark that the broker holds, or null if that is unknown. */
-	private @Nullable CrashMark storedMark;
+	private @Nullable OwnerMark storedMark;
 
 	/** The crash mark of the last commit that was sent. */
-	private @Nullable CrashMark sentMark;
+	private @Nullable OwnerMark sentMark;
 
 	/** The value of {@link #intakeProgress()} at the last acknowledged commit. */
 	private long storedIntakeProgress = -1;
@@ -180,7 +181,7 @@ public final class OwnedPartition {
 		this.isRenewalDue = true;
 	}
 
-	public boolean isStored(CrashMark mark) {
+	public boolean isStored(OwnerMark mark) {
 		return mark.equals(this.storedMark);
 	}
 

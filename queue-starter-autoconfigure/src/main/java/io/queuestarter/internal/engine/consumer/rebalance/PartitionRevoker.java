@@ -271,9 +271,9 @@ public final class PartitionRevoker {
 			.concat(Stream.ofNullable((kept != null) ? kept.markFor(partition.id()) : null),
 					Stream.ofNullable(awaited).map(AwaitedCalls::mark))
 			.filter((mark) -> mark.lastOffset() >= ranges.watermark()
-					&& ranges.suspects().mark().step() == CrashMark.Step.NONE)
+					&& ranges.suspects().mark().crash().step() == CrashMark.Step.NONE)
 			.reduce(HandoverMark::and)
-			.ifPresent((mark) -> ranges.suspects().mark(mark.toStored()));
+			.ifPresent((mark) -> ranges.suspects().mark(mark));
 	}
 
 }

@@ -270,9 +270,8 @@ public final class PartitionStarter {
 		OwnedPartition owned = this.intake.begin(partition,
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
 				this.recreatedTopics.incarnationOf(partition));
-		HandoverMark handover = HandoverMark.fromStored(progress.mark());
 		Handovers handovers = this.queue.handovers();
-		if (handover != null && handovers != null) {
+		if (progress.mark() instanceof HandoverMark handover && handovers != null) {
 			owned.ranges()
 				.setAwaitedCalls(
 						handovers.await(handover, this.recreatedTopics.identityOf(partition), partition.partition()));

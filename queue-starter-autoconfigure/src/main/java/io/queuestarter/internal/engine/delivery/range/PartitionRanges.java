@@ -19,8 +19,8 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CopyMark;
-import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.OwnerMark;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
@@ -84,7 +84,7 @@ public final class PartitionRanges {
 	 * @param mark the crash mark in the last commit, which shows whether the last owner
 	 * may have crashed
 	 */
-	public PartitionRanges(AckedSetCodec codec, CrashMark mark) {
+	public PartitionRanges(AckedSetCodec codec, OwnerMark mark) {
 		this.codec = codec;
 		this.suspects = new Suspects(mark);
 	}

@@ -9,6 +9,7 @@ import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.OwnerMark;
 
 /**
  * The progress of a partition as a commit stores it, from which an owner continues
@@ -20,7 +21,7 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * @param leaderEpoch highest known leader epoch (KIP-320), or -1 if unknown
  * @param mark shows whether the last owner may have crashed, and what it was running
  */
-public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMark mark) {
+public record Progress(long watermark, AckedSet above, int leaderEpoch, OwnerMark mark) {
 
 	/**
 	 * No saved progress.

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.OwnerMark;
 
 /**
  * Holds back the records of a partition that may have crashed its last owner. Such a
  * suspect is parked (it waits in memory without a slot) until the crash search chooses
  * it, so that the next crash can be traced to a record. This class also keeps the
- * {@link CrashMark}, by which the commits show the next owner how far that search has
+ * {@link OwnerMark}, by which the commits show the next owner how far that search has
  * come.
  * <p>
  * Workers call {@link #admitOrPark}. All else is <em>consumer thread only</em>, except
@@ -37,9 +37,9 @@ public final class Suspects {
 	/** Volatile; set by workers. */
 	private volatile boolean hasStarted;
 
-	private CrashMark mark;
+	private OwnerMark mark;
 
-	Suspects(CrashMark mark) {
+	Suspects(OwnerMark mark) {
 		this.mark = mark;
 	}
 
@@ -147,13 +147,13 @@ public final class Suspects {
 		return this.offsets != null;
 	}
 
-	/** The crash mark for the next commits. At first it is the last owner's mark. */
-	public CrashMark mark() {
+	/** The mark for the next commits. At first it is the last owner's mark. */
+	public OwnerMark mark() {
 		return this.mark;
 	}
 
-	/** Sets the crash mark for the next commits. */
-	public void mark(CrashMark next) {
+	/** Sets the mark for the next commits. */
+	public void mark(OwnerMark next) {
 		this.mark = next;
 	}
 

@@ -8,11 +8,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.outage.OutageSettings;
-import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.setting.QueueProperties;
 
 /**

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.Resolved;
 import io.queuestarter.internal.control.browse.ResolvedCommit;
 import io.queuestarter.internal.control.browse.ResolvedNotes;

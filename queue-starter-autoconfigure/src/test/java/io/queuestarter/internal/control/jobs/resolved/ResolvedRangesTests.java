@@ -9,7 +9,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.Resolved;
 import io.queuestarter.internal.control.browse.ResolvedCommit;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.control.browse;
+package io.queuestarter.internal.base.cluster;
 
 /**
  * A span of offsets in a partition, often from its start to its end.

@@ -1,10 +1,11 @@
-package io.queuestarter.internal.engine.settle;
+package io.queuestarter.internal.base.clock;
 
 import java.time.Duration;
 import java.util.SplittableRandom;
 
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.testkit.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.settle;
+package io.queuestarter.internal.base.clock;
 
 import java.time.Duration;
 import java.util.function.DoubleSupplier;
@@ -47,6 +47,11 @@ public final class Backoff {
 		this.random = random;
 	}
 
+	/** Creates a backoff without jitter, whose delay doubles with each failure. */
+	public static Backoff doubling(Duration initial, Duration max) {
+		return new Backoff(initial, 2, max, 0, () -> 0);
+	}
+
 	/**
 	 * Creates a back-off with other delays.
 	 * @param otherDelays the delay after a number of failed attempts
@@ -56,12 +61,12 @@ public final class Backoff {
 	}
 
 	/** The bound to which the delays grow, or 0 if they are not known to grow. */
-	long maxNanos() {
+	public long maxNanos() {
 		return this.maxNanos;
 	}
 
 	/** A random time from zero to {@code maxNanos}. */
-	Duration jitter(long maxNanos) {
+	public Duration jitter(long maxNanos) {
 		return Duration.ofNanos((long) (maxNanos * this.random.getAsDouble()));
 	}
 

@@ -1,8 +1,6 @@
-package io.queuestarter.internal.control.browse;
+package io.queuestarter.internal.base.clock;
 
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -28,21 +26,8 @@ public final class Deadline {
 		return remaining().isZero();
 	}
 
-	/**
-	 * Waits for a permit. Returns false if the time is over first.
-	 */
-	boolean acquire(Semaphore permits) {
-		try {
-			return permits.tryAcquire(remaining().toNanos(), TimeUnit.NANOSECONDS);
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-			throw new BrowseException("Interrupted while waiting for other searches", ex);
-		}
-	}
-
 	/** The earlier of this deadline and one that ends after a given time. */
-	Deadline within(Duration time) {
+	public Deadline within(Duration time) {
 		Duration left = remaining();
 		return new Deadline((left.compareTo(time) < 0) ? left : time, this.nanoTime);
 	}

@@ -1,0 +1,18 @@
+package io.queuestarter.internal.engine.ledger;
+
+/**
+ * What the owner of a partition tells the next owner in its commits: how far a crash
+ * search has come, or that some of its calls still run. A commit has room for one of the
+ * two.
+ */
+public sealed interface OwnerMark permits CrashMark, HandoverMark {
+
+	/** The offset that the mark names, or -1. */
+	long offset();
+
+	/** What the mark says about crashes. */
+	default CrashMark crash() {
+		return (this instanceof CrashMark crash) ? crash : CrashMark.NONE;
+	}
+
+}
