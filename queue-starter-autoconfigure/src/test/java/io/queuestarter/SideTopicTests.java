@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-import io.queuestarter.internal.engine.deadletter.Destination.Kind;
+import io.queuestarter.internal.engine.copies.Destination.Kind;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;

@@ -21,7 +21,7 @@ import io.queuestarter.actuate.LetterDetail.Thrown;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterView;
-import io.queuestarter.internal.engine.deadletter.StackTraceText;
+import io.queuestarter.internal.engine.copies.StackTraceText;
 import io.queuestarter.internal.view.search.RecordOutcome;
 
 /**

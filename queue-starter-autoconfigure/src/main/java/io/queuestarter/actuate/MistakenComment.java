@@ -3,7 +3,7 @@ package io.queuestarter.actuate;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.jobs.model.JobRequest;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 
 /**
  * Notices that an operator has probably meant the comment of a job as a filter. The

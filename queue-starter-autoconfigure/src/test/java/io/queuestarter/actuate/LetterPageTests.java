@@ -42,7 +42,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.testkit.Balancer;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;

@@ -25,7 +25,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import tools.jackson.databind.JsonNode;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;

@@ -42,7 +42,7 @@ import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicChoices;
 import io.queuestarter.internal.base.cluster.TopicState;
-import io.queuestarter.internal.engine.deadletter.WriteErrors;
+import io.queuestarter.internal.engine.copies.WriteErrors;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 

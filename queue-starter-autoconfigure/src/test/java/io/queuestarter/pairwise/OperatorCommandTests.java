@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Command.Action;
 import io.queuestarter.internal.control.commands.LiveSetting;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 import static org.assertj.core.api.Assertions.assertThat;

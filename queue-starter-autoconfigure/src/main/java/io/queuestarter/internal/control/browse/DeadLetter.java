@@ -9,7 +9,7 @@ import org.springframework.kafka.retrytopic.RetryTopicHeaders;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueRejectException;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 
 /**
  * A record of a dead-letter topic, with its origin and failure. Reads the headers of this
@@ -84,7 +84,7 @@ public final class DeadLetter {
 	/**
 	 * Why the record was dead-lettered.
 	 * @return the
-	 * {@link io.queuestarter.internal.engine.deadletter.DeadLetterReason#tag() tag} of
+	 * {@link io.queuestarter.internal.engine.copies.DeadLetterReason#tag() tag} of
 	 * the reason, or {@code null} if unknown
 	 */
 	public @Nullable String reason() {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 
 /**
  * The filter of a search or job, parsed from request parameters. It selects the dead

@@ -21,7 +21,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.UnreadableException;
-import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
-import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.journal.OperatorAction;
 import io.queuestarter.internal.engine.queue.Queue;

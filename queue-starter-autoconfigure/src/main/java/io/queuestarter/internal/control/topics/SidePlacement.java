@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.TopicState;
-import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 

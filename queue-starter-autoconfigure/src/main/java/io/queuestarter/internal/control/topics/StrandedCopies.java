@@ -30,7 +30,7 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;

@@ -29,8 +29,8 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.browse.Resolved;
 import io.queuestarter.internal.control.browse.UnreadableCommits;
 import io.queuestarter.internal.control.commands.CommandStore;
-import io.queuestarter.internal.engine.deadletter.Destination;
-import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.copies.Destination;
+import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**

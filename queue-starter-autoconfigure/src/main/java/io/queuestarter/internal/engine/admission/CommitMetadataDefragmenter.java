@@ -3,7 +3,7 @@ package io.queuestarter.internal.engine.admission;
 import java.util.ArrayList;
 import java.util.List;
 
-import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;

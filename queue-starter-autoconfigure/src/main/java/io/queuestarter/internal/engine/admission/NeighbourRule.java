@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**

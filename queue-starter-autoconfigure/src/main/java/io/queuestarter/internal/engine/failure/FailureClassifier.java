@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueBusyException;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.handler.Failures;
 

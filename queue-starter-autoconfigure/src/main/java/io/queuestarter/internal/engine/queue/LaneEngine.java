@@ -19,7 +19,7 @@ import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.admission.TenantSurplus;
 import io.queuestarter.internal.engine.admission.WaitTimes;
-import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
+import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.RecordAge;

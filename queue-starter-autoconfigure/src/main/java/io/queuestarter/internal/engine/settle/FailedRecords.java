@@ -8,8 +8,8 @@ import java.util.Optional;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Backoff;
-import io.queuestarter.internal.engine.deadletter.Destination;
-import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.copies.Destination;
+import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.FailedAttempts;

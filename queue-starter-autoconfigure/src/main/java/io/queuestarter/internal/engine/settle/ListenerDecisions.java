@@ -3,7 +3,7 @@ package io.queuestarter.internal.engine.settle;
 import java.time.Duration;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;

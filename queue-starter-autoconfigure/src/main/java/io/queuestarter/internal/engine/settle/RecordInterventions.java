@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.deadletter.CopyWriter;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.deadletter.Destination;
-import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.copies.CopyWriter;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.Destination;
+import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;

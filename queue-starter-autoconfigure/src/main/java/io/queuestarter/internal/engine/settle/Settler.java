@@ -13,7 +13,7 @@ import io.queuestarter.QueueRetryException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.deadletter.CopyWriter;
+import io.queuestarter.internal.engine.copies.CopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;

@@ -14,8 +14,8 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.config.MeterFilter;
 
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 

@@ -21,7 +21,7 @@ import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.browse.ReadAccess;
 import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**

@@ -21,7 +21,7 @@ import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.context.Foreign;
-import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;

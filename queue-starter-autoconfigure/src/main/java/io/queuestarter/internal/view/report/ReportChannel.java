@@ -32,7 +32,7 @@ import io.queuestarter.internal.base.cluster.Compression;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.jobs.model.JobView;
-import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 
 /**

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.kafka.retrytopic.RetryTopicHeaders;
 import org.springframework.kafka.support.KafkaHeaders;
 
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -15,7 +15,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.HeaderValueMapper;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Seeds;

@@ -53,7 +53,7 @@ import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
 import io.queuestarter.internal.control.jobs.run.JobClients;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.testkit.Broker;

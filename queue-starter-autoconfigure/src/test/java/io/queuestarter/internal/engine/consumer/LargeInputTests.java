@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;

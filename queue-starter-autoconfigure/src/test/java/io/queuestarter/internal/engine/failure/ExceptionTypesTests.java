@@ -23,7 +23,7 @@ import org.springframework.transaction.TransactionSystemException;
 import org.springframework.web.client.HttpClientErrorException;
 import org.springframework.web.client.HttpServerErrorException;
 
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -21,7 +21,7 @@ import io.queuestarter.QueueBusyException;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.handler.UndecodableRecordException;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.push.BadRecordException;
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.transaction.TransactionSystemException;
 
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.QueueApp;

@@ -26,7 +26,7 @@ import io.queuestarter.Ordering;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;

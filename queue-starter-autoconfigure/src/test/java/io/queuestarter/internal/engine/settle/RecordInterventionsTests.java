@@ -14,9 +14,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.deadletter.Destination;
-import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
+import io.queuestarter.internal.engine.copies.Destination;
+import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;

@@ -42,7 +42,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.setting.QueueProperties;

@@ -5,7 +5,7 @@ import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.deadletter.WriteErrors;
+import io.queuestarter.internal.engine.copies.WriteErrors;
 
 /**
  * The result that a {@link Mover} reports for a dead letter. The job resolves the letter

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.base.cluster.PendingDescriptions;
-import io.queuestarter.internal.engine.deadletter.CopyTopics;
+import io.queuestarter.internal.engine.copies.CopyTopics;
 
 /**
  * Everything that the engine of a queue needs from its Kafka cluster, apart from

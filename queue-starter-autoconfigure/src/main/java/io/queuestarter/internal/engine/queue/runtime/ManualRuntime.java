@@ -17,7 +17,7 @@ import io.queuestarter.internal.base.cluster.Clusters;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
-import io.queuestarter.internal.engine.deadletter.CopyTopics;
+import io.queuestarter.internal.engine.copies.CopyTopics;
 import io.queuestarter.internal.engine.queue.runtime.cpu.LaneGate;
 import io.queuestarter.internal.engine.queue.runtime.cpu.WatchedLane;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.converter.ConversionException;
 
-import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.engine.copies.WriterLabel;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Fuzz;
 
