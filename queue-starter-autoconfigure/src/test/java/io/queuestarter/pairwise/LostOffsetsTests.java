@@ -10,7 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -74,6 +76,23 @@ class LostOffsetsTests {
 		this.world.isWatched = false;
 		this.world.faults.setClock(this.world.instances.get(0), 600_000);
 		this.world.finish(300_000);
+
+		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
+	}
+
+	@Test
+	void reportOfAStartingInstanceSkipsNoRetryThatBecameDueWhileNoneRan() {
+		start(1);
+		List<Trip> waiting = this.world.send(4, (trip, number) -> trip.retryAfter = 200_000);
+		this.world.run(20_000);
+
+		this.world.faults.restart(OffsetReset.EXPLICIT_LATEST, () -> {
+			this.world.kafka.commits.clear();
+			this.world.clock.advance(Duration.ofDays(3));
+			ConsumerRecord<byte[], byte[]> last = this.world.kafka.log(new TopicPartition(World.REPORTS, 0)).get(0);
+			this.world.kafka.append(new ProducerRecord<>(World.REPORTS, 0, last.key(), last.value()));
+		});
+		this.world.run(20_000);
 
 		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
 	}

@@ -74,6 +74,12 @@ public final class OldCopies {
 	 */
 	private static final long LATE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
+	/**
+	 * A younger report may come from an instance that is starting, such as this one. So
+	 * it does not show that the queue ran at that time.
+	 */
+	private static final Duration RECENT_REPORT = Duration.ofMinutes(2);
+
 	/** Maximum number of waits that are tracked in memory. */
 	private static final int MAX_RECORDS = 100_000;
 
@@ -90,7 +96,7 @@ public final class OldCopies {
 
 	private final long nowMillis;
 
-	/** When a broker last stored a report of the group. */
+	/** When a broker stored a report of the group's last run. */
 	private final Optional<Instant> lastReport;
 
 	/**
@@ -112,9 +118,12 @@ public final class OldCopies {
 		this.nowMillis = Math.min(queue.time().now().toEpochMilli(), queue.time().brokerNow().toEpochMilli());
 		this.lastReport = Optional.ofNullable(queue.settings().reportTopicOf(queue.group()))
 			.map(queue.cluster().topics().withDenialBackoff()::state)
-			.filter((topic) -> topic.description() != null)
-			.flatMap((topic) -> queue.cluster().topics().latestTimestamp(topic.partitions()))
-			.filter(Instant.EPOCH::isBefore);
+			.stream()
+			.flatMap((topic) -> topic.partitions().stream())
+			.flatMap((partition) -> queue.cluster().topics().latestTimestamp(List.of(partition)).stream())
+			.filter(Instant.EPOCH::isBefore)
+			.filter(Instant.ofEpochMilli(this.nowMillis).minus(RECENT_REPORT)::isAfter)
+			.max(Comparator.naturalOrder());
 	}
 
 	/**
@@ -234,20 +243,31 @@ public final class OldCopies {
 			.toList();
 		Map<TopicPartition, List<Copy>> byPartition = kept.stream().collect(Collectors.groupingBy(Copy::partition));
 		Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-		this.ends.forEach((partition, end) -> commits.put(partition,
-				allSettledBut(byPartition.getOrDefault(partition, List.of()), end)));
+		this.ends.forEach((partition, end) -> commits.put(partition, allSettledBut(partition,
+				byPartition.getOrDefault(partition, List.of()).stream().map(Copy::offset).toList(), end)));
 		return new SkippedCopies(source, commits, this.count - kept.size(), kept.size());
 	}
 
-	private static OffsetAndMetadata allSettledBut(List<Copy> kept, long end) {
+	/**
+	 * Makes the commit of a partition. If it has no room for all settled offsets, the
+	 * later ones stay unsettled.
+	 * @param kept ascending offsets
+	 */
+	static OffsetAndMetadata allSettledBut(TopicPartition partition, List<Long> kept, long end) {
 		if (kept.isEmpty()) {
 			return new OffsetAndMetadata(end);
 		}
 		OffsetRanges.Builder open = new OffsetRanges.Builder();
-		kept.forEach((copy) -> open.add(copy.offset(), copy.offset()));
-		long first = kept.get(0).offset();
-		return new OffsetAndMetadata(first,
-				new AckedSetCodec().encode(first, new AckedSet(open.build().missing(first, end), first)).text());
+		kept.forEach((offset) -> open.add(offset, offset));
+		long first = kept.get(0);
+		AckedSetCodec.Encoded settled = new AckedSetCodec().encode(first,
+				new AckedSet(open.build().missing(first, end), first));
+		if (settled.truncated()) {
+			LOGGER.warn(
+					"The commit of '{}' has no room to list all old copies; the later ones are not skipped, so records may run again",
+					partition);
+		}
+		return new OffsetAndMetadata(first, settled.text());
 	}
 
 	/**
