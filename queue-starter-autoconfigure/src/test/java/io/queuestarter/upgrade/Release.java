@@ -86,7 +86,10 @@ record Release(String name) {
 	 */
 	String build(Path folder) throws IOException, InterruptedException, URISyntaxException {
 		String archive = folder.resolve("main.tar").toString();
-		Assumptions.assumeTrue(run("git", "cat-file", "-e", this.name) == 0, "The git history lacks " + this.name);
+		boolean isInHistory = run("git", "cat-file", "-e", this.name) == 0;
+		String lack = "The git history lacks " + this.name + "; run git fetch --unshallow";
+		Assumptions.assumeTrue(isInHistory || System.getenv("CI") != null, lack);
+		assertThat(isInHistory).as(lack).isTrue();
 		assertThat(
 				run("git", "-C", "..", "archive", "-o", archive, this.name + ":queue-starter-autoconfigure/src/main"))
 			.isZero();
