@@ -73,10 +73,10 @@ final class Coverage {
 	enum Rule {
 
 		/** Some record starts while one could run. */
-		PROGRESS("seconds in which a record could run", 14),
+		PROGRESS("seconds in which a record could run", 34),
 
 		/** The records in flight rise to the limit. */
-		FULL_USE("seconds in which a record could run", 3),
+		FULL_USE("seconds in which a record could run", 34),
 
 		/** Counts, commands and the placement of partitions are right. */
 		COUNTS_AND_COMMANDS("seconds with unfinished records", 50),
@@ -97,7 +97,7 @@ final class Coverage {
 		ORDER("starts in an ordered queue", 75),
 
 		/** A free slot goes to the tenant with the fewest. */
-		FAIR_SLOTS("calls with tenants", 15),
+		FAIR_SLOTS("calls with tenants", 34),
 
 		/** A record that has succeeded does not run again. */
 		NO_REPEAT("starts", 90),

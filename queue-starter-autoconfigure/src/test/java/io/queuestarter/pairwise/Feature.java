@@ -16,6 +16,12 @@ enum Feature {
 	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP, CLOCKS,
 	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN, MAX_AGE;
 
+	/**
+	 * Features with which the rules of progress and of fair slots judge most occasions.
+	 */
+	static final Set<Feature> CALM = EnumSet.of(LANES, ZONES, CIRCUIT_KEYS, SCHEDULE, PRIORITY, TENANTS, ADAPTIVE,
+			ASYNCHRONOUS, SLOW_TENANT, TENANT_LIMIT, REPORTS, ATTEMPTS, PRESET);
+
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
 		Set<Feature> pair = EnumSet.of(this, other);

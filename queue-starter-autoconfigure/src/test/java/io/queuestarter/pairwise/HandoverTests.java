@@ -147,9 +147,10 @@ class HandoverTests {
 		assertThat(repeats(world)).isEqualTo(6);
 	}
 
+	/** A deleted topic is created again, and so are the notices in it. */
 	@ParameterizedTest
-	@ValueSource(strings = { "write", "read", "topic" })
-	void lostResultCostsARepeat(String failure) {
+	@CsvSource({ "write, 3", "read, 3", "topic, 0" })
+	void lostResultCostsARepeat(String failure, long repeats) {
 		World world = handedOver(8_000);
 		world.trips.forEach((trip) -> trip.causesToRepeat++);
 
@@ -159,7 +160,7 @@ class HandoverTests {
 			world.kafka.delete(World.REPORTS);
 		}
 
-		assertThat(repeats(world)).isBetween(failure.equals("topic") ? 0L : 3L, 3L);
+		assertThat(repeats(world)).isEqualTo(repeats);
 	}
 
 	@Test

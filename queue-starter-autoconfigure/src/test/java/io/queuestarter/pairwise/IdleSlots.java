@@ -155,8 +155,10 @@ final class IdleSlots {
 			}
 			use.busy = Math.max(use.busy, this.faultEnds);
 			use.rose = Math.max(use.rose, this.faultEnds);
-			this.rules.require(now < Math.max(use.busy, this.rules.dueOnAllClocks(trip)) + patience,
-					"No idle slot: %s waits", trip);
+			this.rules.require(now < Math.max(use.busy,
+					isRetryDue(trip) ? trip.failed + trip.retryAfter + this.world.faults.clockErrorMillis()
+							: this.rules.dueOnAllClocks(trip))
+					+ patience, "No idle slot: %s waits", trip);
 			exemption = (exemption != null) ? exemption : exemptionFromFullUse(use, own);
 			noFullUse = (noFullUse != null) ? exemption : null;
 			if (exemption == null && judged.add(use)) {
@@ -191,7 +193,7 @@ final class IdleSlots {
 				use.mostInFlight, limit(trip), use.rose);
 	}
 
-	/** Records that have never started, and that no setting or command holds back. */
+	/** New records and due retries that no setting or command holds back. */
 	private List<Trip> runnable(Map<List<Object>, Long> slots) {
 		List<Trip> open = this.world.trips.stream().filter((trip) -> !trip.isFinished()).toList();
 		Set<List<Object>> blocked = new HashSet<>();
@@ -206,6 +208,7 @@ final class IdleSlots {
 			boolean isNext = trip.starts.isEmpty()
 					&& this.rules.dueOnAllClocks(trip) + ARRIVAL_MILLIS < this.world.millis()
 					&& (key == null || blocked.add(key));
+			isNext |= key == null && isRetryDue(trip);
 			// A letter that was too old has never started either, until its merge.
 			if (isNext && !trip.isMerged && !isTooOld(trip) && !this.world.operator.hasPaused(trip)
 					&& !isServiceDown(trip) && !isTenantAtItsLimit(trip, slots)) {
@@ -213,6 +216,15 @@ final class IdleSlots {
 			}
 		}
 		return runnable;
+	}
+
+	/**
+	 * Whether the delay that its handler has asked for has ended. Other retry delays are
+	 * random, so the rule does not know their end.
+	 */
+	private boolean isRetryDue(Trip trip) {
+		return trip.failed != Trip.NEVER && trip.retryAfter > 0 && trip.failed + trip.retryAfter
+				+ this.world.faults.clockErrorMillis() + ARRIVAL_MILLIS < this.world.millis();
 	}
 
 	/** It holds its key until its dead letter is written. */

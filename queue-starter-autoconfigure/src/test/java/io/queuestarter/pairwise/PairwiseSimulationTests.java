@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 import org.junit.jupiter.api.Test;
@@ -54,8 +55,7 @@ class PairwiseSimulationTests {
 	void rulesHoldInEveryLifeAndNoneIsBlind() {
 		Long only = Long.getLong("queue.life");
 		long[] required = (only != null) ? new long[] { only } : requiredSeeds().toArray();
-		long[] seeds = (only == null && IS_SHORT)
-				? LongStream.concat(LongStream.of(required), plainestFirst()).distinct().toArray() : required;
+		long[] seeds = (only == null) ? withCalmLives(required) : required;
 		List<String> failures = new ArrayList<>();
 		Coverage coverage = new Coverage();
 		int done = 0;
@@ -100,6 +100,15 @@ class PairwiseSimulationTests {
 
 	private static LongStream seeds() {
 		return LongStream.iterate(Long.getLong("queue.seed", 1), (seed) -> seed + 1).limit(LIVES);
+	}
+
+	/** Calm lives follow the required ones, in a short run in turns with the plainest. */
+	private static long[] withCalmLives(long[] required) {
+		long[] plainest = plainestFirst().toArray();
+		LongStream further = IntStream.range(0, plainest.length)
+			.mapToObj((index) -> LongStream.of(-Math.abs(plainest[index]), plainest[index]))
+			.flatMapToLong((pair) -> pair);
+		return LongStream.concat(LongStream.of(required), further).distinct().toArray();
 	}
 
 	/** Few features mean few exemptions, so the rules apply more often. */

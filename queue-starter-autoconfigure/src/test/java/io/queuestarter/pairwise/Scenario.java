@@ -47,6 +47,8 @@ final class Scenario {
 	/** Deletes the group at the end of the life, or is null. */
 	final Consumer<World> loseOffsets;
 
+	private final boolean isCalm;
+
 	private final SplittableRandom random;
 
 	private final Set<Feature> features = EnumSet.noneOf(Feature.class);
@@ -64,15 +66,17 @@ final class Scenario {
 
 	private final ManualTimer undrawn = new ManualTimer(this.clock);
 
+	/** A negative seed gives a calm life: it has no fault, and more work than slots. */
 	Scenario(long seed) {
+		this.isCalm = seed < 0;
 		this.random = new SplittableRandom(seed);
 		for (Feature feature : Feature.values()) {
-			if (happens(40) && this.features.stream().noneMatch(feature::excludes)) {
+			if (isDrawn(feature) && this.features.stream().noneMatch(feature::excludes)) {
 				this.features.add(feature);
 			}
 		}
 		this.plain.on(oneOf(1, 2, 2, 3), oneOf(1, 2, 4))
-			.with("dispatch.max-in-flight", oneOf(8, 20, 250))
+			.with("dispatch.max-in-flight", this.isCalm ? oneOf(4, 8) : oneOf(8, 20, 250))
 			.with("timeout", "3s")
 			.with("shutdown.drain-timeout", "1s");
 		configure();
@@ -89,7 +93,20 @@ final class Scenario {
 			world.merge(merging.apply(world));
 		};
 		this.loseOffsets = this.firstFeatures.contains(Feature.LOST_OFFSETS) ? drawLostOffsets() : null;
-		drawLongCallsAndRefusals();
+		if (this.isCalm) {
+			this.backlog = 240;
+		}
+		else {
+			drawLongCallsAndRefusals();
+		}
+	}
+
+	private boolean isDrawn(Feature feature) {
+		if (!this.isCalm) {
+			return happens(40);
+		}
+		return feature == Feature.TENANTS || feature == Feature.SLOW_TENANT
+				|| (Feature.CALM.contains(feature) && happens(40));
 	}
 
 	/** They are rarer than features, because calls of minutes prolong a life. */
@@ -148,7 +165,7 @@ final class Scenario {
 		for (int count = 2 + this.random.nextInt(6); count > 0; count--) {
 			later(this.random.nextLong(MILLIS), this::send);
 		}
-		for (int count = this.random.nextInt(4); count > 0; count--) {
+		for (int count = this.isCalm ? 0 : this.random.nextInt(4); count > 0; count--) {
 			later(this.random.nextLong(MILLIS), this::disturb);
 		}
 		if (has(Feature.FRESH_FIRST)) {
@@ -238,7 +255,7 @@ final class Scenario {
 			trip.isPoison = happens(troubled);
 			trip.retryAfter = (happens(troubled) && happens(50))
 					? oneOf(200, 2_500, has(Feature.LONG_DELAYS) ? 70_000 : 14_000) : 0;
-			trip.hangs = happens(troubled) && happens(20);
+			trip.hangs = !this.isCalm && happens(troubled) && happens(20);
 			trip.looksLikeOutage = has(Feature.GIVE_UP) && happens(troubled) && happens(20);
 			trips.add(trip);
 		}
