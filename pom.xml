@@ -48,6 +48,10 @@
 		<!-- The same sources make the same jars; set it with each release -->
 		<project.build.outputTimestamp>2026-12-01T00:00:00Z</project.build.outputTimestamp>
 		<root.directory>${maven.multiModuleProjectDirectory}</root.directory>
+		<!-- For the manifest, the log and the page; set it with each release -->
+		<release.name>6-dev</release.name>
+		<!-- The value without git; otherwise git-commit-id-maven-plugin replaces it -->
+		<git.commit.id.abbrev>unknown</git.commit.id.abbrev>
 
 		<!-- Platform; the profiles boot-4.x and the module queue-starter-boot3 replace these -->
 		<spring-boot.version>4.2.0</spring-boot.version>
@@ -105,6 +109,7 @@
 		<central-publishing-maven-plugin.version>0.12.0</central-publishing-maven-plugin.version>
 		<cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
 		<exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
+		<git-commit-id-maven-plugin.version>9.2.0</git-commit-id-maven-plugin.version>
 		<japicmp-maven-plugin.version>0.27.0</japicmp-maven-plugin.version>
 		<maven-checkstyle-plugin.version>3.6.0</maven-checkstyle-plugin.version>
 		<maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
@@ -461,6 +466,15 @@
 					<groupId>org.apache.maven.plugins</groupId>
 					<artifactId>maven-jar-plugin</artifactId>
 					<version>${maven-jar-plugin.version}</version>
+					<configuration>
+						<archive>
+							<manifestEntries>
+								<Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+								<Queue-Starter-Release>${release.name}</Queue-Starter-Release>
+								<Queue-Starter-Commit>${git.commit.id.abbrev}</Queue-Starter-Commit>
+							</manifestEntries>
+						</archive>
+					</configuration>
 				</plugin>
 				<plugin>
 					<groupId>org.apache.maven.plugins</groupId>
@@ -562,6 +576,42 @@
 	</build>
 
 	<profiles>
+		<profile>
+			<id>git</id>
+			<activation>
+				<file>
+					<exists>${maven.multiModuleProjectDirectory}/.git</exists>
+				</file>
+			</activation>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>io.github.git-commit-id</groupId>
+						<artifactId>git-commit-id-maven-plugin</artifactId>
+						<version>${git-commit-id-maven-plugin.version}</version>
+						<executions>
+							<execution>
+								<id>commit</id>
+								<goals>
+									<goal>revision</goal>
+								</goals>
+							</execution>
+						</executions>
+						<configuration>
+							<dotGitDirectory>${root.directory}/.git</dotGitDirectory>
+							<!-- JGit names the wrong commit in a worktree -->
+							<useNativeGit>true</useNativeGit>
+							<failOnNoGitDirectory>false</failOnNoGitDirectory>
+							<failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
+							<abbrevLength>8</abbrevLength>
+							<includeOnlyProperties>
+								<includeOnlyProperty>^git.commit.id.abbrev$</includeOnlyProperty>
+							</includeOnlyProperties>
+						</configuration>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
 		<!-- -Dmaven.test.skip leaves this out, as it does the tests' dependencies in each module -->
 		<profile>
 			<id>contributor</id>
@@ -883,6 +933,27 @@
 		<profile>
 			<id>release</id>
 			<build>
+				<pluginManagement>
+					<plugins>
+						<!-- Maven Central asks for Javadoc of each jar. Those without an API get only the overview -->
+						<plugin>
+							<groupId>org.apache.maven.plugins</groupId>
+							<artifactId>maven-jar-plugin</artifactId>
+							<executions>
+								<execution>
+									<id>overview</id>
+									<goals>
+										<goal>jar</goal>
+									</goals>
+									<configuration>
+										<classifier>javadoc</classifier>
+										<classesDirectory>${root.directory}/queue-starter-autoconfigure/src/main/javadoc</classesDirectory>
+									</configuration>
+								</execution>
+							</executions>
+						</plugin>
+					</plugins>
+				</pluginManagement>
 				<plugins>
 					<plugin>
 						<groupId>org.apache.maven.plugins</groupId>
@@ -893,24 +964,6 @@
 								<id>sources</id>
 								<goals>
 									<goal>jar-no-fork</goal>
-								</goals>
-							</execution>
-						</executions>
-					</plugin>
-					<plugin>
-						<groupId>org.apache.maven.plugins</groupId>
-						<artifactId>maven-javadoc-plugin</artifactId>
-						<version>${maven-javadoc-plugin.version}</version>
-						<configuration>
-							<doclint>all,-missing</doclint>
-							<failOnWarnings>true</failOnWarnings>
-							<quiet>true</quiet>
-						</configuration>
-						<executions>
-							<execution>
-								<id>javadoc</id>
-								<goals>
-									<goal>jar</goal>
 								</goals>
 							</execution>
 						</executions>

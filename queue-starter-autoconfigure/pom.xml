@@ -13,6 +13,10 @@
 	<name>Queue Starter Auto-configuration</name>
 	<description>The engine behind @QueueListener and its Spring Boot auto-configuration</description>
 
+	<properties>
+		<module.name>queue.starter.autoconfigure</module.name>
+	</properties>
+
 	<dependencies>
 		<dependency>
 			<groupId>com.netflix.concurrency-limits</groupId>
@@ -229,6 +233,10 @@
 				<directory>src/main/resources</directory>
 			</resource>
 			<resource>
+				<directory>src/main/filtered</directory>
+				<filtering>true</filtering>
+			</resource>
+			<resource>
 				<directory>${root.directory}</directory>
 				<targetPath>META-INF</targetPath>
 				<includes>
@@ -269,6 +277,52 @@
 	</build>
 
 	<profiles>
+		<profile>
+			<id>release</id>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-jar-plugin</artifactId>
+						<executions>
+							<execution>
+								<id>overview</id>
+								<phase>none</phase>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-javadoc-plugin</artifactId>
+						<version>${maven-javadoc-plugin.version}</version>
+						<configuration>
+							<doctitle>Queue Starter, release ${release.name}</doctitle>
+							<windowtitle>Queue Starter</windowtitle>
+							<doclint>all,-missing</doclint>
+							<failOnWarnings>true</failOnWarnings>
+							<quiet>true</quiet>
+							<!-- The API, as "What is public" in upgrading.md lists it -->
+							<sourceFileIncludes>
+								<sourceFileInclude>io/queuestarter/*.java</sourceFileInclude>
+								<sourceFileInclude>io/queuestarter/test/*.java</sourceFileInclude>
+								<sourceFileInclude>io/queuestarter/context/ContextInterceptor.java</sourceFileInclude>
+								<sourceFileInclude>io/queuestarter/context/package-info.java</sourceFileInclude>
+								<sourceFileInclude>io/queuestarter/observe/*Observation*.java</sourceFileInclude>
+								<sourceFileInclude>io/queuestarter/observe/package-info.java</sourceFileInclude>
+							</sourceFileIncludes>
+						</configuration>
+						<executions>
+							<execution>
+								<id>javadoc</id>
+								<goals>
+									<goal>jar</goal>
+								</goals>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
 		<profile>
 			<id>contributor</id>
 			<activation>

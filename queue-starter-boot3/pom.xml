@@ -14,6 +14,7 @@
 	<description>Kafka as a message queue: @QueueListener for Spring Boot 3.4 and 3.5</description>
 
 	<properties>
+		<module.name>queue.starter.boot3</module.name>
 		<!-- A starter: most of its dependencies are for the application -->
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<spring-boot.version>3.5.16</spring-boot.version>

@@ -14,6 +14,7 @@
 	<description>Kafka as a message queue: @QueueListener for Spring Boot 4</description>
 
 	<properties>
+		<module.name>queue.starter</module.name>
 		<!-- No class, so nothing to analyze -->
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 	</properties>
@@ -48,30 +49,4 @@
 			</resource>
 		</resources>
 	</build>
-
-	<profiles>
-		<!-- Maven Central asks for Javadoc of each jar, and this one has no class -->
-		<profile>
-			<id>release</id>
-			<build>
-				<plugins>
-					<plugin>
-						<groupId>org.apache.maven.plugins</groupId>
-						<artifactId>maven-jar-plugin</artifactId>
-						<executions>
-							<execution>
-								<id>javadoc</id>
-								<goals>
-									<goal>jar</goal>
-								</goals>
-								<configuration>
-									<classifier>javadoc</classifier>
-								</configuration>
-							</execution>
-						</executions>
-					</plugin>
-				</plugins>
-			</build>
-		</profile>
-	</profiles>
 </project>

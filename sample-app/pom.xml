@@ -14,6 +14,7 @@
 	<description>Example service with a queue, and demos on an embedded broker</description>
 
 	<properties>
+		<module.name>sample.app</module.name>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<!-- Lives on starters, as applications do -->
 		<mdep.analyze.skip>true</mdep.analyze.skip>

@@ -15,6 +15,7 @@
 	<description>JMH benchmarks and jcstress tests of the engine</description>
 
 	<properties>
+		<module.name>benchmarks</module.name>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<!-- Lives on starters, as applications do -->
 		<mdep.analyze.skip>true</mdep.analyze.skip>

@@ -15,6 +15,7 @@
 	<description>Executable jar that delivers Kafka records to HTTP and gRPC services</description>
 
 	<properties>
+		<module.name>queue.starter.proxy</module.name>
 		<!-- Lives on starters, as applications do -->
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 	</properties>

@@ -74,8 +74,8 @@ class ArchitectureTests {
 
 	/** The packages of the engine. Each may use those before it. */
 	private static final List<String> ENGINE = Stream
-		.of("ledger", "dispatch", "outage", "spread", "delivery", "journal", "crash", "handler", "deadletter",
-				"waiting", "failure", "settle", "admission", "consumer", "queue")
+		.of("ledger", "dispatch", "outage", "spread", "delivery", "journal", "crash", "handler", "copies", "waiting",
+				"failure", "settle", "admission", "consumer", "queue")
 		.map("internal.engine."::concat)
 		.toList();
 

@@ -43,6 +43,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClientFactory;
 import io.queuestarter.internal.base.cluster.Clusters;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.names.StarterRelease;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
@@ -267,7 +268,7 @@ public final class KafkaQueueAutoConfiguration {
 		BuildProperties built = build.getIfUnique();
 		return new Reports(queues, doctor, deadLetters, jobs, runtime,
 				new Application((version == null && built != null) ? built.getVersion() : version,
-						Instant.ofEpochMilli(context.getStartupDate())));
+						Instant.ofEpochMilli(context.getStartupDate()), StarterRelease.NAME));
 	}
 
 	@Bean

@@ -16,6 +16,7 @@ import io.queuestarter.actuate.PartitionRecords;
 import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.context.ContextInterceptor;
+import io.queuestarter.internal.base.names.StarterRelease;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.spring.listener.CommitRelay;
@@ -36,6 +37,7 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 		hints.resources()
 			.registerPattern("io/queuestarter/actuate/ui/*")
 			.registerPattern("io/queuestarter/actuate/openapi.yaml")
+			.registerPattern(StarterRelease.FILE)
 			.registerPattern("META-INF/resources/webjars/uplot/**")
 			.registerPattern("META-INF/maven/org.webjars.npm/uplot/pom.properties")
 			.registerPattern("io/queuestarter/inbox/*.sql")

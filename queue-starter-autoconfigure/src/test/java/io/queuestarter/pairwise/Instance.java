@@ -197,7 +197,8 @@ final class Instance {
 		DeadLetterJobs jobs = new DeadLetterJobs(KafkaCluster::newConsumer, toString(),
 				new MergeRules(3, Duration.ofDays(1)), List.of(), this.clock);
 		this.doctor = new Doctor(this.queues, DOCTOR, this.clock);
-		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.runtime, new Application(null, null));
+		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.runtime,
+				new Application(null, null, null));
 		this.reports.start();
 		tasks.startView(this.doctor, letters, this.reports);
 	}

@@ -85,8 +85,8 @@ function partitionRow(id, { name, instance, silent, progress, side }, committed)
 }
 
 /** @param {Instance} instance */
-function instanceRow({ name, state, silent, partitions, load, limitReason, age, version, started }) {
-  return [name, version ?? quiet('unknown'), started ? time(started) : quiet('unknown'),
+function instanceRow({ name, state, silent, partitions, load, limitReason, age, version, started, starter }) {
+  return [name, [version ?? quiet('unknown'), starter && quiet('Queue Starter ' + starter)], started ? time(started) : quiet('unknown'),
     h('span', { className: silent || state === 'FAILED' ? 'bad' : '' }, silent ? 'silent' : plain(state)), number(partitions), number(load.perSecond),
     [`${number(load.inFlight)} of ${number(load.limit)}`, limitReason in LIMIT && quiet('Not more, because ' + LIMIT[limitReason])], duration(age)];
 }

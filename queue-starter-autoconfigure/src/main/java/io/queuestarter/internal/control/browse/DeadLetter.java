@@ -83,9 +83,8 @@ public final class DeadLetter {
 
 	/**
 	 * Why the record was dead-lettered.
-	 * @return the
-	 * {@link io.queuestarter.internal.engine.copies.DeadLetterReason#tag() tag} of
-	 * the reason, or {@code null} if unknown
+	 * @return the {@link io.queuestarter.internal.engine.copies.DeadLetterReason#tag()
+	 * tag} of the reason, or {@code null} if unknown
 	 */
 	public @Nullable String reason() {
 		return this.headers.name(DeadLetterHeaders.REASON);

@@ -25,6 +25,7 @@ import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.ActiveFindings;
+import io.queuestarter.internal.base.names.StarterRelease;
 import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
@@ -236,14 +237,15 @@ public final class Queue {
 		pausesAndLimits().starting();
 		this.events.topicsChanged();
 		this.lanes.start();
-		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}", id(), this.group,
-				configuredLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
+		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}; Queue Starter {}",
+				id(), this.group, configuredLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
 				this.settings.lanes().summary(),
 				this.settings.isLoweredByPool("dispatch.max-in-flight")
 						? "; each record holds a database connection, so the size of the pool lowers dispatch.max-in-flight"
 						: "",
 				(bytes().limit() < this.settings.limits().bytes())
-						? "; its share of the heap lowers buffer.max-size to " + bytes().limit() / 1024 + "KB" : "");
+						? "; its share of the heap lowers buffer.max-size to " + bytes().limit() / 1024 + "KB" : "",
+				StarterRelease.NAME);
 	}
 
 	/**

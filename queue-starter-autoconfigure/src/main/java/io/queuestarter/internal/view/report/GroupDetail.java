@@ -88,17 +88,19 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	 * @param limitReason why no more records may be in flight there
 	 * @param version version of its application, or {@code null} if unknown
 	 * @param started when its application was started, or {@code null} if unknown
+	 * @param starter release and commit of this library, or {@code null} up to release 5
 	 * @param stuckCalls its calls that still run, although they were cancelled
 	 */
 	public record Instance(String name, String age, boolean silent, QueueState state, long partitions, Status.Load load,
-			LimitReason limitReason, @Nullable String version, @Nullable Instant started, StuckCalls stuckCalls) {
+			LimitReason limitReason, @Nullable String version, @Nullable Instant started, @Nullable String starter,
+			StuckCalls stuckCalls) {
 
 		static Instance of(Group group, Report report) {
 			Status status = report.status();
 			return new Instance(group.nameOf(report), report.age().toString(), !report.isFresh(), status.state(),
 					status.partitions().stream().filter(PartitionStatus::isSource).count(), status.load(),
 					status.limitReason(), status.application().version(), status.application().started(),
-					status.stuckCalls());
+					status.application().starter(), status.stuckCalls());
 		}
 
 	}

@@ -79,7 +79,7 @@ class ReportTextTests {
 						0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),
 				true,
 				new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of("a.E")))),
-				new Application("1.4", Instant.EPOCH));
+				new Application("1.4", Instant.EPOCH, null));
 	}
 
 	@Test
