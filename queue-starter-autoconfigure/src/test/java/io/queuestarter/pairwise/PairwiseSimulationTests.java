@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 import org.junit.jupiter.api.Test;
@@ -102,12 +101,9 @@ class PairwiseSimulationTests {
 		return LongStream.iterate(Long.getLong("queue.seed", 1), (seed) -> seed + 1).limit(LIVES);
 	}
 
-	/** Calm lives follow the required ones, in a short run in turns with the plainest. */
+	/** Calm lives follow the required ones, and then the plainest of the others. */
 	private static long[] withCalmLives(long[] required) {
-		long[] plainest = plainestFirst().toArray();
-		LongStream further = IntStream.range(0, plainest.length)
-			.mapToObj((index) -> LongStream.of(-Math.abs(plainest[index]), plainest[index]))
-			.flatMapToLong((pair) -> pair);
+		LongStream further = LongStream.concat(seeds().limit(LIVES / 2).map((seed) -> -seed), plainestFirst());
 		return LongStream.concat(LongStream.of(required), further).distinct().toArray();
 	}
 

@@ -71,7 +71,7 @@ final class Scenario {
 		this.isCalm = seed < 0;
 		this.random = new SplittableRandom(seed);
 		for (Feature feature : Feature.values()) {
-			if (isDrawn(feature) && this.features.stream().noneMatch(feature::excludes)) {
+			if (isDrawn(feature, seed) && this.features.stream().noneMatch(feature::excludes)) {
 				this.features.add(feature);
 			}
 		}
@@ -101,12 +101,14 @@ final class Scenario {
 		}
 	}
 
-	private boolean isDrawn(Feature feature) {
+	private boolean isDrawn(Feature feature, long seed) {
 		if (!this.isCalm) {
 			return happens(40);
 		}
-		return feature == Feature.TENANTS || feature == Feature.SLOW_TENANT
-				|| (Feature.CALM.contains(feature) && happens(40));
+		// Order excludes tenants, so calm lives take turns.
+		Set<Feature> certain = (seed % 2 == 0) ? Set.of(Feature.ORDERING)
+				: Set.of(Feature.TENANTS, Feature.SLOW_TENANT);
+		return certain.contains(feature) || (Feature.CALM.contains(feature) && happens(40));
 	}
 
 	/** They are rarer than features, because calls of minutes prolong a life. */
