@@ -35,7 +35,7 @@ final class SoakInstance implements AutoCloseable {
 
 	private ChildJvm process;
 
-	SoakInstance(String name, Path folder, File jar, String database, SoakOptions options) {
+	SoakInstance(String name, Path folder, File jar, String database, String pushUrl, SoakOptions options) {
 		this.name = name;
 		this.folder = folder;
 		this.toDatabase.to(Database.portOf(database));
@@ -51,7 +51,11 @@ final class SoakInstance implements AutoCloseable {
 						+ this.toBrokers.stream().map(Relay::bootstrap).collect(Collectors.joining(",")),
 				"--spring.kafka.consumer.properties.group.protocol=" + options.groupProtocol(),
 				"--kafka-queue.preset=" + options.preset(), "--kafka-queue.adopt=" + Workload.ADOPTED,
-				"--kafka-queue.inbox.initialize-schema=always",
+				"--kafka-queue.inbox.initialize-schema=always", "--kafka-queue.outbox.enabled=true",
+				"--kafka-queue.outbox.initialize-schema=always",
+				"--kafka-queue.listeners.pushed.group=" + Workload.PUSHED,
+				"--kafka-queue.listeners.pushed.push.topics=" + Workload.PUSHED,
+				"--kafka-queue.listeners.pushed.push.url=" + pushUrl,
 				"--kafka-queue.listeners.unordered.dispatch.tenant-header=tenant");
 	}
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
@@ -58,15 +59,19 @@ final class SoakSystem implements AutoCloseable {
 
 	private final Path folder;
 
-	SoakSystem(Path folder) {
+	private final PushReceiver receiver;
+
+	SoakSystem(Path folder) throws IOException {
+		this.receiver = new PushReceiver(folder);
 		this.folder = folder;
 	}
 
 	void start(SoakOptions options) throws IOException {
-		this.jdbc.execute("CREATE TABLE effects (number BIGINT)");
+		this.jdbc.execute("CREATE TABLE effects (queue TEXT, number BIGINT)");
 		File jar = ExecutableJar.build(SoakService.class, LIBRARY, this.folder);
 		for (String name : List.of(GrowthRule.LASTING_INSTANCE, "b", "c")) {
-			this.instances.add(new SoakInstance(name, this.folder, jar, this.database, options));
+			this.instances
+				.add(new SoakInstance(name, this.folder, jar, this.database, this.receiver.urlFor(name), options));
 		}
 		while (this.brokers.size() < BROKERS) {
 			int id = this.brokers.size();
@@ -74,10 +79,12 @@ final class SoakSystem implements AutoCloseable {
 					this.instances.stream().map((instance) -> instance.toBrokers().get(id)).toList()));
 		}
 		awaitBrokers();
-		this.cluster.ask((admin) -> admin
-			.createTopics(
-					Workload.QUEUES.stream().map((topic) -> new NewTopic(topic, PARTITIONS, (short) BROKERS)).toList())
-			.all());
+		this.cluster.ask(
+				(admin) -> admin
+					.createTopics(Stream.concat(Workload.QUEUES.stream(), Stream.of(Workload.RELAYED))
+						.map((topic) -> new NewTopic(topic, PARTITIONS, (short) BROKERS))
+						.toList())
+					.all());
 		this.instances.forEach(SoakInstance::start);
 		this.instances.forEach(SoakInstance::awaitActuator);
 	}
@@ -134,8 +141,8 @@ final class SoakSystem implements AutoCloseable {
 			}
 		}
 		Files.write(this.folder.resolve("letters.txt"), letters);
-		Files.write(this.folder.resolve("effects.txt"),
-				this.jdbc.query("SELECT number FROM effects", (row, index) -> Workload.INBOX + " " + row.getLong(1)));
+		Files.write(this.folder.resolve("effects.txt"), this.jdbc.query("SELECT queue, number FROM effects",
+				(row, index) -> row.getString(1) + " " + row.getLong(2)));
 	}
 
 	String bootstrap() {
@@ -152,9 +159,10 @@ final class SoakSystem implements AutoCloseable {
 	}
 
 	@Override
-	public void close() {
+	public void close() throws IOException {
 		this.instances.forEach(SoakInstance::close);
 		this.cluster.close();
+		this.receiver.close();
 	}
 
 }

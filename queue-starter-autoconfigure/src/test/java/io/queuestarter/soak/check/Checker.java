@@ -52,7 +52,7 @@ public final class Checker {
 			if (firstSuccess(sent) == Long.MAX_VALUE) {
 				violations.add(describe(sent, "was never processed"));
 			}
-			else if (sent.id().queue().equals(Workload.INBOX) && !effects.contains(sent.id())) {
+			else if (Workload.QUEUES_WITH_EFFECTS.contains(sent.id().queue()) && !effects.contains(sent.id())) {
 				violations.add(describe(sent, "has no effect in the database"));
 			}
 		}

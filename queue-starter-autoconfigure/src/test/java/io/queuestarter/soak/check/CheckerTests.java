@@ -52,6 +52,7 @@ class CheckerTests {
 			}
 			write("due.txt", number, number * HOUR + 100);
 			write("effects.txt", "inbox", number);
+			write("effects.txt", "outbox", number);
 		}
 		for (Resource resource : Resource.values()) {
 			write("samples-early.txt", 0, resource, "a", 10);
@@ -97,10 +98,11 @@ class CheckerTests {
 		assertThat(brokenRules()).containsExactly(LOST);
 	}
 
-	@Test
-	void successWithoutItsEffectIsALoss() throws IOException {
-		send("inbox", 2, 0);
-		call("a", "inbox", 2, 0, 100, Result.SUCCEEDED);
+	@ParameterizedTest
+	@ValueSource(strings = { "inbox", "outbox" })
+	void successWithoutItsEffectIsALoss(String queue) throws IOException {
+		send(queue, 2, 0);
+		call("a", queue, 2, 0, 100, Result.SUCCEEDED);
 
 		assertThat(brokenRules()).containsExactly(LOST);
 	}

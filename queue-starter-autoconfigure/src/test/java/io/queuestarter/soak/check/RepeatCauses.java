@@ -125,7 +125,7 @@ final class RepeatCauses {
 				isOnTarget && call.start() < fault.start() + this.history.sessions().get(call.id().queue())
 						&& !later.isEmpty();
 			// The transaction of the inbox fails after the handler has returned.
-			case CUT_DATABASE -> call.id().queue().equals(Workload.INBOX) && !later.isEmpty();
+			case CUT_DATABASE -> Workload.QUEUES_WITH_EFFECTS.contains(call.id().queue()) && !later.isEmpty();
 			// Commits fail, which matters only if the partition moves before the next
 			// one.
 			case KILL_BROKER, FREEZE_BROKER, RESET_CONNECTIONS ->

@@ -7,9 +7,11 @@ import java.lang.management.MemoryUsage;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -21,6 +23,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
+import io.queuestarter.QueueOutbox;
 import io.queuestarter.QueueRejectException;
 
 /**
@@ -35,16 +38,23 @@ public class SoakService {
 
 	private final JdbcTemplate jdbc;
 
+	private final QueueOutbox outbox;
+
+	/** Counts by name, which show where threads pile up. No rule reads them. */
+	private final HistoryFile threads;
+
 	private final String instance;
 
 	private final HistoryFile calls;
 
 	private final HistoryFile samples;
 
-	SoakService(JdbcTemplate jdbc, Environment environment) throws IOException {
+	SoakService(JdbcTemplate jdbc, QueueOutbox outbox, Environment environment) throws IOException {
 		Path folder = Path.of(environment.getRequiredProperty("soak.folder"));
 		String process = environment.getRequiredProperty("soak.process");
 		this.jdbc = jdbc;
+		this.outbox = outbox;
+		this.threads = new HistoryFile(folder.resolve("threads-" + process + ".txt"));
 		this.instance = environment.getRequiredProperty("soak.instance");
 		this.calls = new HistoryFile(folder.resolve("calls-" + process + ".txt"));
 		this.samples = new HistoryFile(folder.resolve("samples-" + process + ".txt"));
@@ -89,9 +99,23 @@ public class SoakService {
 	@QueueListener(id = Workload.INBOX, topics = Workload.INBOX, groupId = Workload.INBOX, inbox = "record")
 	void inbox(String number, QueueContext context) throws InterruptedException {
 		call(Workload.INBOX, number, context.mergeCount(), (parsed) -> {
-			this.jdbc.update("INSERT INTO effects VALUES (?)", parsed);
+			this.jdbc.update("INSERT INTO effects VALUES (?, ?)", Workload.INBOX, parsed);
 			failAsPlanned(Workload.INBOX, parsed, context);
 		});
+	}
+
+	/** It fails after its send, so a missing rollback shows as a second effect. */
+	@QueueListener(id = Workload.OUTBOX, topics = Workload.OUTBOX, groupId = Workload.OUTBOX, inbox = "record")
+	void outbox(String number, QueueContext context) throws InterruptedException {
+		call(Workload.OUTBOX, number, context.mergeCount(), (parsed) -> {
+			this.outbox.send(Workload.RELAYED, number, number);
+			failAsPlanned(Workload.OUTBOX, parsed, context);
+		});
+	}
+
+	@QueueListener(id = Workload.RELAYED, topics = Workload.RELAYED, groupId = Workload.RELAYED, inbox = "record")
+	void relayed(String number) {
+		this.jdbc.update("INSERT INTO effects VALUES (?, ?)", Workload.OUTBOX, Long.parseLong(number));
 	}
 
 	private static void failAsPlanned(String queue, long number, QueueContext context) {
@@ -142,6 +166,13 @@ public class SoakService {
 		this.samples.write(System.currentTimeMillis(), "HEAP", this.instance, heap / 1e6);
 		this.samples.write(System.currentTimeMillis(), "THREADS", this.instance,
 				ManagementFactory.getThreadMXBean().getThreadCount());
+		long now = System.currentTimeMillis();
+		Thread.getAllStackTraces()
+			.keySet()
+			.stream()
+			.collect(Collectors.groupingBy((thread) -> thread.getName().replaceAll("\\d+| ", ""), TreeMap::new,
+					Collectors.counting()))
+			.forEach((name, count) -> this.threads.write(now, name, count));
 	}
 
 }

@@ -20,7 +20,20 @@ public final class Workload {
 
 	public static final String INBOX = "inbox";
 
-	public static final List<String> QUEUES = List.of(UNORDERED, ORDERED, SCHEDULED, FAILING, ADOPTED, INBOX);
+	/** Its handler sends each record on to {@link #RELAYED} through the outbox. */
+	public static final String OUTBOX = "outbox";
+
+	/** A push queue, whose calls the receiver records. */
+	public static final String PUSHED = "pushed";
+
+	/** Gets no traffic of its own, and writes the effects of {@link #OUTBOX}. */
+	public static final String RELAYED = "relayed";
+
+	public static final List<String> QUEUES = List.of(UNORDERED, ORDERED, SCHEDULED, FAILING, ADOPTED, INBOX, OUTBOX,
+			PUSHED);
+
+	/** Each of their records must leave exactly one row in the database. */
+	public static final List<String> QUEUES_WITH_EFFECTS = List.of(INBOX, OUTBOX);
 
 	public static final List<String> QUEUES_WITH_POISON = List.of(FAILING, INBOX);
 
