@@ -54,7 +54,7 @@ class PairwiseSimulationTests {
 	void rulesHoldInEveryLifeAndNoneIsBlind() {
 		Long only = Long.getLong("queue.life");
 		long[] required = (only != null) ? new long[] { only } : requiredSeeds().toArray();
-		long[] seeds = (only == null) ? withCalmLives(required) : required;
+		long[] seeds = (only != null) ? required : withCalmLives(required);
 		List<String> failures = new ArrayList<>();
 		Coverage coverage = new Coverage();
 		int done = 0;

@@ -5,7 +5,6 @@ import java.util.SplittableRandom;
 
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.testkit.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
