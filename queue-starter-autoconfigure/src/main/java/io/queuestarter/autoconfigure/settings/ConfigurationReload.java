@@ -19,7 +19,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.handler.IgnoreTopLevelConverterNotFoundBindHandler;
 import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.NestedExceptionUtils;
@@ -84,8 +84,8 @@ public final class ConfigurationReload {
 		Map<String, Object> properties = new LinkedHashMap<>();
 		settings.forEach((key, value) -> properties.put(OF_CODE + "." + key, textOf(value)));
 		try {
-			QueueProperties bound = new Binder(ConfigurationPropertySources
-				.from(new MapPropertySource("QueueRegistry.put for queue " + id, properties))).bindOrCreate(OF_CODE,
+			QueueProperties bound = new Binder(Objects.requireNonNull(ConfigurationPropertySource
+				.from(new MapPropertySource("QueueRegistry.put for queue " + id, properties)))).bindOrCreate(OF_CODE,
 						Bindable.of(QueueProperties.class),
 						new LenientValueBinding().apply(new NoUnboundElementsBindHandler(BindHandler.DEFAULT)));
 			if (bound.push() != null || bound.batch() != null) {

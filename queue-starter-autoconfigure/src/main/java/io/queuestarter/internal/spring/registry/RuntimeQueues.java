@@ -138,9 +138,10 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 			throw new QueueException("No queue can be added, because the application has closed", null);
 		}
 		added.forEach((recipe) -> requireFreeId(kind, recipe.definition()));
+		Map<String, BuiltQueue> current = this.wanted;
 		List<BuiltQueue> stopping = Stream
 			.concat(removed.stream(), added.stream().map((each) -> each.definition().id()))
-			.flatMap((id) -> Stream.ofNullable(this.wanted.get(id)))
+			.flatMap((id) -> Stream.ofNullable(current.get(id)))
 			.filter((queue) -> kind.isInstance(queue.recipe()))
 			.toList();
 		stopping.forEach(RuntimeQueues::requireNoLetterListener);
