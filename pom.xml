@@ -50,8 +50,6 @@
 		<root.directory>${maven.multiModuleProjectDirectory}</root.directory>
 		<!-- For the manifest, the log and the page; set it with each release -->
 		<release.name>6-dev</release.name>
-		<!-- The value without git; otherwise git-commit-id-maven-plugin replaces it -->
-		<git.commit.id.abbrev>unknown</git.commit.id.abbrev>
 
 		<!-- Platform; the profiles boot-4.x and the module queue-starter-boot3 replace these -->
 		<spring-boot.version>4.2.0</spring-boot.version>
@@ -576,6 +574,18 @@
 	</build>
 
 	<profiles>
+		<!-- Among the other properties, this default would reach the manifest before the plugin below has run -->
+		<profile>
+			<id>no-git</id>
+			<activation>
+				<file>
+					<missing>${maven.multiModuleProjectDirectory}/.git</missing>
+				</file>
+			</activation>
+			<properties>
+				<git.commit.id.abbrev>unknown</git.commit.id.abbrev>
+			</properties>
+		</profile>
 		<profile>
 			<id>git</id>
 			<activation>

@@ -22,7 +22,9 @@ public final class StarterRelease {
 
 	private static String read() {
 		try (InputStream file = StarterRelease.class.getResourceAsStream("/" + FILE)) {
-			return (file != null) ? new String(file.readAllBytes(), StandardCharsets.UTF_8).strip() : "unknown";
+			String text = (file != null) ? new String(file.readAllBytes(), StandardCharsets.UTF_8) : "unknown";
+			// The placeholder stays if the build could not run git.
+			return text.replaceAll("\\$\\{.*}", "unknown").strip();
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
