@@ -145,7 +145,7 @@ final class Faults {
 			.mapToLong(ConsumerRecord::timestamp)
 			.max()
 			.orElseThrow();
-		if (!this.world.hasReports && Schedule.isFar(Schedule.dueMillis(copy, this.world) - lastWrite)) {
+		if (!this.world.hasReports && Schedule.dueMillis(copy, this.world) > lastWrite) {
 			return true;
 		}
 		// With a second copy or with other clocks, the timestamps do not tell the latest.

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.internal.base.names.ReportPartitions;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.LogLines;
@@ -38,6 +39,8 @@ class LostOffsetsTests {
 	private static final TopicPartition FIRST = new TopicPartition(World.TOPIC, 0);
 
 	private static final String SCHEDULE = World.SIDE + "-scheduled";
+
+	private static final TopicPartition SAMPLES = new TopicPartition(World.REPORTS, ReportPartitions.SAMPLES);
 
 	private World world;
 
@@ -80,6 +83,7 @@ class LostOffsetsTests {
 		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
 	}
 
+	/** The instance writes its reports while it waits for its partitions. */
 	@Test
 	void reportOfAStartingInstanceSkipsNoRetryThatBecameDueWhileNoneRan() {
 		start(1);
@@ -89,12 +93,65 @@ class LostOffsetsTests {
 		this.world.faults.restart(OffsetReset.EXPLICIT_LATEST, () -> {
 			this.world.kafka.commits.clear();
 			this.world.clock.advance(Duration.ofDays(3));
-			ConsumerRecord<byte[], byte[]> last = this.world.kafka.log(new TopicPartition(World.REPORTS, 0)).get(0);
-			this.world.kafka.append(new ProducerRecord<>(World.REPORTS, 0, last.key(), last.value()));
+		});
+		this.world.instances.get(0).member.isBroken = true;
+		this.world.run(15_000);
+		assertThat(this.world.kafka.commits).isEmpty();
+		this.world.instances.get(0).member.isBroken = false;
+		this.world.run(20_000);
+
+		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
+	}
+
+	@Test
+	void reportOfAGroupThatWorksAgainSkipsNoRetryThatBecameDueWhileNoneRan() {
+		start(1);
+		List<Trip> waiting = this.world.send(4, (trip, number) -> trip.retryAfter = 200_000);
+		this.world.run(20_000);
+
+		this.world.faults.restart(OffsetReset.EXPLICIT_LATEST, () -> {
+			this.world.kafka.commits.clear();
+			this.world.clock.advance(Duration.ofDays(3));
+			this.world.kafka.create("other", 1);
+			this.world.kafka.commits.put(new TopicPartition("other", 0), new OffsetAndMetadata(0));
+			ConsumerRecord<byte[], byte[]> sample = this.world.kafka.log(SAMPLES).get(0);
+			this.world.kafka
+				.append(new ProducerRecord<>(SAMPLES.topic(), SAMPLES.partition(), sample.key(), sample.value()));
 		});
 		this.world.run(20_000);
 
 		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void recordThatBecameDueInAShortStopIsNotSkipped(boolean hasReports) {
+		this.world = (hasReports ? new Setup().withReports() : new Setup()).start();
+		this.world.isWatched = false;
+		List<Trip> waiting = this.world.send(4, (trip, number) -> trip.due = 10_000);
+		this.world.run(2_000);
+		this.world.runUntil(5_000, () -> copies().count() == 4);
+		assertThat(copies()).hasSize(4).noneMatch(Trip::isFinished);
+
+		this.world.faults.restart(OffsetReset.EXPLICIT_LATEST, () -> {
+			this.world.kafka.commits.clear();
+			this.world.clock.advance(Duration.ofSeconds(30));
+		});
+		this.world.run(20_000);
+
+		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
+	}
+
+	@Test
+	void finishedRetryIsNotRepeatedAfterAQuickRestart() {
+		start(1);
+		List<Trip> finished = this.world.send(4, (trip, number) -> trip.retryAfter = 60_000);
+		this.world.finish(70_000);
+
+		this.world.faults.loseOffsets(OffsetReset.EXPLICIT_LATEST);
+		this.world.run(20_000);
+
+		assertThat(finished).allMatch((trip) -> trip.successes == 1);
 	}
 
 	@Test

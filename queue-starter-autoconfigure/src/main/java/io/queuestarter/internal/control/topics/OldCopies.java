@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.names.ReportPartitions;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
@@ -49,9 +50,9 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * kept, so that the record runs once. For example, a record has copies from 9:00 and
  * 10:00, and is due at 12:00. A start at 10:30 skips the first copy and keeps the second.
  *
- * If the latest copy is in the side topic, it is kept only if it may not be due yet.
- * Records run from that topic, so nothing shows whether a copy that is due, or has no due
- * time, has run. It is skipped like the old records of the source.
+ * If the latest copy is in the side topic, it is kept only if it was not due yet when
+ * the queue last ran. Records run from that topic, so nothing shows whether a copy that
+ * was due, or has no due time, has run. It is skipped like the old records of the source.
  *
  * If the latest copy is in the schedule topic, it is kept even if it is overdue, because
  * a record that had run would have a later copy in the side topic. LATE_MILLIS describes
@@ -74,12 +75,6 @@ public final class OldCopies {
 	 */
 	private static final long LATE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-	/**
-	 * A younger report may come from an instance that is starting, such as this one. So
-	 * it does not show that the queue ran at that time.
-	 */
-	private static final Duration RECENT_REPORT = Duration.ofMinutes(2);
-
 	/** Maximum number of waits that are tracked in memory. */
 	private static final int MAX_RECORDS = 100_000;
 
@@ -96,7 +91,6 @@ public final class OldCopies {
 
 	private final long nowMillis;
 
-	/** When a broker stored a report of the group's last run. */
 	private final Optional<Instant> lastReport;
 
 	/**
@@ -116,14 +110,25 @@ public final class OldCopies {
 	private OldCopies(Queue queue) {
 		this.queue = queue;
 		this.nowMillis = Math.min(queue.time().now().toEpochMilli(), queue.time().brokerNow().toEpochMilli());
-		this.lastReport = Optional.ofNullable(queue.settings().reportTopicOf(queue.group()))
-			.map(queue.cluster().topics().withDenialBackoff()::state)
-			.stream()
-			.flatMap((topic) -> topic.partitions().stream())
-			.flatMap((partition) -> queue.cluster().topics().latestTimestamp(List.of(partition)).stream())
+		this.lastReport = lastReport(queue);
+	}
+
+	/**
+	 * When a broker stored the last report that shows the group at work. Once the group
+	 * has a commit, it is at work again, so the report may be from after the stop.
+	 */
+	private static Optional<Instant> lastReport(Queue queue) {
+		return Optional.ofNullable(queue.settings().reportTopicOf(queue.group()))
+			.map((topic) -> new TopicPartition(topic, ReportPartitions.SAMPLES))
+			.filter((samples) -> queue.cluster()
+				.topics()
+				.withDenialBackoff()
+				.state(samples.topic())
+				.partitions()
+				.contains(samples))
+			.flatMap((samples) -> queue.cluster().topics().latestTimestamp(List.of(samples)))
 			.filter(Instant.EPOCH::isBefore)
-			.filter(Instant.ofEpochMilli(this.nowMillis).minus(RECENT_REPORT)::isAfter)
-			.max(Comparator.naturalOrder());
+			.filter((time) -> queue.cluster().groups().commits(queue.group()).isEmpty());
 	}
 
 	/**
@@ -171,20 +176,18 @@ public final class OldCopies {
 	private void read(CopyScanner scanner, TopicState topic) {
 		boolean isScheduleTopic = this.queue.topics().sideTopics().isScheduleTopic(topic.name());
 		long finishedUntil = isScheduleTopic ? Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS
-				: Math.min(this.nowMillis, certainlyPastMillis(topic));
+				: Math.min(this.nowMillis, lastRunMillis(topic));
 		scanner.read(topic, this.queue.group(), Map.of(), (record) -> note(record, isScheduleTopic, finishedUntil))
 			.forEach(this.ends::putIfAbsent);
 		this.isComplete &= scanner.isComplete();
 	}
 
 	/**
-	 * A time that has certainly passed. This host's clock may be ahead, which a starting
-	 * instance cannot know yet. So this is the time of the group's last report or,
-	 * without reports, about the time of the last copy. A margin is added to the latter,
-	 * because scheduled records reach the side topic shortly before they are due.
+	 * A time at which the queue still ran: that of the group's last report, or else that
+	 * of the last copy. A copy that was due later may not have run.
 	 */
-	private long certainlyPastMillis(TopicState side) {
-		return this.lastReport.map(Instant::toEpochMilli).orElseGet(() -> lastWriteMillis(side) + Schedule.NEAR_MILLIS);
+	private long lastRunMillis(TopicState side) {
+		return this.lastReport.map(Instant::toEpochMilli).orElseGet(() -> lastWriteMillis(side));
 	}
 
 	private long lastWriteMillis(TopicState topic) {

@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.names.ReportPartitions;
+
 /**
  * Key of a record in the report topic, such as {@code qr1 SAMPLE billing trips 3fa9c01b
  * 17}. A report replaces earlier reports with the same key. The key names the group,
@@ -88,17 +90,17 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 	enum Kind {
 
 		/** A {@link Status}. */
-		STATUS(0, Duration.ofSeconds(15)),
+		STATUS(ReportPartitions.STATUS, Duration.ofSeconds(15)),
 
 		/** A {@link Sample}, or a journal page with ordinary events. */
-		SAMPLE(1, Sample.HISTORY),
+		SAMPLE(ReportPartitions.SAMPLES, Sample.HISTORY),
 
 		/**
 		 * A job, a handover notice, or a journal page with actions of operators and their
 		 * results. In a handover notice, the former owner of a partition lists for the
 		 * new owner which records still run and which are settled.
 		 */
-		JOB(2, ReportTopic.RETENTION);
+		JOB(ReportPartitions.JOBS, ReportTopic.RETENTION);
 
 		final int partition;
 

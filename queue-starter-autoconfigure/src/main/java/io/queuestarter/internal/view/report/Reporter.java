@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.names.ReportPartitions;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.model.JobView;
@@ -87,6 +88,12 @@ final class Reporter {
 	 * Confined to the writer; a hash of the queue's state and its assigned partitions.
 	 */
 	private int stateHash;
+
+	/**
+	 * Confined to the writer; whether the queue has had a partition. Earlier samples are
+	 * not written, as {@link ReportPartitions#SAMPLES} promises.
+	 */
+	private boolean hasConsumed;
 
 	Reporter(Queue queue, Instance instance) {
 		this.queue = queue;
@@ -214,7 +221,8 @@ final class Reporter {
 			.forEach((number, page) -> reports.put(ReportKey.ofPage(kind, this.queue.group(), this.pageWriter, number),
 					page)));
 		Sample sample = this.unwrittenSample.getAndSet(null);
-		if (sample != null) {
+		this.hasConsumed = this.hasConsumed || !this.queue.partitions().isEmpty();
+		if (sample != null && this.hasConsumed) {
 			reports.put(key(Kind.SAMPLE, this.instance.run(), Long.toString(sample.indexInHour())), sample);
 		}
 		this.reportedEndedJobs.retainAll(jobs.stream().map(JobView::id).collect(Collectors.toSet()));

@@ -41,7 +41,7 @@ public final class Schedule {
 	private static final long SPARE_MILLIS = 2_000;
 
 	/** A record that is due within this time goes to the side topic. */
-	public static final long NEAR_MILLIS = STEP_MILLIS + SPARE_MILLIS;
+	private static final long NEAR_MILLIS = STEP_MILLIS + SPARE_MILLIS;
 
 	private Schedule() {
 	}
