@@ -2,9 +2,11 @@ package io.queuestarter.internal.base.cluster;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
@@ -85,6 +87,51 @@ public final class LogReader {
 	}
 
 	/**
+	 * The end offsets that this reader can reach with its isolation level.
+	 * @throws TimeoutException if the deadline comes first
+	 */
+	public Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions, Deadline deadline) {
+		return consumer().endOffsets(partitions, requestTimeout(deadline));
+	}
+
+	/** Like {@link #ends}, but with the start offsets. */
+	public Map<TopicPartition, LogSpan> spans(Collection<TopicPartition> partitions, Deadline deadline) {
+		Map<TopicPartition, Long> ends = ends(partitions, deadline);
+		Map<TopicPartition, LogSpan> spans = new HashMap<>();
+		consumer().beginningOffsets(partitions, requestTimeout(deadline))
+			.forEach((partition, start) -> spans.put(partition,
+					new LogSpan(start, Objects.requireNonNull(ends.get(partition)))));
+		return spans;
+	}
+
+	/**
+	 * Finds the first offset at or after a timestamp. Partitions without such a record
+	 * are missing from the result.
+	 * @throws TimeoutException if the deadline comes first
+	 */
+	public Map<TopicPartition, Long> offsetsFrom(Map<TopicPartition, Long> timestamps, Deadline deadline) {
+		Map<TopicPartition, Long> offsets = new HashMap<>();
+		consumer().offsetsForTimes(timestamps, requestTimeout(deadline)).forEach((partition, first) -> {
+			if (first != null) {
+				offsets.put(partition, first.offset());
+			}
+		});
+		return offsets;
+	}
+
+	/**
+	 * With a timeout of zero, Kafka's client would answer without offsets, which looks
+	 * like an empty log.
+	 */
+	private static Duration requestTimeout(Deadline deadline) {
+		Duration remaining = deadline.remaining();
+		if (remaining.toMillis() == 0) {
+			throw new TimeoutException("No time is left to ask for offsets");
+		}
+		return remaining;
+	}
+
+	/**
 	 * Reads assigned partitions from their positions, and fetches no others.
 	 * @param ends offset at which to stop, by partition; a poll may go beyond it
 	 * @param receiver gets the result of each poll, and returns whether to go on
@@ -93,6 +140,7 @@ public final class LogReader {
 	 * a transaction
 	 * @return whether all ends were reached before the deadline or the receiver stopped
 	 * it
+	 * @throws TimeoutException if the deadline came while a position was being reset
 	 */
 	public boolean readUpTo(Map<TopicPartition, Long> ends, Deadline deadline,
 			Predicate<ConsumerRecords<byte[], byte[]>> receiver, ObjLongConsumer<TopicPartition> progress) {
@@ -100,18 +148,12 @@ public final class LogReader {
 		Set<TopicPartition> open = new HashSet<>(ends.keySet());
 		int fetched = -1;
 		while (true) {
-			try {
-				for (TopicPartition partition : List.copyOf(open)) {
-					long position = reader.position(partition, deadline.remaining());
-					progress.accept(partition, position);
-					if (position >= ends.getOrDefault(partition, 0L)) {
-						open.remove(partition);
-					}
+			for (TopicPartition partition : List.copyOf(open)) {
+				long position = reader.position(partition, deadline.remaining());
+				progress.accept(partition, position);
+				if (position >= ends.getOrDefault(partition, 0L)) {
+					open.remove(partition);
 				}
-			}
-			catch (TimeoutException ex) {
-				// The deadline came while a position was being reset.
-				return false;
 			}
 			if (open.isEmpty() || deadline.isOver()) {
 				return open.isEmpty();

@@ -13,10 +13,10 @@ import java.util.function.LongSupplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.Deadline;
@@ -64,12 +64,7 @@ public final class LetterScanner implements AutoCloseable {
 		return ask("start and end offsets of " + partitions, (consumer) -> {
 			// Kafka logs a line for each partition that is asked for and not assigned.
 			consumer.assign(partitions);
-			Map<TopicPartition, Long> ends = consumer.endOffsets(partitions, deadline.remaining());
-			Map<TopicPartition, Long> starts = consumer.beginningOffsets(partitions, deadline.remaining());
-			Map<TopicPartition, LogSpan> spans = new HashMap<>();
-			partitions.forEach((partition) -> spans.put(partition,
-					new LogSpan(starts.getOrDefault(partition, 0L), ends.getOrDefault(partition, 0L))));
-			return spans;
+			return this.reader.spans(partitions, deadline);
 		});
 	}
 
@@ -84,16 +79,7 @@ public final class LetterScanner implements AutoCloseable {
 		partitions.forEach((partition) -> times.put(partition, from.toEpochMilli()));
 		return ask("offsets for time " + from, (consumer) -> {
 			consumer.assign(partitions);
-			Map<TopicPartition, Long> offsets = new HashMap<>();
-			for (Map.Entry<TopicPartition, @Nullable OffsetAndTimestamp> found : consumer
-				.offsetsForTimes(times, timeout)
-				.entrySet()) {
-				OffsetAndTimestamp first = found.getValue();
-				if (first != null) {
-					offsets.put(found.getKey(), first.offset());
-				}
-			}
-			return offsets;
+			return this.reader.offsetsFrom(times, new Deadline(timeout, this.nanoTime));
 		});
 	}
 
@@ -115,25 +101,32 @@ public final class LetterScanner implements AutoCloseable {
 		if (open.isEmpty()) {
 			return progress.result(StoppedBy.END);
 		}
-		return ask("records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList(),
-				(consumer) -> {
-					// Only these partitions stay assigned. Others would keep their
-					// fetched
-					// records in memory, and cause warnings once they are deleted.
-					if (!consumer.assignment().equals(open)) {
-						consumer.assign(open);
-					}
-					open.forEach((partition) -> consumer.seek(partition, progress.position(partition)));
-					AtomicReference<@Nullable StoppedBy> limit = new AtomicReference<>();
-					Map<TopicPartition, Long> openEnds = new HashMap<>(ends);
-					openEnds.keySet().retainAll(open);
-					boolean isComplete = this.reader.readUpTo(openEnds, deadline, (records) -> {
-						limit.set(progress.accept(records));
-						return limit.get() == null;
-					}, progress::advanceTo);
-					return progress.result(
-							isComplete ? StoppedBy.END : Objects.requireNonNullElse(limit.get(), StoppedBy.TIMEOUT));
-				});
+		String question = "records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList();
+		return ask(question, (consumer) -> {
+			// Only these partitions stay assigned. Others would keep their fetched
+			// records in memory, and cause warnings once they are deleted.
+			if (!consumer.assignment().equals(open)) {
+				consumer.assign(open);
+			}
+			open.forEach((partition) -> consumer.seek(partition, progress.position(partition)));
+			Map<TopicPartition, Long> openEnds = new HashMap<>(ends);
+			openEnds.keySet().retainAll(open);
+			return progress.result(read(openEnds, progress, deadline));
+		});
+	}
+
+	private StoppedBy read(Map<TopicPartition, Long> ends, ScanProgress progress, Deadline deadline) {
+		AtomicReference<@Nullable StoppedBy> limit = new AtomicReference<>();
+		try {
+			boolean isComplete = this.reader.readUpTo(ends, deadline, (records) -> {
+				limit.set(progress.accept(records));
+				return limit.get() == null;
+			}, progress::advanceTo);
+			return isComplete ? StoppedBy.END : Objects.requireNonNullElse(limit.get(), StoppedBy.TIMEOUT);
+		}
+		catch (TimeoutException ex) {
+			return StoppedBy.TIMEOUT;
+		}
 	}
 
 	private <T> T ask(String question, Function<Consumer<byte[], byte[]>, T> call) {

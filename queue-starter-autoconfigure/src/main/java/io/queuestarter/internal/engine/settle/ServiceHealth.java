@@ -133,7 +133,10 @@ final class ServiceHealth {
 		return new Noted(scope, cause);
 	}
 
-	/** Reads the detectors that concern a failure, and changes none. */
+	/**
+	 * Reads the detectors that concern a failure. It adds nothing to them; like any read,
+	 * it lets them forget what has become too old.
+	 */
 	Evidence evidence(Attempt attempt, AttemptFailure failure, RecordHistory history, Noted noted, long nowNanos) {
 		if (failure.isRefusal()) {
 			return Evidence.busyFor(noted.scope());

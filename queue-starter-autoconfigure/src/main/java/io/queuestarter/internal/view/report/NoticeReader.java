@@ -86,7 +86,7 @@ final class NoticeReader {
 			java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver, Deadline deadline) {
 		this.reader.connect();
 		Consumer<byte[], byte[]> consumer = this.reader.consumer();
-		long end = consumer.endOffsets(List.of(partition), deadline.remaining()).getOrDefault(partition, -1L);
+		long end = this.reader.ends(List.of(partition), deadline).getOrDefault(partition, -1L);
 		if (end <= from) {
 			return end;
 		}

@@ -18,7 +18,6 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -127,7 +126,7 @@ final class ReportReader implements AutoCloseable {
 			return true;
 		}
 		this.reader.add(wanted.keySet());
-		Map<TopicPartition, Long> ends = this.reader.consumer().endOffsets(wanted.keySet(), deadline.remaining());
+		Map<TopicPartition, Long> ends = this.reader.ends(wanted.keySet(), deadline);
 		skipOld(this.reader.consumer(), wanted, ends, now.minus(kind.maxAge), deadline);
 		Map<TopicPartition, Instant> times = this.lastRead;
 		return this.reader.readUpTo(ends, deadline, (records) -> {
@@ -174,10 +173,9 @@ final class ReportReader implements AutoCloseable {
 		if (times.isEmpty()) {
 			return;
 		}
-		Map<TopicPartition, OffsetAndTimestamp> starts = consumer.offsetsForTimes(times, deadline.remaining());
+		Map<TopicPartition, Long> starts = this.reader.offsetsFrom(times, deadline);
 		for (TopicPartition partition : times.keySet()) {
-			OffsetAndTimestamp start = starts.get(partition);
-			consumer.seek(partition, (start != null) ? start.offset() : ends.getOrDefault(partition, 0L));
+			consumer.seek(partition, starts.getOrDefault(partition, ends.getOrDefault(partition, 0L)));
 		}
 	}
 

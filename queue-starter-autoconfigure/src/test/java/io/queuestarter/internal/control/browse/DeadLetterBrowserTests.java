@@ -311,6 +311,21 @@ class DeadLetterBrowserTests {
 		assertThat(opened).hasValue(1);
 	}
 
+	/** With a timeout of zero, Kafka's client answers at once, and without offsets. */
+	@Test
+	void logIsNotTakenForEmptyWhenTheTimeIsUp() {
+		String topic = Broker.newTopic("browse-late", 1);
+		Broker.sendNumbers(topic, 1, 3);
+		List<TopicPartition> partitions = List.of(new TopicPartition(topic, 0));
+
+		try (LetterScanner scanner = LetterScanner.open(ReadAccess.toOwnTopics(Broker.cluster(Map.of())),
+				System::nanoTime)) {
+			assertThatExceptionOfType(BrowseException.class).isThrownBy(() -> scanner.spans(partitions, Duration.ZERO));
+			assertThatExceptionOfType(BrowseException.class)
+				.isThrownBy(() -> scanner.offsetsFrom(partitions, Instant.EPOCH, Duration.ZERO));
+		}
+	}
+
 	@Test
 	void fifthRequestAtOnceWaitsAndThenSaysWhy() throws Exception {
 		String topic = Broker.newTopic("browse-busy", 1);

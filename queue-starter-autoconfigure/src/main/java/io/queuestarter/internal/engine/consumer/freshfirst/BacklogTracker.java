@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
@@ -90,8 +91,8 @@ final class BacklogTracker {
 	 * timestamps would use up the allowed gaps at once.
 	 */
 	boolean isCooldownOver(Duration maxAge, Instant now) {
-		Duration cooldown = Duration.ofMillis(500L << this.partition.ranges().gaps().size());
-		return !now.isBefore(this.jumpedAt.plus((cooldown.compareTo(maxAge) < 0) ? cooldown : maxAge));
+		Backoff cooldown = Backoff.doubling(Duration.ofMillis(500), maxAge);
+		return !now.isBefore(this.jumpedAt.plus(cooldown.after(this.partition.ranges().gaps().size() + 1)));
 	}
 
 	/**
