@@ -66,7 +66,7 @@ class DeadlyRecordTests {
 	void itIsFoundWithEachFeature(Feature feature) {
 		for (int seed = 1; seed <= Effort.of(1, 2, 100); seed++) {
 			SplittableRandom random = new SplittableRandom(seed);
-			World world = start(feature.configure(new Setup().on(2, 2), random));
+			World world = start(feature.configureWithoutExpiry(new Setup().on(2, 2), random));
 			int place = random.nextInt(400);
 			long due = (feature == Feature.SCHEDULE) ? world.millis() + 45_000 : 0;
 			List<Trip> trips = world.send(400, (trip, number) -> {

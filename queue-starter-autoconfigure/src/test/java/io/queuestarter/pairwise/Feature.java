@@ -39,6 +39,11 @@ enum Feature {
 		});
 	}
 
+	/** For tests in which each record must run. They never reach their maximum age. */
+	Setup configureWithoutExpiry(Setup setup, SplittableRandom random) {
+		return (this == MAX_AGE) ? setup.with("max-age", "7d") : configure(setup, random);
+	}
+
 	/** Features without a setting change only the traffic or the events. */
 	Setup configure(Setup setup, SplittableRandom random) {
 		boolean variant = random.nextBoolean();

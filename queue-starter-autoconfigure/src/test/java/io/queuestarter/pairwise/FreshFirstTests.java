@@ -38,7 +38,8 @@ class FreshFirstTests {
 	@MethodSource("features")
 	void newRecordsGoFirstWithEachFeature(Feature feature) {
 		for (int seed = 1; seed <= Effort.of(1, 20); seed++) {
-			Setup setup = feature.configure(Shop.setup(2, 3, 20), new SplittableRandom(seed + feature.ordinal()))
+			Setup setup = feature
+				.configureWithoutExpiry(Shop.setup(2, 3, 20), new SplittableRandom(seed + feature.ordinal()))
 				.with("fresh-first.after", "1m");
 			Shop shop = new Shop(setup, 6_000, (trip, number) -> {
 				trip.millis = 200;

@@ -146,7 +146,7 @@ class PartialOutageTests {
 	@ParameterizedTest
 	@MethodSource("features")
 	void itCostsHardlyAnyWithEachFeature(Feature feature) {
-		World world = start(feature.configure(new Setup().on(2, 2), this.random));
+		World world = start(feature.configureWithoutExpiry(new Setup().on(2, 2), this.random));
 		SmallService service = hangingUntil(world, 170_000);
 
 		flow(world, 200, 10, service);

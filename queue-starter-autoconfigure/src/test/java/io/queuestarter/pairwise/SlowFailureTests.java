@@ -41,9 +41,9 @@ class SlowFailureTests {
 
 	/** Calls took 100 ms before. The records arrive at once, or a little too quickly. */
 	@ParameterizedTest
-	@Cases(value = { "1, 3000, 1000", "1, 1600, 1000", "1, 500, 22" },
+	@Cases(value = { "1, 3000, 1000", "1, 1600, 1000", "1, 500, 22", "4, 500, 1000" },
 			variants = { "1, 500, 1000", "1, 2000, 1000", "1, 2500, 1000", "1, 4000, 1000", "2, 500, 1000",
-					"4, 500, 1000", "2, 1600, 1000", "2, 500, 22", "1, 1600, 8", "1, 3000, 4" })
+					"3, 400, 1000", "2, 1600, 1000", "2, 500, 22", "1, 1600, 8", "1, 3000, 4" })
 	void hiddenTimeoutsOfAnOverloadCostNoRecord(int instances, long millis, int perSecond) {
 		World world = new Setup().on(instances, 4).start();
 		world.isWatched = false;

@@ -146,9 +146,13 @@ public final class ConcurrencyLimit {
 	 * Whether a task failed so late that it has probably timed out, whatever its
 	 * exception says. That is assumed if a recent success was unusually slow, the task
 	 * took at least 90% as long, and it was not overtaken.
+	 * @param isPaused whether all records fail. Then any unusually slow failure is late,
+	 * because an instance whose calls queue behind those of others sees no slow success.
 	 */
-	public boolean isLate(long startedNanos, long nowNanos) {
-		return this.successes.isLate(startedNanos, nowNanos) && !isOvertaken(startedNanos, nowNanos);
+	public boolean isLate(long startedNanos, long nowNanos, boolean isPaused) {
+		boolean isLate = this.successes.isLate(startedNanos, nowNanos)
+				|| (isPaused && this.successes.isSlow(nowNanos - startedNanos));
+		return isLate && !isOvertaken(startedNanos, nowNanos);
 	}
 
 	/** A task was cancelled. Call it before its slot is released. */

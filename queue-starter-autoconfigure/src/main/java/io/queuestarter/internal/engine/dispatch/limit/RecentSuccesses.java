@@ -159,8 +159,15 @@ final class RecentSuccesses {
 	boolean isLate(long startedNanos, long nowNanos) {
 		long slowNanos = slowestNanos(nowNanos);
 		long nanos = nowNanos - startedNanos;
-		return slowNanos >= LATE_NANOS && slowNanos / 3 > this.quickestRemoteNanos && nanos >= slowNanos / 10 * 9
-				&& nanos / 11 * 10 > this.quickestSlowNanos;
+		return isSlow(slowNanos) && nanos >= slowNanos / 10 * 9 && nanos / 11 * 10 > this.quickestSlowNanos;
+	}
+
+	/**
+	 * Whether a task took at least a second, and over three times as long as the quickest
+	 * remote call so far.
+	 */
+	boolean isSlow(long nanos) {
+		return nanos >= LATE_NANOS && nanos / 3 > this.quickestRemoteNanos;
 	}
 
 	/**
