@@ -945,7 +945,7 @@
 			<build>
 				<pluginManagement>
 					<plugins>
-						<!-- Maven Central asks for Javadoc of each jar. Those without an API get only the overview -->
+						<!-- Maven Central asks for Javadoc of each jar. Those without an API get only a page that says so -->
 						<plugin>
 							<groupId>org.apache.maven.plugins</groupId>
 							<artifactId>maven-jar-plugin</artifactId>
@@ -957,7 +957,7 @@
 									</goals>
 									<configuration>
 										<classifier>javadoc</classifier>
-										<classesDirectory>${root.directory}/queue-starter-autoconfigure/src/main/javadoc</classesDirectory>
+										<classesDirectory>${root.directory}/src/javadoc</classesDirectory>
 									</configuration>
 								</execution>
 							</executions>

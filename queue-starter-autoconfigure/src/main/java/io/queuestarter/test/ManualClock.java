@@ -8,7 +8,7 @@ import io.queuestarter.delivery.TimeSource;
 
 /**
  * A clock that moves only when a test calls {@link #advance}, so that delays and timeouts
- * need no real time. <em>Thread-safe.</em>
+ * need no real time. The interface {@code TimeSource} is internal. <em>Thread-safe.</em>
  */
 public final class ManualClock implements TimeSource {
 
