@@ -5,6 +5,7 @@ package io.queuestarter.internal.base.names;
  */
 public final class ReportPartitions {
 
+	/** The latest status of each instance, also of one that is starting. */
 	public static final int STATUS = 0;
 
 	/**
@@ -13,6 +14,7 @@ public final class ReportPartitions {
 	 */
 	public static final int SAMPLES = 1;
 
+	/** Jobs, handover notices, and what operators did to records. */
 	public static final int JOBS = 2;
 
 	private ReportPartitions() {

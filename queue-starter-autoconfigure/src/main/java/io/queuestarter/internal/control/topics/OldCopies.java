@@ -50,9 +50,9 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * kept, so that the record runs once. For example, a record has copies from 9:00 and
  * 10:00, and is due at 12:00. A start at 10:30 skips the first copy and keeps the second.
  *
- * If the latest copy is in the side topic, it is kept only if it was not due yet when
- * the queue last ran. Records run from that topic, so nothing shows whether a copy that
- * was due, or has no due time, has run. It is skipped like the old records of the source.
+ * If the latest copy is in the side topic, it is kept only if it was not due yet when the
+ * queue last ran. Records run from that topic, so nothing shows whether a copy that was
+ * due, or has no due time, has run. It is skipped like the old records of the source.
  *
  * If the latest copy is in the schedule topic, it is kept even if it is overdue, because
  * a record that had run would have a later copy in the side topic. LATE_MILLIS describes
