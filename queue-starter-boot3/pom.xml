@@ -247,7 +247,7 @@
 				<skipTests>false</skipTests>
 				<test.excluded>slow,lincheck</test.excluded>
 				<test.jvms>4</test.jvms>
-				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommandPartitionsTests#pauseFits*,!CommitMetadataTests,!ConsumerProxyHandlerTests,!DocumentationTests,!FailureMatrixTests,!*PageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!CombinedConsumerTests,!JpaInboxTests,!InnoDbInboxTests,!MariaDbOutboxTests,!MySqlOutboxTests,!OutboxDatabaseTests,!OnDemandMessageConverterTests,!OrderStoryTests,!PendingRecordEvictorTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!ReadAheadTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SharedConnectionTests,!HandlerEnvironmentTests</boot3.tests>
+				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommandPartitionsTests#pauseFits*,!CommitMetadataTests,!ConsumerProxyHandlerTests,!DocumentationTests,!EndpointSecurityTests#reactive*,!FailureMatrixTests,!*PageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!CombinedConsumerTests,!JpaInboxTests,!InnoDbInboxTests,!MariaDbOutboxTests,!MySqlOutboxTests,!OutboxDatabaseTests,!OnDemandMessageConverterTests,!OrderStoryTests,!PendingRecordEvictorTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!ReadAheadTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SharedConnectionTests,!HandlerEnvironmentTests</boot3.tests>
 			</properties>
 			<dependencies>
 				<dependency>

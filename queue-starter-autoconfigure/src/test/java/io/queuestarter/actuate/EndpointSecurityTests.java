@@ -170,14 +170,14 @@ class EndpointSecurityTests {
 
 	@Test
 	@Variant(of = "startFailsWithoutSpringSecurityOrWithAnEmptyRole")
-	void variableFailsTheStartIfItIsEmptyOrWithWebFlux() {
+	void variableFailsTheStartIfItIsEmpty() {
 		assertThatException().isThrownBy(withVariables(Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "\"\""))::start)
 			.withStackTraceContaining("names no role");
-		new ReactiveWebApplicationContextRunner()
-			.withConfiguration(
-					AutoConfigurations.of(KafkaQueueAutoConfiguration.class, QueueSecurityAutoConfiguration.class))
-			.withInitializer((context) -> addVariables(context, Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "OPS")))
-			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("With WebFlux"));
+	}
+
+	@Test
+	void reactiveApplicationDoesNotStartWithTheVariable() {
+		WebFlux.assertThatRolesFailTheStart();
 	}
 
 	/** Only the binder sees the properties of a placeholder configurer. */
@@ -430,6 +430,19 @@ class EndpointSecurityTests {
 		@RequestMapping({ "/orders", "/actuator/queueui/own/orders" })
 		String orders() {
 			return "none";
+		}
+
+	}
+
+	/** Apart from the tests, so that Spring Boot 3 can load them. */
+	private static final class WebFlux {
+
+		static void assertThatRolesFailTheStart() {
+			new ReactiveWebApplicationContextRunner()
+				.withConfiguration(
+						AutoConfigurations.of(KafkaQueueAutoConfiguration.class, QueueSecurityAutoConfiguration.class))
+				.withInitializer((context) -> addVariables(context, Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "OPS")))
+				.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("With WebFlux"));
 		}
 
 	}
