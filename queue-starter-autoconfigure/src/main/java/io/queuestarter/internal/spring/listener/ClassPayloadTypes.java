@@ -12,7 +12,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
-import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -129,7 +128,7 @@ final class ClassPayloadTypes implements PayloadTypes {
 	}
 
 	private Type typeOf(ResolvableType payload) {
-		return GenericTypeResolver.resolveType(payload.getType(), this.bean);
+		return Signature.resolveVariables(payload.getType(), this.bean);
 	}
 
 	@Override

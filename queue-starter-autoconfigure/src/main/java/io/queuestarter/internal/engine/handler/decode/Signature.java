@@ -176,8 +176,18 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 		if (type instanceof WildcardType wildcard) {
 			return resolve(wildcard.getUpperBounds()[0]);
 		}
-		Type bound = GenericTypeResolver.resolveType(type, this.bean);
+		Type bound = resolveVariables(type, this.bean);
 		return (bound instanceof TypeVariable<?> variable) ? variable.getBounds()[0] : bound;
+	}
+
+	/**
+	 * Replaces type variables by their types in a class. A variable is looked up first,
+	 * because Spring 6 would reduce a {@code T} of {@code Map<String, Trip>} to
+	 * {@code Map}.
+	 */
+	public static Type resolveVariables(Type type, Class<?> bean) {
+		Type bound = (type instanceof TypeVariable<?>) ? GenericTypeResolver.getTypeVariableMap(bean).get(type) : null;
+		return GenericTypeResolver.resolveType((bound instanceof ParameterizedType) ? bound : type, bean);
 	}
 
 	/** The raw class of a type, or {@code Object} if it is unknown. */
