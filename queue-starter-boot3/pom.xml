@@ -240,16 +240,27 @@
 			</dependencies>
 		</profile>
 		<!-- All tests that are not slow, but for those of the engine that use test classes of Kafka 4, and those whose
-			application has classes of Spring Boot 4: .ci/full boot-3.5 -->
+			application has JPA or classes of Spring Boot 4: .ci/full boot-3.5 -->
 		<profile>
 			<id>boot-3.5</id>
 			<properties>
 				<skipTests>false</skipTests>
 				<test.excluded>slow,lincheck</test.excluded>
 				<test.jvms>4</test.jvms>
-				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommandPartitionsTests#pauseFits*,!CommitMetadataTests,!ConsumerProxyHandlerTests,!DocumentationTests,!EndpointSecurityTests#reactive*,!FailureMatrixTests,!*PageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!CombinedConsumerTests,!JpaInboxTests,!InnoDbInboxTests,!MariaDbOutboxTests,!MySqlOutboxTests,!OutboxDatabaseTests,!OnDemandMessageConverterTests,!OrderStoryTests,!PendingRecordEvictorTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!ReadAheadTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SharedConnectionTests,!HandlerEnvironmentTests</boot3.tests>
+				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommandPartitionsTests#pauseFits*,!CommitMetadataTests,!ConsumerProxyHandlerTests,!DataSourcePoolsTests#managers*,!DocumentationTests,!EndpointSecurityTests#reactive*,!FailureMatrixTests,!*PageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!CombinedConsumerTests,!JpaInboxTests,!InnoDbInboxTests,!MariaDbOutboxTests,!MySqlOutboxTests,!OutboxDatabaseTests,!OnDemandMessageConverterTests,!OrderStoryTests,!PendingRecordEvictorTests,!PayloadAccessTests,!PoolBacklogTests#serviceWithAnAuditRow*,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!ReadAheadTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SharedConnectionTests,!HandlerEnvironmentTests</boot3.tests>
 			</properties>
 			<dependencies>
+				<dependency>
+					<groupId>com.networknt</groupId>
+					<artifactId>json-schema-validator</artifactId>
+					<scope>test</scope>
+					<exclusions>
+						<exclusion>
+							<groupId>tools.jackson.dataformat</groupId>
+							<artifactId>jackson-dataformat-yaml</artifactId>
+						</exclusion>
+					</exclusions>
+				</dependency>
 				<dependency>
 					<groupId>io.grpc</groupId>
 					<artifactId>grpc-netty-shaded</artifactId>

@@ -11,13 +11,13 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.annotation.ConfigurationClassPostProcessor;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
-import org.springframework.util.ClassUtils;
 import org.springframework.web.context.support.GenericWebApplicationContext;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -93,7 +93,7 @@ class ConditionSpellingTests {
 			.stream()
 			.filter((name) -> name.startsWith("io.queuestarter."))
 			.sorted()
-			.forEach((name) -> context.registerBean(ClassUtils.resolveClassName(name, null)));
+			.forEach((name) -> context.registerBeanDefinition(name, new RootBeanDefinition(name)));
 		ConfigurationClassPostProcessor parser = new ConfigurationClassPostProcessor();
 		parser.setEnvironment(context.getEnvironment());
 		parser.setResourceLoader(context);
