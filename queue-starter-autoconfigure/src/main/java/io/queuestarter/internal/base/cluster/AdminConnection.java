@@ -28,7 +28,7 @@ final class AdminConnection {
 	/** Time until the next try, after a client could not be created. */
 	private static final Duration CREATION_PAUSE = Duration.ofSeconds(10);
 
-	private static final Duration RETIREMENT_TIMEOUT = Duration.ofSeconds(5);
+	private static final Duration RETIREMENT_TIME = Duration.ofSeconds(5);
 
 	private final Supplier<Map<String, Object>> userProperties;
 
@@ -36,6 +36,13 @@ final class AdminConnection {
 
 	@GuardedBy("this")
 	private @Nullable Admin client;
+
+	/** The client with the former credentials, until it is closed. */
+	@GuardedBy("this")
+	private @Nullable Admin retired;
+
+	@GuardedBy("this")
+	private long retiredNanos;
 
 	/** The security properties with which the client was created. */
 	@GuardedBy("this")
@@ -93,21 +100,39 @@ final class AdminConnection {
 		return this.clients.time().nanoTime() - this.createdNanos > age.toNanos();
 	}
 
-	/** Like {@link #disconnect()}, but lets the open requests finish. */
-	void retire() {
-		Admin former;
-		synchronized (this) {
-			former = this.client;
+	/**
+	 * Like {@link #disconnect()}, but lets the open requests finish. The client is closed
+	 * only later, because a closing client refuses the second step of a request, such as
+	 * the one after it has found a group's coordinator.
+	 */
+	synchronized void retire() {
+		this.creationFailure = null;
+		if (this.client != null) {
+			closeRetired();
+			this.retired = this.client;
+			this.retiredNanos = this.clients.time().nanoTime();
 			this.client = null;
-			this.creationFailure = null;
 		}
-		if (former != null) {
-			former.close(RETIREMENT_TIMEOUT);
+	}
+
+	/** Closes the retired client, once its requests have had their time. */
+	synchronized void closeRetiredIfDue() {
+		if (this.clients.time().nanoTime() - this.retiredNanos >= RETIREMENT_TIME.toNanos()) {
+			closeRetired();
+		}
+	}
+
+	@GuardedBy("this")
+	private void closeRetired() {
+		if (this.retired != null) {
+			this.retired.close(Duration.ZERO);
+			this.retired = null;
 		}
 	}
 
 	/** Closes the client. The next request creates another. */
 	synchronized void disconnect() {
+		closeRetired();
 		if (this.client != null) {
 			this.client.close(Duration.ZERO);
 			this.client = null;

@@ -97,6 +97,7 @@ final class KafkaUser {
 
 	/** Replaces the admin client if the credentials have changed, and says if so. */
 	boolean followLogin() {
+		this.requests.connection().closeRetiredIfDue();
 		boolean hasChanged = !this.isClosed && this.login.hasChanged();
 		if (hasChanged) {
 			this.requests.connection().retire();
