@@ -264,7 +264,7 @@ final class FakeConsumer implements InvocationHandler {
 			this.fatalError = null;
 		}
 		else {
-			this.kafka.readers--;
+			this.kafka.readers.remove(this);
 		}
 	}
 

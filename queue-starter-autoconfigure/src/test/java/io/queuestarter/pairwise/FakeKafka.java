@@ -114,7 +114,7 @@ final class FakeKafka {
 	};
 
 	/** Consumers that are open and are no members. */
-	int readers;
+	final List<FakeConsumer> readers = new ArrayList<>();
 
 	/** Records that compaction has removed. */
 	final Set<ConsumerRecord<byte[], byte[]>> removed = new HashSet<>();
@@ -172,8 +172,9 @@ final class FakeKafka {
 		if (this.isUnresolvable) {
 			throw new KafkaException("Failed to construct kafka consumer");
 		}
-		this.readers++;
-		return new FakeConsumer(this).proxy();
+		FakeConsumer reader = new FakeConsumer(this);
+		this.readers.add(reader);
+		return reader.proxy();
 	}
 
 	/**

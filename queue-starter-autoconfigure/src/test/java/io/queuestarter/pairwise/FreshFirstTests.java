@@ -53,7 +53,7 @@ class FreshFirstTests {
 			shop.finish();
 			assertThat(shop.repeats()).isZero();
 			assertThat(shop.world.kafka.records(World.SIDE)).as("Copies").isEmpty();
-			assertThat(shop.world.kafka.readers).isZero();
+			assertThat(shop.world.kafka.readers).isEmpty();
 		}
 	}
 

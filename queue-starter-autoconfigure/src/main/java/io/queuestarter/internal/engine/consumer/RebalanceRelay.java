@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.cluster.Consumers;
 import io.queuestarter.internal.engine.consumer.rebalance.RebalanceHandler;
 
 /**
@@ -80,12 +81,11 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	/**
 	 * Ends all partitions and closes a consumer that is being replaced, without throwing.
 	 */
-	@SuppressWarnings("deprecation") // The newer close requires Kafka 4.1.
 	void discard() {
 		QueueConsumer old = this.queueConsumer;
 		// A broken client may throw in each step.
 		for (Runnable step : List.<Runnable>of(this::revokeOrLoseAll, () -> this.listener = null, this::leave,
-				() -> old.member().close(CLOSE_TIMEOUT), old::closed)) {
+				() -> Consumers.close(old.member(), CLOSE_TIMEOUT), old::closed)) {
 			try {
 				step.run();
 			}

@@ -9,6 +9,8 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.cluster.Consumers;
+
 /**
  * Creates the additional Kafka consumers of a queue, whose partitions are assigned
  * manually. They connect like the members of the queue's group, but never join it.
@@ -31,10 +33,9 @@ public interface Readers {
 	 * Closes a consumer without waiting for its last fetch.
 	 * @param reader a consumer that has committed nothing
 	 */
-	@SuppressWarnings("deprecation") // Its successor requires Kafka 4.1.
 	static void close(Consumer<?, ?> reader) {
 		try {
-			reader.close(Duration.ofMillis(100));
+			Consumers.close(reader, Duration.ofMillis(100));
 		}
 		catch (KafkaException ex) {
 			LoggerFactory.getLogger(Readers.class).debug("A consumer was not closed cleanly", ex);

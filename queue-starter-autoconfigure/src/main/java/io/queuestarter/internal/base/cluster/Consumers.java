@@ -1,0 +1,43 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.time.Duration;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Closes consumers of the application's consumer factory, with every supported version of
+ * Kafka's client and Spring Kafka.
+ */
+public final class Consumers {
+
+	/**
+	 * Kafka 4.1 deprecates {@code close(Duration)} in favour of this class, and Spring
+	 * Kafka 4, which requires that client, no longer tells the factory's listeners of
+	 * such a close.
+	 */
+	private static final boolean HAS_CLOSE_OPTIONS = ClassUtils
+		.isPresent("org.apache.kafka.clients.consumer.CloseOptions", Consumer.class.getClassLoader());
+
+	private Consumers() {
+	}
+
+	/**
+	 * Closes a consumer within a time, so that the factory's listeners hear of it.
+	 * Otherwise Spring Boot's listener would keep the consumer, its meters and a thread
+	 * forever.
+	 */
+	@SuppressWarnings("deprecation") // Its successor requires Kafka 4.1.
+	public static void close(Consumer<?, ?> consumer, Duration timeout) {
+		try {
+			consumer.close(timeout);
+		}
+		finally {
+			if (HAS_CLOSE_OPTIONS) {
+				// The client is closed already, so this only reaches the listeners.
+				consumer.close();
+			}
+		}
+	}
+
+}
