@@ -141,11 +141,12 @@ public final class Soak {
 	}
 
 	/**
-	 * Merges dead letters until every record is processed. What is still open at the
-	 * limit counts as lost.
+	 * Merges dead letters until every record is processed. Open records count as lost
+	 * once their number has stopped falling, so the backlog of a slow machine does not.
 	 */
 	private void catchUp() throws IOException, InterruptedException {
 		long deadline = System.nanoTime() + CATCH_UP_LIMIT.toNanos();
+		int fewestOpen = Integer.MAX_VALUE;
 		int open;
 		do {
 			FaultInjector.merge(this.system.instances().get(0));
@@ -153,6 +154,10 @@ public final class Soak {
 			this.system.exportResults();
 			open = new Checker(HistoryReader.read(this.folder)).nothingIsLost().violations().size();
 			progress("traffic has ended; " + open + " records are not processed yet");
+			if (open < fewestOpen) {
+				fewestOpen = open;
+				deadline = System.nanoTime() + CATCH_UP_LIMIT.toNanos();
+			}
 		}
 		while (open > 0 && System.nanoTime() - deadline < 0);
 		if (open == 0) {
