@@ -34,6 +34,8 @@ record Release(String name) {
 
 	static final Release FIFTH = new Release("19f5915b");
 
+	static final Release SIXTH = new Release("21b38cbd");
+
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
 
@@ -43,7 +45,7 @@ record Release(String name) {
 			.sorted()
 			.map(Release::new)
 			.toList();
-		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH, FIFTH);
+		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH);
 		return all;
 	}
 

@@ -143,7 +143,7 @@ class ReportTextTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "3520198", "a2dba991", "19f5915b" })
+	@ValueSource(strings = { "3520198", "a2dba991", "19f5915b", "21b38cbd" })
 	void everyConstantIsWrittenUnderANameThatEachReleaseKnows(String release) throws IOException {
 		List<String> released = Files
 			.readAllLines(Path.of("../queue-starter-autoconfigure/src/test/releases", release, "report-constants.txt"));
