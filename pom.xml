@@ -84,6 +84,7 @@
 		<aws-java-sdk-core.version>1.12.797</aws-java-sdk-core.version>
 		<aws-sdk.version>2.59.7</aws-sdk.version>
 		<azure-core.version>1.58.1</azure-core.version>
+		<cxf.version>4.2.4</cxf.version>
 		<feign-core.version>13.17</feign-core.version>
 		<gax.version>2.91.0</gax.version>
 		<google-http-client.version>2.2.0</google-http-client.version>

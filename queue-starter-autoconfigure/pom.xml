@@ -755,6 +755,12 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
+					<groupId>org.apache.cxf</groupId>
+					<artifactId>cxf-rt-bindings-soap</artifactId>
+					<version>${cxf.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
 					<groupId>io.github.openfeign</groupId>
 					<artifactId>feign-core</artifactId>
 					<version>${feign-core.version}</version>

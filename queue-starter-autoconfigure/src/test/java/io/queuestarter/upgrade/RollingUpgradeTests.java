@@ -174,7 +174,8 @@ class RollingUpgradeTests {
 	}
 
 	static Stream<Arguments> cases() {
-		List<Release> newestFirst = List.of(Release.SIXTH, Release.FIFTH, Release.FOURTH, Release.THIRD, Release.SECOND);
+		List<Release> newestFirst = List.of(Release.SIXTH, Release.FIFTH, Release.FOURTH, Release.THIRD,
+				Release.SECOND);
 		return Stream.of("classic", "consumer")
 			.limit(Effort.of(1, 2))
 			.flatMap((protocol) -> newestFirst.stream()

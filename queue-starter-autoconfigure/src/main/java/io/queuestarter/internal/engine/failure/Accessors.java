@@ -20,7 +20,7 @@ import org.springframework.util.ClassUtils;
 /**
  * Reads properties of objects whose libraries are no dependencies of ours. A property is
  * named in lower case: {@code statuscode} stands for the method {@code getStatusCode()}
- * or {@code statusCode()}, unless it is private. <em>Thread-safe.</em>
+ * or {@code statusCode()}, unless it is private or a fluent setter. <em>Thread-safe.</em>
  */
 final class Accessors {
 
@@ -41,18 +41,19 @@ final class Accessors {
 	/** The value, or null if there is no such accessor, or if it throws. */
 	static @Nullable Object read(@Nullable Object target, String property) {
 		Method method = (target != null) ? METHODS.get(target.getClass()).get(property) : null;
-		if (target == null || method == null) {
-			return null;
+		Object value = (target != null && method != null) ? invoke(method, target) : null;
+		if (value instanceof OptionalInt number) {
+			return number.isPresent() ? number.getAsInt() : null;
 		}
+		return (value instanceof Optional<?> optional) ? optional.orElse(null) : value;
+	}
+
+	private static @Nullable Object invoke(Method method, Object target) {
 		try {
 			// A module may export only the interface, as with the JDK's HttpResponse.
-			Object value = (method.trySetAccessible() ? method
+			return (method.trySetAccessible() ? method
 					: ClassUtils.getInterfaceMethodIfPossible(method, target.getClass()))
 				.invoke(target);
-			if (value instanceof OptionalInt number) {
-				return number.isPresent() ? number.getAsInt() : null;
-			}
-			return (value instanceof Optional<?> optional) ? optional.orElse(null) : value;
 		}
 		catch (ReflectiveOperationException | RuntimeException ex) {
 			return null;
@@ -71,6 +72,17 @@ final class Accessors {
 		return values;
 	}
 
+	static boolean hasAny(Object target, String... properties) {
+		return Stream.of(properties).anyMatch(METHODS.get(target.getClass())::containsKey);
+	}
+
+	/** Whether an accessor exists, and returns an optional value. */
+	static boolean isOptional(Object target, String property) {
+		Method method = METHODS.get(target.getClass()).get(property);
+		Object value = (method != null) ? invoke(method, target) : null;
+		return value instanceof Optional || value instanceof OptionalInt;
+	}
+
 	/**
 	 * Name of the class that declares an accessor, or null if there is no such accessor.
 	 */
@@ -85,11 +97,24 @@ final class Accessors {
 		// Sorted, so that each JVM chooses alike between getCode() and code().
 		Stream.concat(loadable(type::getDeclaredMethods), loadable(type::getMethods))
 			.filter((method) -> method.getParameterCount() == 0 && method.getReturnType() != void.class
-					&& (method.getModifiers() & (Modifier.STATIC | Modifier.PRIVATE)) == 0)
+					&& (method.getModifiers() & (Modifier.STATIC | Modifier.PRIVATE)) == 0 && !isFluent(method))
 			.sorted(Comparator.comparing(Method::getName))
 			.forEach((method) -> methods.put(PREFIX.matcher(method.getName()).replaceFirst("").toLowerCase(Locale.ROOT),
 					method));
 		return methods;
+	}
+
+	/**
+	 * Whether a method may return its own object, as {@code retryable()} does after it
+	 * has set a flag. Calling it would change the exception.
+	 */
+	private static boolean isFluent(Method method) {
+		Class<?> result = method.getReturnType();
+		return !PREFIX.matcher(method.getName()).find()
+				&& ((result != Object.class)
+						? result.isAssignableFrom(method.getDeclaringClass())
+								|| method.getDeclaringClass().isAssignableFrom(result)
+						: method.getTypeParameters().length > 0);
 	}
 
 	private static Stream<Method> loadable(Supplier<Method[]> methods) {

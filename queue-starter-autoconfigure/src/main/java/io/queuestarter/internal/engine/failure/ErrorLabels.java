@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,10 @@ final class ErrorLabels {
 					+ "|(Write|Transaction)Conflict|TransactionInProgress|PriorRequestNotComplete|RequestTimeout"
 					+ "|(Service|Temporarily)Unavailable");
 
-	private static final Set<String> TYPICAL_OF_GRPC = Set.of("RESOURCE_EXHAUSTED", "INVALID_ARGUMENT");
+	/** Codes that hardly any enum has, unless it lists all those of gRPC. */
+	private static final Set<String> ONLY_OF_GRPC = Set.of("DATA_LOSS", "DATALOSS", "UNIMPLEMENTED");
+
+	private static final String EXHAUSTED = "RESOURCE_EXHAUSTED";
 
 	private ErrorLabels() {
 	}
@@ -60,7 +64,10 @@ final class ErrorLabels {
 
 	private static Trouble byName(@Nullable Object label) {
 		if (label instanceof Enum<?> code) {
-			return byName(code.name()).or(isOfGrpc(code) ? byGrpcCode(code) : Trouble.UNKNOWN);
+			if (isOfGrpc(code)) {
+				return byName(code.name()).or(byGrpcCode(code));
+			}
+			return code.name().equals(EXHAUSTED) ? Trouble.UNKNOWN : byName(code.name());
 		}
 		String word = (label instanceof String text) ? SEPARATORS.matcher(text).replaceAll("") : "";
 		return THROTTLED.matcher(word).matches() ? Trouble.THROTTLED
@@ -68,16 +75,12 @@ final class ErrorLabels {
 	}
 
 	/**
-	 * In other enums, it may be a product that is UNAVAILABLE, or an order that is
-	 * ABORTED.
+	 * In other enums, it may be a product that is UNAVAILABLE, an order that is ABORTED,
+	 * or a voucher that is RESOURCE_EXHAUSTED.
 	 */
 	private static boolean isOfGrpc(Enum<?> code) {
-		for (Enum<?> constant : code.getDeclaringClass().getEnumConstants()) {
-			if (TYPICAL_OF_GRPC.contains(constant.name())) {
-				return true;
-			}
-		}
-		return false;
+		List<String> names = Stream.<Enum<?>>of(code.getDeclaringClass().getEnumConstants()).map(Enum::name).toList();
+		return names.contains(EXHAUSTED) && names.stream().anyMatch(ONLY_OF_GRPC::contains);
 	}
 
 	private static Trouble byGrpcCode(Enum<?> code) {

@@ -161,6 +161,9 @@ class ClientExceptionsTests {
 				new org.hibernate.TransientObjectException(""), new jakarta.jms.MessageFormatException(""),
 				new io.rsocket.exceptions.ApplicationErrorException(""),
 				new org.springframework.ldap.NameNotFoundException(""),
+				new org.apache.cxf.binding.soap.SoapFault("Declined",
+						org.apache.cxf.interceptor.Fault.FAULT_CODE_SERVER),
+				new org.apache.cxf.interceptor.Fault(new IllegalArgumentException()),
 				new JedisDataException("WRONGTYPE Operation against a key"),
 				new jakarta.mail.internet.AddressException("Missing domain"));
 	}
