@@ -16,6 +16,7 @@ import org.springframework.kafka.support.Acknowledgment;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.spring.inbox.InboxHandler;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 
 /**
@@ -25,10 +26,10 @@ import io.queuestarter.internal.spring.listener.QueueDefinition;
  *
  * @param adapter calls the method
  * @param group the group of the queue
- * @param isolation isolation level of the transactions
+ * @param known what is known about the method's transactions
  */
 record RetryTopicInbox(AcknowledgingConsumerAwareMessageListener<Object, Object> adapter, Inbox inbox, String group,
-		int isolation)
+		InboxHandler known)
 		implements
 			AcknowledgingConsumerAwareMessageListener<Object, Object>,
 			DelegatingMessageListener<MessageListener<Object, Object>> {
@@ -41,7 +42,7 @@ record RetryTopicInbox(AcknowledgingConsumerAwareMessageListener<Object, Object>
 		ReplyTemplate.install(listener, retries);
 		Function<Object, MessageListener<?, ?>> guard = (inner) -> new RetryTopicInbox(
 				(AcknowledgingConsumerAwareMessageListener<Object, Object>) inner, inbox, group,
-				QueueDefinition.isolationOf(retries.methods()));
+				new InboxHandler(QueueDefinition.isolationOf(retries.methods())));
 		container.setupMessageListener((listener instanceof KafkaBackoffAwareMessageListenerAdapter<?, ?> backOff)
 				? WatchedAdapter.withBackOffOf(backOff, guard.apply(backOff.getDelegate())) : guard.apply(listener));
 	}
@@ -56,7 +57,7 @@ record RetryTopicInbox(AcknowledgingConsumerAwareMessageListener<Object, Object>
 			@Nullable Consumer<?, ?> consumer) {
 		ForwardedRecord forwarded = ForwardedRecord.takeFrom(record, this.group);
 		try {
-			this.inbox.run(List.of(forwarded), this.isolation, () -> {
+			this.inbox.run(List.of(forwarded), this.known, () -> {
 				this.adapter.onMessage(record, acknowledgment, consumer);
 				return true;
 			});

@@ -64,17 +64,17 @@ public final class Inbox implements AutoCloseable {
 
 	/**
 	 * Calls a handler, unless all its records are duplicates.
-	 * @param isolation isolation level of the transaction
+	 * @param known what is known about the handler's transactions
 	 * @param handler returns whether it has succeeded
 	 */
-	public void run(List<InboxRecord> records, int isolation, BooleanSupplier handler) {
-		InboxCall call = new InboxCall(this.store, this.manager, this.running, this::warn, records);
+	public void run(List<InboxRecord> records, InboxHandler known, BooleanSupplier handler) {
+		InboxCall call = new InboxCall(this.store, this.manager, this.running, this::warn, known, records);
 		if (this.store instanceof JdbcInbox table) {
 			table.checkIfUnchecked(this.manager);
-			this.running.runAlone(records, () -> call.run(isolation, handler));
+			this.running.runAlone(records, () -> call.run(handler));
 		}
 		else {
-			call.run(isolation, handler);
+			call.run(handler);
 		}
 	}
 

@@ -1,11 +1,13 @@
 package io.queuestarter.internal.spring.inbox;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -14,14 +16,18 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
+import org.springframework.dao.RecoverableDataAccessException;
+import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueInbox;
 import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
 import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.internal.spring.inbox.InboxTransaction.End;
+import io.queuestarter.internal.spring.jdbc.TableCheck;
 
 /**
  * One call of a handler through the inbox: leaves out duplicates, calls the handler in a
@@ -36,8 +42,16 @@ import io.queuestarter.internal.spring.inbox.InboxTransaction.End;
  * dead-lettered instead of skipped. If sends are pending, that id commits with the
  * handler's work and is deleted after them, so that it also covers a crash. Otherwise,
  * and where ids cannot be deleted, it is added after the failure.
+ *
+ * A handler may leave its connection in a state in which the inbox cannot write, for
+ * example read-only. Its later calls store the ids before the handler, together with the
+ * unfinished ids. So if such a call commits on the way and then fails, its record is
+ * dead-lettered instead of skipped.
  */
 final class InboxCall {
+
+	/** The standard SQL state, and that of MySQL's driver, which refuses by itself. */
+	private static final Set<String> READ_ONLY_STATES = Set.of("25006", "S1009");
 
 	private final QueueInbox store;
 
@@ -46,6 +60,8 @@ final class InboxCall {
 	private final RunningIds running;
 
 	private final Warnings warnings;
+
+	private final InboxHandler known;
 
 	/** The records that are not known to be duplicates. */
 	private final List<InboxRecord> records;
@@ -58,14 +74,17 @@ final class InboxCall {
 
 	private boolean areIdsStored;
 
+	private boolean areIdsStoredFirst;
+
 	private boolean areUnfinishedIdsStored;
 
 	InboxCall(QueueInbox store, PlatformTransactionManager manager, RunningIds running, Warnings warnings,
-			List<InboxRecord> records) {
+			InboxHandler known, List<InboxRecord> records) {
 		this.store = store;
 		this.manager = manager;
 		this.running = running;
 		this.warnings = warnings;
+		this.known = known;
 		this.records = new ArrayList<>(records);
 	}
 
@@ -73,9 +92,9 @@ final class InboxCall {
 	 * Makes the call, unless all records are duplicates.
 	 * @param handler returns whether it has succeeded
 	 */
-	void run(int isolation, BooleanSupplier handler) {
-		while (!this.records.isEmpty()
-				&& run(new InboxTransaction(this.manager, this.store, isolation), handler) == End.BEGIN_AGAIN) {
+	void run(BooleanSupplier handler) {
+		while (!this.records.isEmpty() && run(new InboxTransaction(this.manager, this.store, this.known.isolation()),
+				handler) == End.BEGIN_AGAIN) {
 			leaveOutKnownSuspects();
 		}
 	}
@@ -83,9 +102,8 @@ final class InboxCall {
 	private End run(InboxTransaction transaction, BooleanSupplier handler) {
 		try {
 			End end = transaction.run(() -> callIfNew(transaction, handler));
-			if (this.areUnfinishedIdsStored) {
-				afterwards("note that all work is done; if the record comes again, it is dead-lettered",
-						() -> Objects.requireNonNull(this.reservation).rows().delete(unfinishedIdsOf(this.records)));
+			if (end == End.COMMIT && this.areUnfinishedIdsStored) {
+				deleteUnfinishedIds();
 			}
 			return end;
 		}
@@ -103,9 +121,23 @@ final class InboxCall {
 		}
 	}
 
+	/** If they are missing, the handler has rolled back the ids that preceded it. */
+	private void deleteUnfinishedIds() {
+		AtomicBoolean wereStored = new AtomicBoolean(true);
+		afterwards("note that all work is done; if the record comes again, it is dead-lettered", () -> wereStored
+			.set(Objects.requireNonNull(this.reservation).rows().delete(unfinishedIdsOf(this.records))));
+		if (this.areIdsStoredFirst && !wereStored.get()) {
+			throw HiddenRollback.failure();
+		}
+	}
+
 	private End callIfNew(InboxTransaction transaction, BooleanSupplier handler) {
 		if (!((this.store instanceof JdbcInbox table) ? reserveIn(table) : addToOwnStore())) {
 			return End.BEGIN_AGAIN;
+		}
+		if (this.reservation != null && this.known.needsIdsFirst()) {
+			store(this.reservation, true);
+			this.areIdsStoredFirst = true;
 		}
 		if (!handler.getAsBoolean()) {
 			return End.ROLLBACK;
@@ -152,20 +184,53 @@ final class InboxCall {
 	}
 
 	private void storeIds(boolean hasPendingSends) {
-		if (this.reservation != null) {
-			Set<String> ids = idsOf(this.records);
-			if (hasPendingSends) {
-				ids.addAll(unfinishedIdsOf(this.records));
-			}
-			this.reservation.store(ids);
-			this.areIdsStored = true;
-			this.areUnfinishedIdsStored = hasPendingSends;
+		if (this.areIdsStoredFirst) {
+			HiddenRollback.checkCurrent();
+		}
+		else if (this.reservation != null) {
+			storeAfterHandler(this.reservation, hasPendingSends);
 		}
 		else if (this.store instanceof JdbcInbox table) {
 			// Check the record's own id, because another transaction may have added an id
 			// that it shares.
 			table.requireAdded(this.records.get(0).ids().get(0));
 		}
+	}
+
+	private void storeAfterHandler(Reservation made, boolean hasPendingSends) {
+		try {
+			store(made, hasPendingSends);
+		}
+		catch (DataAccessException ex) {
+			if (!isForbidden(ex)) {
+				throw ex;
+			}
+			this.known.storeIdsFirst();
+			this.warnings
+				.warn("The handler of {} left its connection in a state in which the inbox cannot write ({}). The call is rolled back and repeated. "
+						+ "From now on, this handler's ids are stored before its calls, which takes a second transaction. "
+						+ "To avoid that, undo the change before the handler returns", this.records.get(0).toString(),
+						Errors.describe(ex.getMostSpecificCause()));
+			// This type counts as an outage, so the record loses no attempt.
+			throw new RecoverableDataAccessException("The inbox could not store its ids after the handler", ex);
+		}
+	}
+
+	/** Whether a write was refused because of the connection's role or read-only mode. */
+	private static boolean isForbidden(DataAccessException error) {
+		return error instanceof BadSqlGrammarException || TableCheck.isDenied(error)
+				|| (error.getMostSpecificCause() instanceof SQLException cause
+						&& READ_ONLY_STATES.contains(String.valueOf(cause.getSQLState())));
+	}
+
+	private void store(Reservation made, boolean withUnfinishedIds) {
+		Set<String> ids = idsOf(this.records);
+		if (withUnfinishedIds) {
+			ids.addAll(unfinishedIdsOf(this.records));
+		}
+		made.store(ids);
+		this.areIdsStored = true;
+		this.areUnfinishedIdsStored = withUnfinishedIds;
 	}
 
 	private void leaveOutKnownSuspects() {
@@ -176,15 +241,15 @@ final class InboxCall {
 		else if (!this.suspects.isEmpty()) {
 			Set<String> ids = idsOf(this.suspects);
 			ids.addAll(unfinishedIdsOf(this.suspects));
-			Set<String> known = lookUp(() -> table.find(ids));
+			Set<String> found = lookUp(() -> table.find(ids));
 			if (this.suspects.size() > 1) {
-				this.suspects.removeIf((record) -> Collections.disjoint(known, record.ids()));
+				this.suspects.removeIf((record) -> Collections.disjoint(found, record.ids()));
 			}
 			if (this.suspects.isEmpty()) {
 				throw new ConcurrencyFailureException(
 						"The handler has not run, because the inbox refused an id of the batch that it no longer shows");
 			}
-			this.suspects.forEach((record) -> leaveOut(record, known.contains(record.unfinishedId())));
+			this.suspects.forEach((record) -> leaveOut(record, found.contains(record.unfinishedId())));
 		}
 		this.suspects.clear();
 	}

@@ -22,10 +22,10 @@ import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 /**
  * Connects the handler of one lane to the inbox. <em>Thread-safe.</em>
  *
- * @param isolation isolation level of the transactions
+ * @param known what is known about the handler's transactions
  * @param rejection dead-letters the record of an attempt
  */
-public record LaneInbox(Inbox inbox, InboxIds ids, int isolation, BiConsumer<Attempt, Throwable> rejection) {
+public record LaneInbox(Inbox inbox, InboxIds ids, InboxHandler known, BiConsumer<Attempt, Throwable> rejection) {
 
 	/**
 	 * Wraps a handler of single records, so that it runs in the transaction and gets no
@@ -84,7 +84,7 @@ public record LaneInbox(Inbox inbox, InboxIds ids, int isolation, BiConsumer<Att
 			}
 		}
 		try {
-			this.inbox.run(records, this.isolation, () -> {
+			this.inbox.run(records, this.known, () -> {
 				handler.run();
 				return !call.hasEndedWithoutSuccess();
 			});

@@ -12,6 +12,8 @@ import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
  *
  * @param rows the table with its schema, because the handler may change the search path
  * @param transaction the server's id of the transaction that made the reservation
+ * @param role the role that made it, because the handler may switch to one that has no
+ * grant on the table
  */
 /*
  * The rows are deleted by their physical address (ctid). A search by id would read a page
@@ -22,7 +24,7 @@ import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
  *
  * Settings that end with the transaction carry values from one statement to the next.
  */
-record PostgresReservation(IdRows rows, long transaction) implements Reservation {
+record PostgresReservation(IdRows rows, long transaction, String role) implements Reservation {
 
 	/** The subquery hides the number of ids, so that the server keeps one plan. */
 	private static final String IDS = "(SELECT string_to_array(?, ','))::text[]";
@@ -33,9 +35,12 @@ record PostgresReservation(IdRows rows, long transaction) implements Reservation
 
 	private static final String SCANS_OFF = "set_config('kafka_queue.scans', current_setting('enable_seqscan'), true), set_config('enable_seqscan', 'off', true)";
 
-	/** The transaction and the table's qualified name. It also restores the setting. */
+	/**
+	 * The transaction, the table's qualified name and the role. It also restores the
+	 * setting.
+	 */
 	private static final String RESULT = "txid_current(), (pg_identify_object('pg_class'::regclass, to_regclass(?), 0)).identity, "
-			+ "set_config('enable_seqscan', current_setting('kafka_queue.scans'), true)";
+			+ "current_setting('role'), set_config('enable_seqscan', current_setting('kafka_queue.scans'), true)";
 
 	/** Most calls have one id, which is much cheaper without arrays. */
 	private static final String RESERVE_ONE = INSERT_ONE
@@ -47,6 +52,11 @@ record PostgresReservation(IdRows rows, long transaction) implements Reservation
 			+ "SELECT set_config('kafka_queue.rows', array_agg(ctid)::text, true), " + SCANS_OFF + " FROM added; "
 			+ "WITH deleted AS (DELETE FROM {table} WHERE ctid = ANY ((SELECT current_setting('kafka_queue.rows')::tid[])::tid[]) "
 			+ "AND id || '' = ANY (" + IDS + ") RETURNING 1) SELECT count(*), " + RESULT + " FROM deleted";
+
+	private static final String TO_OWN_ROLE = "SELECT set_config('kafka_queue.role', current_setting('role'), true), set_config('role', ?, true); ";
+
+	/** JPA's flush and deferred triggers follow, and must see the handler's role. */
+	private static final String TO_HANDLERS_ROLE = "; SELECT txid_status(?), set_config('role', current_setting('kafka_queue.role'), true)";
 
 	/** Reserves ids, and throws a {@code DuplicateKeyException} if one exists. */
 	static PostgresReservation of(IdRows rows, Set<String> ids) {
@@ -60,19 +70,25 @@ record PostgresReservation(IdRows rows, long transaction) implements Reservation
 			statement.getMoreResults();
 			try (ResultSet result = statement.getResultSet()) {
 				InboxTable.requireDeleted(result.next() && result.getInt(1) == ids.size());
-				return new PostgresReservation(new IdRows(rows.jdbc(), result.getString(3)), result.getLong(2));
+				return new PostgresReservation(new IdRows(rows.jdbc(), result.getString(3)), result.getLong(2),
+						result.getString(4));
 			}
 		});
 	}
 
 	@Override
 	public void store(Set<String> ids) {
-		String sql = ((ids.size() == 1) ? INSERT_ONE : INSERT_MANY) + " RETURNING txid_status(?)";
+		String sql = TO_OWN_ROLE + ((ids.size() == 1) ? INSERT_ONE : INSERT_MANY) + TO_HANDLERS_ROLE;
 		this.rows.execute(sql.replace("{table}", this.rows.table()), (statement) -> {
 			HiddenRollback.check(statement.getConnection());
-			statement.setString(1, listOf(ids));
-			statement.setLong(2, this.transaction);
-			try (ResultSet status = statement.executeQuery()) {
+			statement.setString(1, this.role);
+			statement.setString(2, listOf(ids));
+			statement.setLong(3, this.transaction);
+			statement.execute();
+			// Skip the results of the first two statements.
+			statement.getMoreResults();
+			statement.getMoreResults();
+			try (ResultSet status = statement.getResultSet()) {
 				if (!status.next() || "aborted".equals(status.getString(1))) {
 					throw HiddenRollback.failure();
 				}

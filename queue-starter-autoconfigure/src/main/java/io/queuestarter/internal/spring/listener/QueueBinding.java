@@ -29,6 +29,7 @@ import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.spring.inbox.InboxHandler;
 import io.queuestarter.internal.spring.inbox.InboxIds;
 import io.queuestarter.internal.spring.inbox.LaneInbox;
 
@@ -187,7 +188,8 @@ final class QueueBinding implements AutoCloseable {
 		Queue queue = queue();
 		return new LaneInbox(requireInbox(queue.id()),
 				new InboxIds(identities, () -> queue.copyWriter().listenerGroup() != null),
-				QueueDefinition.isolationOf(handler.methods()), engine.decisions()::rejectPartlyCommitted);
+				new InboxHandler(QueueDefinition.isolationOf(handler.methods())),
+				engine.decisions()::rejectPartlyCommitted);
 	}
 
 	private Inbox requireInbox(String queue) {

@@ -10,6 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -20,7 +21,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.dao.RecoverableDataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -211,6 +214,79 @@ class EarlyCommitTests {
 				"c");
 
 		assertThat(ids()).hasSize(3);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "SET LOCAL ROLE ", "SET ROLE " })
+	void handlerOnPostgresMaySwitchToARoleWithoutGrantsAndKeepsIt(String statement) {
+		open("postgresql");
+		this.pool.setMaximumPoolSize(1);
+		String role = role("postgresql");
+		this.jdbc.execute("CREATE ROLE " + role + "; GRANT INSERT ON booking TO " + role);
+		List<String> rolesAtCommit = new ArrayList<>();
+
+		for (String keys : List.of("a", "a b c")) {
+			this.calls.deliverBatch((key) -> {
+				this.jdbc.execute(statement + role);
+				book(key);
+				TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+					@Override
+					public void beforeCompletion() {
+						rolesAtCommit.add(EarlyCommitTests.this.jdbc.queryForObject("SHOW role", String.class));
+					}
+				});
+			}, keys.split(" "));
+			assertThat(this.jdbc.queryForObject("SHOW role", String.class))
+				.isEqualTo(statement.contains("LOCAL") ? "none" : role);
+			this.jdbc.execute("RESET ROLE");
+		}
+
+		assertThat(booked()).containsExactly("a", "b", "c");
+		assertThat(ids()).hasSize(3);
+		assertThat(rolesAtCommit).containsExactly(role, role, role);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "postgresql, SET TRANSACTION READ ONLY", "postgresql, SET LOCAL SESSION AUTHORIZATION pg_monitor",
+			"mysql, read-only" })
+	void idsPrecedeAHandlerAfterWhichTheInboxCannotWrite(String product, String change) {
+		open(product);
+		Consumer<Object> handler = (key) -> {
+			book(key);
+			if (key.equals("a") || key.equals("c")) {
+				this.jdbc.execute((Connection connection) -> {
+					if (change.equals("read-only")) {
+						connection.setReadOnly(true);
+						return true;
+					}
+					return connection.createStatement().execute(change);
+				});
+			}
+		};
+
+		assertThatExceptionOfType(RecoverableDataAccessException.class)
+			.isThrownBy(() -> this.calls.deliverBatch(handler, "a"));
+		this.calls.deliverBatch(handler, "a");
+		this.calls.deliverBatch(handler, "a", "b", "c");
+
+		assertThat(booked()).containsExactly("a", "b", "c");
+		assertThat(ids()).hasSize(3);
+		assertThat(this.calls.results).containsExactly("undone", "duplicate a");
+	}
+
+	@Test
+	void idsThatPrecedeTheHandlerLoseNoRecord() {
+		open("postgresql");
+		assertThatExceptionOfType(RecoverableDataAccessException.class)
+			.isThrownBy(() -> this.calls.deliver("a", (attempt) -> this.jdbc.execute("SET TRANSACTION READ ONLY")));
+
+		failAfter(() -> book("rolled back"));
+		failAfter(this::commit);
+		this.calls.deliver("a", (attempt) -> book("again"));
+		this.calls.deliver("b", (attempt) -> this.jdbc.execute("ROLLBACK"));
+
+		assertThat(booked()).isEmpty();
+		assertThat(this.calls.results).containsExactly("failed a", "failed b");
 	}
 
 	@ParameterizedTest

@@ -6,6 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -51,6 +53,8 @@ final class InboxCalls {
 
 	private final Inbox inbox;
 
+	private final Map<Integer, InboxHandler> handlers = new ConcurrentHashMap<>();
+
 	InboxCalls(QueueInbox store, PlatformTransactionManager manager) {
 		this.inbox = new Inbox(store, manager, Duration.ofDays(14), this.clock);
 	}
@@ -93,7 +97,8 @@ final class InboxCalls {
 	}
 
 	private LaneInbox lane() {
-		return new LaneInbox(this.inbox, this.ids, this.isolation, Attempt::failed);
+		return new LaneInbox(this.inbox, this.ids, this.handlers.computeIfAbsent(this.isolation, InboxHandler::new),
+				Attempt::failed);
 	}
 
 	private Acknowledgment batchCall(List<ConsumerRecord<byte[], byte[]>> records) {
