@@ -20,6 +20,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueuePayloadMask;
@@ -90,12 +91,19 @@ public final class QueueEndpointAutoConfiguration {
 	}
 
 	@Bean
+	IgnoredRolesGuard queueStarterIgnoredRolesGuard(KafkaQueueProperties properties,
+			ConfigurableEnvironment environment) {
+		return new IgnoredRolesGuard(environment, properties.security());
+	}
+
+	@Bean
 	@ConditionalOnMissingBean
-	PayloadAccess queueStarterPayloadAccess(KafkaQueueProperties properties, ObjectProvider<QueuePayloadMask> masks) {
+	PayloadAccess queueStarterPayloadAccess(KafkaQueueProperties properties, ObjectProvider<QueuePayloadMask> masks,
+			IgnoredRolesGuard ignoredRoles) {
 		KafkaQueueProperties.Dlq settings = properties.dlq();
 		return new PayloadAccess(Show.valueOf(settings.showPayloads().name()), RoleNames.of(settings.roles()),
 				masks.orderedStream().toList(), Show.valueOf(settings.keyLookup().name()),
-				RoleNames.of(settings.keyLookupRoles()));
+				RoleNames.of(settings.keyLookupRoles()), ignoredRoles);
 	}
 
 	@Bean
@@ -153,8 +161,9 @@ public final class QueueEndpointAutoConfiguration {
 	@Bean
 	@ConditionalOnWebApplication
 	UnsecuredEndpoints queueStarterUnsecuredEndpoints(KafkaQueueProperties properties,
-			ObjectProvider<EndpointRoles> roles, ObjectProvider<WebEndpointsSupplier> endpoints) {
-		return new UnsecuredEndpoints(properties.security(), roles, endpoints);
+			ObjectProvider<EndpointRoles> roles, ObjectProvider<WebEndpointsSupplier> endpoints,
+			IgnoredRolesGuard ignoredRoles) {
+		return new UnsecuredEndpoints(properties.security(), roles, endpoints, ignoredRoles);
 	}
 
 	@Configuration(proxyBeanMethods = false)

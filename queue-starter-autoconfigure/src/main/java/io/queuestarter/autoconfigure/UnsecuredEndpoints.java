@@ -17,26 +17,29 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
  * Looks after the web endpoints if {@link QueueSecurityAutoConfiguration} does not apply.
  * Roles may be bound even so, because some property sources appear after the conditions.
  * Each operation then checks them. Without roles, startup warns of endpoints that accept
- * changes.
+ * changes. In any case, it applies the roles that are set under a wrong key.
  *
  * @param settings the bound roles
  * @param secured has a bean if that auto-configuration applies
  * @param exposed the endpoints that HTTP can reach
+ * @param ignoredRoles enforces the roles under a wrong key
  */
 record UnsecuredEndpoints(KafkaQueueProperties.Security settings, ObjectProvider<EndpointRoles> secured,
-		ObjectProvider<WebEndpointsSupplier> exposed) implements OperationInvokerAdvisor, SmartInitializingSingleton {
+		ObjectProvider<WebEndpointsSupplier> exposed,
+		IgnoredRolesGuard ignoredRoles) implements OperationInvokerAdvisor, SmartInitializingSingleton {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(UnsecuredEndpoints.class);
 
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
 			OperationInvoker invoker) {
-		return (hasRoles() && !isSecured()) ? EndpointRoles.of(this.settings).apply(endpoint, type, parameters, invoker)
-				: invoker;
+		return this.ignoredRoles.guard(endpoint, type, (hasRoles() && !isSecured())
+				? EndpointRoles.of(this.settings).apply(endpoint, type, parameters, invoker) : invoker);
 	}
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		this.ignoredRoles.warn();
 		if (isSecured()) {
 			return;
 		}
@@ -47,7 +50,7 @@ record UnsecuredEndpoints(KafkaQueueProperties.Security settings, ObjectProvider
 			return;
 		}
 		List<String> writable = writable();
-		if (!writable.isEmpty()) {
+		if (!writable.isEmpty() && !this.ignoredRoles.guardsChanges()) {
 			LOGGER
 				.warn("The endpoints {} accept changes, but kafka-queue.security names no role. So everybody whom the application lets in can use them. "
 						+ "Set kafka-queue.security.write-roles, or with WebFlux, require a role in your SecurityWebFilterChain. If your own rules protect them, set logging.level.{} to error",

@@ -55,7 +55,7 @@ public final class MisplacedKeys {
 		return warnings;
 	}
 
-	private static String[] namesIn(EnumerablePropertySource<?> source) {
+	static String[] namesIn(EnumerablePropertySource<?> source) {
 		try {
 			return source.getPropertyNames();
 		}
