@@ -41,6 +41,8 @@ public final class Admission {
 
 	private final SurplusRule surplusRule;
 
+	private final SecondCopyRule secondCopies;
+
 	private final LongAdder skipped = new LongAdder();
 
 	/** The rules for each kind of topic, in their order. */
@@ -65,11 +67,18 @@ public final class Admission {
 		boolean isOrdered = settings.isOrdered();
 		this.surplusRule = new SurplusRule(new SlowLanes(lanes, admissionSettings.defaultLane(), time), isOrdered,
 				copyWriter::isFailing);
+		this.secondCopies = new SecondCopyRule(time);
 		// @formatter:off
 		add(admissionSettings.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
 		add(new ForeignLaneRule(admissionSettings.group(), settings.lanes(), admissionSettings.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
+		if (admissionSettings.followsSchedules()) {
+			add(this.secondCopies,                                               Kind.SIDE);
+		}
+		if (admissionSettings.followsSchedules() && !admissionSettings.maySeek()) {
+			add(this.secondCopies,                                               Kind.SOURCE);
+		}
 		if (lanes.stream().anyMatch((lane) -> lane.maxAge() != null)) {
 			add(MaxAgeRule::check,                                               Kind.SOURCE, Kind.SIDE, Kind.SCHEDULED);
 		}
@@ -92,6 +101,11 @@ public final class Admission {
 		for (Kind kind : kinds) {
 			this.rules.computeIfAbsent(kind, (same) -> new ArrayList<>()).add(rule);
 		}
+	}
+
+	/** Forgets the records of the queue's last run. Call it before each start. */
+	public void reset() {
+		this.secondCopies.forget();
 	}
 
 	/**

@@ -19,7 +19,8 @@ import io.queuestarter.setting.QueueProperties;
  * @param followsSchedules whether records of a source topic wait for the due time in
  * their header
  * @param readsLetters whether the queue runs a dead-letter listener
+ * @param maySeek whether the application can seek, in order to run records again
  */
 public record AdmissionSettings(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
-		NeighbourRule neighbours, int defaultLane, boolean followsSchedules, boolean readsLetters) {
+		NeighbourRule neighbours, int defaultLane, boolean followsSchedules, boolean readsLetters, boolean maySeek) {
 }

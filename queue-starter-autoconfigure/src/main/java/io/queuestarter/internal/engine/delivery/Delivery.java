@@ -64,6 +64,9 @@ public final class Delivery extends DeliveryHistory {
 	/** Volatile; whether there was an attempt that is no longer kept. */
 	private volatile boolean begun;
 
+	/** Volatile; whether a write to another topic was ever begun. */
+	private volatile boolean mayHaveCopy;
+
 	/** Cancels the current wait or copy; removed by the thread that runs it. */
 	private volatile @Nullable Runnable releaseAction;
 
@@ -232,6 +235,9 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	private boolean changeState(Object from, Object to) {
 		assert stateOf(from).successors().contains(stateOf(to)) : stateOf(from) + " must not change to " + stateOf(to);
+		if (to == DeliveryState.COPYING) {
+			this.mayHaveCopy = true;
+		}
 		return STATE.compareAndSet(this, from, to);
 	}
 
@@ -293,12 +299,16 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Sets an action that runs once, when the record is settled or released. Must be
+	 * Adds an action that runs once, when the record is settled or released. Must be
 	 * called before the record is dispatched.
 	 * @param action the action; must be quick and not throw
 	 */
 	public void onEnd(Runnable action) {
-		this.endAction = action;
+		Runnable earlier = this.endAction;
+		this.endAction = (earlier == null) ? action : () -> {
+			earlier.run();
+			action.run();
+		};
 	}
 
 	/**
@@ -394,6 +404,11 @@ public final class Delivery extends DeliveryHistory {
 	public boolean isEnded() {
 		Object current = this.state;
 		return current == DeliveryState.SETTLED || current == DeliveryState.COPIED || current == DeliveryState.RELEASED;
+	}
+
+	/** Whether a copy of the record may exist, even if its write seems to have failed. */
+	public boolean mayHaveCopy() {
+		return this.mayHaveCopy;
 	}
 
 	/** Whether an attempt was started; may lag briefly behind. */

@@ -101,7 +101,7 @@ public final class QueueLanes {
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
 				new AdmissionSettings(group, settings.properties(), routes(settings, sideTopics),
 						this.rates::hasNoShare, neighbours, defaultLane, settings.followsSchedules(),
-						settings.readsLetters()),
+						settings.readsLetters(), settings.adopted() != null),
 				copyWriter, time);
 		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), copyWriter.journal());
 	}
@@ -185,6 +185,7 @@ public final class QueueLanes {
 	}
 
 	void start() {
+		this.admission.reset();
 		this.engines.forEach(LaneEngine::start);
 	}
 
