@@ -66,17 +66,19 @@ class DelayTests {
 	@Test
 	void latestDoesNotSkipWhatWaitsDuringARestart() {
 		String topic = Broker.newTopic("delayed", 1);
-		try (QueueApp app = app(topic).with("spring.kafka.consumer.auto-offset-reset", "latest").start()) {
+		try (QueueApp app = app(topic).with("spring.kafka.consumer.auto-offset-reset", "latest")
+			.with("delay", "1h")
+			.start()) {
 			// The end is known once the position is.
 			QueueApp.eventually()
 				.until(() -> app.queue("delayed").partitions().stream().anyMatch((view) -> view.log().end() == 0));
 			send(topic, 0, System.currentTimeMillis(), "young");
-			QueueApp.eventually()
-				.until(() -> app.queue("delayed").partitions().get(0).delayedUntil() != null
-						|| Broker.committedOffset(topic, topic, 0) == 1);
+			QueueApp.eventually().until(() -> app.queue("delayed").partitions().get(0).delayedUntil() != null);
+			assertThat(app.bean(Handler.class).handled).isEmpty();
 		}
 		try (QueueApp app = app(topic).with("spring.kafka.consumer.auto-offset-reset", "latest").start()) {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
+			assertThat(app.bean(Handler.class).handled).containsOnlyKeys("young");
 		}
 	}
 

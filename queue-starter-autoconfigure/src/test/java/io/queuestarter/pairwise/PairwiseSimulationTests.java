@@ -57,10 +57,11 @@ class PairwiseSimulationTests {
 		long[] seeds = (only != null) ? required : withCalmLives(required);
 		List<String> failures = new ArrayList<>();
 		Coverage coverage = new Coverage();
+		Coverage withFaults = Coverage.ofLivesWithFaults();
 		int done = 0;
 		for (long seed : seeds) {
-			if (done >= required.length && coverage.blindRules().isEmpty()) {
-				break;
+			if (done >= required.length && ((seed < 0) ? coverage : withFaults).blindRules().isEmpty()) {
+				continue;
 			}
 			Life life = new Life(seed);
 			try {
@@ -71,17 +72,21 @@ class PairwiseSimulationTests {
 				failures.add(ex.getMessage());
 			}
 			coverage.add(life.world.rules.coverage);
+			if (seed >= 0) {
+				withFaults.add(life.world.rules.coverage);
+			}
 			if (++done % LIVES_PER_LINE == 0) {
 				CONSOLE.printf("%d of %d lives have run, %d failed%n", done, seeds.length, failures.size());
 			}
 		}
-		LOGGER.info("In {} lives:\n{}", done, coverage);
+		LOGGER.info("In {} lives:\n{}\nIn those with faults:\n{}", done, coverage, withFaults);
 		if (!failures.isEmpty()) {
 			fail("%d lives failed%n%n%s", failures.size(),
 					failures.stream().limit(MOST_REPORTED).collect(Collectors.joining("\n\n")));
 		}
 		if (seeds.length >= USUAL_LIVES) {
 			assertThat(coverage.blindRules()).as("Rules that have gone blind:%n%s%n", coverage).isEmpty();
+			assertThat(withFaults.blindRules()).as("Rules that are blind under faults:%n%s%n", withFaults).isEmpty();
 		}
 	}
 
@@ -101,9 +106,12 @@ class PairwiseSimulationTests {
 		return LongStream.iterate(Long.getLong("queue.seed", 1), (seed) -> seed + 1).limit(LIVES);
 	}
 
-	/** Calm lives follow the required ones, and then the plainest of the others. */
+	/**
+	 * The plainest lives with faults follow the required ones, and then calm lives. Each
+	 * kind runs only while its own floor is missed.
+	 */
 	private static long[] withCalmLives(long[] required) {
-		LongStream further = LongStream.concat(seeds().limit(LIVES / 2).map((seed) -> -seed), plainestFirst());
+		LongStream further = LongStream.concat(plainestFirst(), seeds().limit(LIVES / 2).map((seed) -> -seed));
 		return LongStream.concat(LongStream.of(required), further).distinct().toArray();
 	}
 
