@@ -10,7 +10,6 @@ import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
-import org.springframework.messaging.handler.annotation.Payload;
 import org.springframework.messaging.handler.annotation.ValueConstants;
 
 import io.queuestarter.QueueConfigurationException;
@@ -88,9 +87,7 @@ record LetterMethod(Object bean, Method method, String queue, String lane, boole
 			throw refusal("has a parameter of type " + type.getSimpleName() + ".",
 					"Take the QueueDeadLetter, the payload in its own type, and any @Header. The letter has exception() and exceptionMessage().");
 		}
-		Payload payload = parameter.getParameterAnnotation(Payload.class);
-		if (type.isPrimitive()
-				|| !(NullablePayloads.isNullable(parameter) || (payload != null && !payload.required()))) {
+		if (type.isPrimitive() || !NullablePayloads.takesTombstones(parameter)) {
 			throw refusal(
 					"has a parameter of type " + type.getSimpleName()
 							+ " that is not nullable, but the payload of a dead letter may be unreadable.",

@@ -2,9 +2,13 @@ package io.queuestarter.internal.spring.listener;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -12,7 +16,9 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
+import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
@@ -29,6 +35,7 @@ import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.handler.decode.ElementConverter;
+import io.queuestarter.internal.engine.handler.decode.NullablePayloads;
 import io.queuestarter.internal.engine.handler.decode.Protobufs;
 import io.queuestarter.internal.engine.handler.decode.Signature;
 import io.queuestarter.internal.engine.handler.decode.type.SentType;
@@ -66,6 +73,12 @@ final class ClassPayloadTypes implements PayloadTypes {
 	 */
 	private final @Nullable Type typeWithoutHeader;
 
+	/**
+	 * The methods with a nullable payload, and its class. Empty if Spring Kafka finds a
+	 * method for tombstones by itself.
+	 */
+	private final Map<Method, Class<?>> nullable = new LinkedHashMap<>();
+
 	ClassPayloadTypes(List<Method> methods, Class<?> bean, Supplier<TypeRule> rule, ElementConverter elements) {
 		this.bean = bean;
 		this.rule = rule;
@@ -86,6 +99,54 @@ final class ClassPayloadTypes implements PayloadTypes {
 		this.parent = parentOf(payloads);
 		this.typeWithoutHeader = (this.parent == null && payloads.size() == 1 && !this.hasDefault)
 				? typeOf(payloads.get(0)) : this.parent;
+		boolean hasTaker = !matching((type) -> type.isAssignableFrom(KafkaNull.class)).isEmpty() || methods.stream()
+			.filter(ClassPayloadTypes::isDefault)
+			.anyMatch((method) -> isNullable(method, bean)
+					|| payloadOf(method, bean).filter((type) -> type.toClass() != Optional.class).isEmpty());
+		methods.stream()
+			.filter((method) -> !hasTaker && isNullable(method, bean))
+			.forEach((method) -> this.nullable.put(method, payloadOf(method, bean).orElseThrow().toClass()));
+	}
+
+	private static boolean isNullable(Method method, Class<?> bean) {
+		MethodParameter[] parameters = new AnnotatedMethod(method).getMethodParameters();
+		return payloadIndexOf(method, bean).stream()
+			.mapToObj((index) -> parameters[index])
+			.anyMatch(NullablePayloads::takesTombstones);
+	}
+
+	/** Whether tombstones need a {@link TombstoneRouter}. */
+	boolean routesTombstones() {
+		return !this.nullable.isEmpty();
+	}
+
+	Set<Method> nullableMethods() {
+		return this.nullable.keySet();
+	}
+
+	/**
+	 * The method for the type that a tombstone's header names, or else the only method
+	 * with a nullable payload.
+	 * @throws ConversionException if that does not select exactly one such method
+	 */
+	Method methodForTombstone(ConsumerRecord<?, ?> record) {
+		String name = LenientHeaders.text(record.headers(), TypeMapping.HEADER);
+		Type byClass = (name != null) ? byClass(this.rule.get().classNamedIn(record.headers())) : null;
+		Class<?> named = Signature.classOf((byClass != null || name == null) ? byClass : byName(name));
+		boolean isNamed = !matching(named::equals).isEmpty();
+		List<Method> takers = this.nullable.keySet()
+			.stream()
+			.filter((method) -> !isNamed || this.nullable.get(method) == named)
+			.toList();
+		if (takers.size() == 1) {
+			return takers.get(0);
+		}
+		throw new ConversionException(takers.isEmpty()
+				? "The record is a tombstone, but the parameter for " + named.getSimpleName() + " is not @Nullable"
+				: "The record is a tombstone, and several @KafkaHandler methods of " + this.bean.getSimpleName()
+						+ " are @Nullable. Name the type in the header " + TypeMapping.HEADER
+						+ ", or add a method that takes KafkaNull",
+				null);
 	}
 
 	private static boolean isDefault(Method method) {
@@ -103,13 +164,22 @@ final class ClassPayloadTypes implements PayloadTypes {
 	 * tombstone, does count.
 	 */
 	private static Optional<ResolvableType> payloadOf(Method method, Class<?> bean) {
+		return payloadIndexOf(method, bean).stream()
+			.mapToObj((index) -> ResolvableType.forMethodParameter(method, index, bean))
+			.findFirst();
+	}
+
+	private static OptionalInt payloadIndexOf(Method method, Class<?> bean) {
 		return IntStream.range(0, method.getParameterCount())
 			.filter((index) -> !method.getParameters()[index].isAnnotationPresent(Header.class)
 					&& !method.getParameters()[index].isAnnotationPresent(Headers.class))
-			.mapToObj((index) -> ResolvableType.forMethodParameter(method, index, bean))
-			.filter((type) -> type.toClass() == KafkaNull.class || (type.toClass() != QueueContext.class
-					&& !type.toClass().getName().matches("(org\\.springframework|org\\.apache\\.kafka|kotlin)\\..*")))
+			.filter((index) -> isPayload(ResolvableType.forMethodParameter(method, index, bean).toClass()))
 			.findFirst();
+	}
+
+	private static boolean isPayload(Class<?> type) {
+		return type == KafkaNull.class || (type != QueueContext.class
+				&& !type.getName().matches("(org\\.springframework|org\\.apache\\.kafka|kotlin)\\..*"));
 	}
 
 	/**
@@ -201,7 +271,8 @@ final class ClassPayloadTypes implements PayloadTypes {
 
 	@Override
 	public Message<?> fitToHandler(Message<?> message, ConsumerRecord<?, ?> record) {
-		if (this.hasDefault || !matching((type) -> type.isInstance(message.getPayload())).isEmpty()) {
+		if (this.hasDefault || (message.getPayload() instanceof KafkaNull && routesTombstones())
+				|| !matching((type) -> type.isInstance(message.getPayload())).isEmpty()) {
 			return message;
 		}
 		String name = LenientHeaders.text(record.headers(), TypeMapping.HEADER);

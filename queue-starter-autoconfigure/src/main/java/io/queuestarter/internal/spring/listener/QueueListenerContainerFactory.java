@@ -28,6 +28,7 @@ import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.BatchMessageConverter;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
@@ -143,14 +144,14 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		if (factory != null) {
 			copyFilterAndAutoStartup(factory, definition.annotation(), methodEndpoint);
 		}
-		boolean needsBytes = prepareConversion(methodEndpoint, definition.methods(), beans, factory,
+		AnnotatedHandler.Conversion conversion = prepareConversion(methodEndpoint, definition.methods(), beans, factory,
 				consumers::typeSettings);
 		this.currentConsumers = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(
 					methodEndpoint);
 			this.builder
-				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), needsBytes),
+				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), conversion),
 						beans, (factory != null) ? factory.interceptor() : null), container);
 			return container;
 		}
@@ -184,12 +185,13 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		endpoint.setGroupId(handler.id());
 		endpoint.setBatchListener(handler.takesBatch());
 		QueueDefinition queue = this.definitions.find(handler.queue());
-		boolean needsBytes = prepareConversion(endpoint, List.of(handler.method()), this.builder.beansOf(queue),
-				(queue != null) ? queue.factory() : null, () -> this.builder.typeSettingsOf(handler.queue()));
+		AnnotatedHandler.Conversion conversion = prepareConversion(endpoint, List.of(handler.method()),
+				this.builder.beansOf(queue), (queue != null) ? queue.factory() : null,
+				() -> this.builder.typeSettingsOf(handler.queue()));
 		this.currentLane = handler;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			this.builder.addLane(handler, AnnotatedHandler.of(container, List.of(handler.method()), needsBytes));
+			this.builder.addLane(handler, AnnotatedHandler.of(container, List.of(handler.method()), conversion));
 			return container;
 		}
 		finally {
@@ -209,14 +211,13 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	}
 
 	/**
-	 * Sets up the conversion of arguments. Returns whether the handler needs bytes, which
-	 * is so if it takes binary payloads and the converter is the built-in
-	 * {@link OnDemandMessageConverter}.
+	 * Sets up the conversion of arguments.
 	 * @param settings is not called before the first record, because a lane handler may
 	 * be created before its queue
 	 */
-	private boolean prepareConversion(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods,
-			ApplicationBeans beans, @Nullable ApplicationFactory factory, Supplier<TypeSettings> settings) {
+	private AnnotatedHandler.Conversion prepareConversion(MethodKafkaListenerEndpoint<?, ?> endpoint,
+			List<Method> methods, ApplicationBeans beans, @Nullable ApplicationFactory factory,
+			Supplier<TypeSettings> settings) {
 		boolean takesBatch = endpoint.isBatchListener();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
 		Supplier<TypeRule> rule = SingletonSupplier.of(() -> new TypeRule(settings.get(),
@@ -229,9 +230,13 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint)
 				? new ClassPayloadTypes(methods, bean, rule, beans.values())
 				: new MethodPayloadTypes(first, isBuiltIn, beans.values());
-		endpoint.setMessageHandlerMethodFactory(
-				new AnsweringHandlerMethodFactory(beans.handlerMethods(), beans.transactions(),
-						(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), chosen, beans.values())));
+		MessageHandlerMethodFactory invokers = new AnsweringHandlerMethodFactory(beans.handlerMethods(),
+				beans.transactions(),
+				(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), chosen, beans.values()));
+		if (types instanceof ClassPayloadTypes ofClass && ofClass.routesTombstones()) {
+			invokers = TombstoneRouter.addTo((MultiMethodKafkaListenerEndpoint<?, ?>) endpoint, ofClass, invokers);
+		}
+		endpoint.setMessageHandlerMethodFactory(invokers);
 		PayloadValidation validation = beans.validation();
 		if (validation != null && endpoint instanceof MultiMethodKafkaListenerEndpoint<?, ?> several) {
 			validation.addTo(several);
@@ -241,7 +246,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		BatchMessageConverter custom = (factory != null) ? factory.customBatchConverter() : null;
 		setBatchMessageConverter((custom != null) ? custom
 				: new StrictBatchConverter(records, Signature.classOf(first.payload()), isBuiltIn));
-		return types.areBinary() && isBuiltIn;
+		return new AnnotatedHandler.Conversion(types.areBinary() && isBuiltIn,
+				methods.stream()
+					.filter((method) -> isBuiltIn && new Signature(method, bean, takesBatch).takesTextOrObject())
+					.toList());
 	}
 
 	@Override

@@ -40,6 +40,12 @@ public final class NullablePayloads {
 		return method;
 	}
 
+	/** Whether a payload parameter gets {@code null} for a tombstone. */
+	public static boolean takesTombstones(MethodParameter parameter) {
+		Payload payload = parameter.getParameterAnnotation(Payload.class);
+		return isNullable(parameter) || (payload != null && !payload.required());
+	}
+
 	/**
 	 * Whether a parameter accepts null. Type annotations such as JSpecify's are checked
 	 * here, because Spring 6 ignores them.

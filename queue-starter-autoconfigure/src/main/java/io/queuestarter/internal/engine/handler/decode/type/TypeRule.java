@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -66,6 +67,12 @@ public final class TypeRule {
 				&& value instanceof String text && !text.stripLeading().startsWith("{")
 				&& !text.stripLeading().startsWith("[");
 		return mayBeText ? null : sent;
+	}
+
+	/** The known class that the headers of a record name, or null. */
+	public @Nullable Class<?> classNamedIn(Headers headers) {
+		SentType sent = this.known.of(headers);
+		return (sent != null) ? sent.known() : null;
 	}
 
 	/**

@@ -45,6 +45,16 @@ public record TypeSettings(String queue, boolean followsHeader, boolean usesHead
 		return (property != null) ? TypeMapping.load(property.toString().strip()) : null;
 	}
 
+	/**
+	 * Warns that a method which takes any object gets the mapped classes, although it may
+	 * expect their JSON. An application that follows type headers expects the classes.
+	 */
+	public void warnOfMappedObjects(String method) {
+		if (this.usesHeader && !this.followsHeader && !this.mapping.classes().isEmpty()) {
+			new TypeWarnings(this).mappedObjects(method);
+		}
+	}
+
 	/** Whether the consumer has an alias for a class or for one of its subtypes. */
 	boolean maps(Class<?> type) {
 		return this.mapping.classes().values().stream().anyMatch(type::isAssignableFrom);

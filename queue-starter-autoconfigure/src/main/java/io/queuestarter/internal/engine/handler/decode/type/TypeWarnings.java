@@ -38,6 +38,13 @@ final class TypeWarnings {
 		}
 	}
 
+	void mappedObjects(String method) {
+		LOGGER
+			.warn("Queue method {} takes any object, so for the types in {} it gets objects, not their JSON. If it expects text, take a String, "
+					+ "or put {}=false into the properties of queue '{}'. If it expects objects, set {} to silence this warning",
+					method, TypeMapping.PROPERTY, TypeSettings.USE_HEADERS, this.settings.queue(), setting());
+	}
+
 	void notCreated(SentType sent, Class<?> actual) {
 		notFollowed(sent, actual.getTypeName(), "get their own type");
 	}
