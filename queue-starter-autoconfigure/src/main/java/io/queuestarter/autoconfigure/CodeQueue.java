@@ -15,8 +15,10 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.autoconfigure.settings.LenientValueBinding;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.DraftEndpoint;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
@@ -28,9 +30,10 @@ import io.queuestarter.internal.spring.registry.TypedMethod;
  * synthetic annotation, so that it can be built like any other queue.
  *
  * @param handler has the method of the definition
+ * @param settings the settings as the application has written them
  */
-record CodeQueue(QueueDefinition definition, Map<String, String> consumerProperties,
-		Object handler) implements QueueRecipe {
+record CodeQueue(QueueDefinition definition, Map<String, String> consumerProperties, Object handler,
+		Map<String, Object> settings) implements QueueRecipe {
 
 	private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1," + TopicState.MAX_NAME_LENGTH + "}");
 
@@ -58,7 +61,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 		return new CodeQueue(
 				new QueueDefinition(id, annotation, List.of(method.method()), null, null, null, null,
 						ConfigurationReload.bindQueue(id, chosen.settings)),
-				chosen.consumerProperties, method.implementWith(handler));
+				chosen.consumerProperties, method.implementWith(handler), chosen.settings);
 	}
 
 	private static void require(boolean isValid, String problem, String cure) {
@@ -70,8 +73,15 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 	@Override
 	public DraftEndpoint draft(QueueListenerContainerFactory factory, Collection<Queue> others) {
 		try {
-			return factory.draft(this.definition, factory.builder().settingsOf(this.definition),
-					this.consumerProperties, others);
+			QueueSettings resolved = factory.builder().settingsOf(this.definition);
+			this.settings.forEach((key, value) -> {
+				if (key.endsWith("max-age") && LenientValueBinding.isBareNumber(value.toString().strip())) {
+					resolved.origins()
+						.computeIfPresent(key, (same, origin) -> origin.source().equals(this.definition.methodName())
+								? origin.withoutUnit() : origin);
+				}
+			});
+			return factory.draft(this.definition, resolved, this.consumerProperties, others);
 		}
 		catch (QueueConfigurationException ex) {
 			throw new QueueConfigurationException(withoutAnnotation(ex.getDescription()),

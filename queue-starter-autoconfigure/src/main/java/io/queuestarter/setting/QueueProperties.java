@@ -300,6 +300,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * delay is 70 to 100% of its maximum.
 	 * @param giveUpAfter Time after which a record is dead-lettered if its failures look
 	 * like an outage. Pauses of the queue do not count.
+	 * @param giveUpOnTenants Whether 'give-up-after' also applies while a tenant is
+	 * paused alone. Otherwise its records wait until it is back.
 	 * @param outageFor Exception classes that indicate an outage, in addition to the
 	 * built-in ones.
 	 * @param dlqFor Exception classes after which a record is dead-lettered without a
@@ -319,6 +321,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 			@Setting(builtIn = "5m", min = "0ms", max = "1d") Duration maxInterval,
 			@Setting(builtIn = "1.0", min = "0", max = "1") Double jitter,
 			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
+			@Setting(builtIn = "false") Boolean giveUpOnTenants,
 			@Setting(attribute = "outageFor") List<String> outageFor,
 			@Setting(attribute = "dlqFor") List<String> dlqFor,
 			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic, @Setting(builtIn = "true") Boolean crashSearch,

@@ -68,6 +68,7 @@ public final class QueueTester implements AutoCloseable {
 		this.outbox = outbox;
 		this.queues = queues;
 		this.serializers = serializers;
+		queues.forEachPresentAndFuture((queue) -> queue.cluster().clock().assumeLocal());
 		KafkaCluster cluster = runtime.clusters().of(Map.of());
 		this.producers = cluster.producers();
 		this.consumer = cluster.newConsumer(Map.of());

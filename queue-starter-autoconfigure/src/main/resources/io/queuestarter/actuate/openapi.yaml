@@ -14,7 +14,7 @@ info:
     - `write`: it is only in the answer to an action.
     - `payloads`: it can quote a record, so it is hidden unless the user may see payloads, and is masked.
 
-    `x-java` names the class behind a schema. It is not part of the API.
+    `x-java` names the class behind a schema. It is not part of the API. `x-schemas` names the forms that an answer can have.
 servers:
   - url: '{application}/actuator'
     variables:
@@ -202,8 +202,8 @@ paths:
         - $ref: '#/components/parameters/queue'
       requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/LetterRequest' } } } }
       responses:
-        '200': { description: "The plan, or the result of `give-up`", content: { application/json: { schema: { anyOf: [{ $ref: '#/components/schemas/Planned' }, { $ref: '#/components/schemas/GivenUp' }] } } } }
-        '202': { description: The job has started, content: { application/json: { schema: { $ref: '#/components/schemas/Started' } } } }
+        '200': { description: "The plan, or the result of `give-up`", x-schemas: [Planned, GivenUp], content: { application/json: { schema: { $ref: '#/components/schemas/LetterResult' } } } }
+        '202': { description: The job has started, x-schemas: [Started], content: { application/json: { schema: { $ref: '#/components/schemas/LetterResult' } } } }
         '401': { $ref: '#/components/responses/Denied' }
         '403': { $ref: '#/components/responses/Denied' }
         default: { $ref: '#/components/responses/Problem' }
@@ -920,6 +920,26 @@ components:
         value: { type: [string, 'null'], x-right: payloads, description: Value of the header }
         encoding: { type: [string, 'null'], x-right: payloads, description: "`base64` if the value is not text" }
         added: { type: boolean, x-right: read, description: Whether its name is one of this library or of Spring Kafka }
+    LetterResult:
+      description: |
+        The answer to an action on dead letters. It has the fields of one of `Planned`, `Started` and `GivenUp`, which describe them.
+        They are listed together, because generated clients read all successful answers of an operation as one type.
+      type: object
+      properties:
+        warning: { type: [string, 'null'], description: In `Planned` and `Started` }
+        action: { type: string, description: In `Planned` }
+        filter: { type: object, additionalProperties: true, description: In `Planned` }
+        target: { type: [string, 'null'], description: In `Planned` }
+        deletes: { type: boolean, description: In `Planned` }
+        rate: { type: integer, description: In `Planned` }
+        plan: { $ref: '#/components/schemas/Plan', description: In `Planned` }
+        planId: { type: string, description: In `Planned` }
+        expiresAt: { type: string, format: date-time, description: In `Planned` }
+        confirm: { type: [string, 'null'], description: In `Planned` }
+        job: { $ref: '#/components/schemas/Job', description: In `Started` }
+        dryRun: { type: boolean, description: In `GivenUp` }
+        records: { type: integer, description: In `GivenUp` }
+        complete: { type: boolean, description: In `GivenUp` }
     Planned:
       description: Response to a dry run
       x-java: DeadLetterActions.Planned
@@ -1085,7 +1105,7 @@ components:
       description: What a record waits for while it is neither running nor settled
       x-java: WaitReason
       type: string
-      examples: [SLOT, KEY, RATE, TENANT, RETRY, RETRY_AFTER, OUTAGE, PAUSE, SCHEDULE, ZONE, FETCH, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, RESULT, HANDOVER, CONNECTION, UNREADABLE, UNKNOWN]
+      examples: [SLOT, KEY, RATE, TENANT, RETRY, RETRY_AFTER, OUTAGE, PAUSE, SCHEDULE, ZONE, FETCH, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, RESULT, HANDOVER, CONNECTION, INBOX, UNREADABLE, UNKNOWN]
     QueueState:
       description: State of a queue on this instance
       x-java: QueueState
@@ -1110,7 +1130,7 @@ components:
       description: What can happen to a record
       x-java: RecordEvent.Kind
       type: string
-      examples: [LATE, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, DEAD_LETTERED, MERGE_BEGUN, MERGED, REPLAYED, PURGED, OTHER_LANE, FILTERED, TOO_OLD, RECOVERED, SKIPPED, DUPLICATE, UNACKNOWLEDGED, ACKNOWLEDGED, PROCESSED, UNKNOWN]
+      examples: [LATE, MAY_HAVE_RUN, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, DEAD_LETTERED, MERGE_BEGUN, MERGED, REPLAYED, PURGED, OTHER_LANE, FILTERED, TOO_OLD, RECOVERED, SKIPPED, DUPLICATE, UNACKNOWLEDGED, ACKNOWLEDGED, PROCESSED, UNKNOWN]
     JobAction:
       description: What a job does with dead letters
       x-java: JobAction

@@ -1,12 +1,14 @@
 package io.queuestarter.autoconfigure;
 
 import java.lang.reflect.Method;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ReflectionUtils;
 
@@ -28,13 +30,16 @@ public final class Settings {
 
 	/** Resolves keys such as {@code dispatch.max-in-flight}, and {@code preset}. */
 	public static QueueSettings of(Map<String, ?> keys, boolean takesBatch) {
-		MapConfigurationPropertySource source = new MapConfigurationPropertySource();
-		keys.forEach((key, value) -> source.put(
+		Map<String, Object> values = new LinkedHashMap<>();
+		keys.forEach((key, value) -> values.put(
 				key.equals("preset") ? "kafka-queue.preset" : "kafka-queue.listeners." + ID + "." + key,
 				value.toString()));
-		KafkaQueueProperties properties = new Binder(source).bindOrCreate("kafka-queue", KafkaQueueProperties.class);
+		KafkaQueueProperties properties = new Binder(new MapConfigurationPropertySource(values))
+			.bindOrCreate("kafka-queue", KafkaQueueProperties.class);
 		Method method = ReflectionUtils.findMethod(Handlers.class, "handle", takesBatch ? List.class : String.class);
-		return new QueueSettingsResolver(properties, new StandardEnvironment(), UnaryOperator.identity(), null,
+		StandardEnvironment environment = new StandardEnvironment();
+		environment.getPropertySources().addFirst(new MapPropertySource("test", values));
+		return new QueueSettingsResolver(properties, environment, UnaryOperator.identity(), null,
 				() -> Integer.MAX_VALUE, List::of)
 			.settingsOf(new QueueDefinition(ID, method.getAnnotation(QueueListener.class), method));
 	}

@@ -130,7 +130,9 @@ final class AttemptRules {
 		int faults = known.faults + known.timeouts + (trip.isMerged ? known.outages : 0);
 		// failure-details.md: while many records hang, a timeout counts like an outage.
 		boolean endsAnOutage = reason.equals("timeout") && hasGivenUp;
-		this.rules.require(reason.equals("outage") ? hasGivenUp : faults >= known.leastAttempts || endsAnOutage,
+		this.rules.require(
+				reason.equals("outage") ? hasGivenUp || isGivenUpWithItsTenant(trip)
+						: faults >= known.leastAttempts || endsAnOutage,
 				"Attempts: %s is dead-lettered as %s after %d faults, %d timeouts and %d outages", trip, reason,
 				known.faults, known.timeouts, known.outages);
 	}
@@ -138,8 +140,14 @@ final class AttemptRules {
 	/** Whether a record has met an outage for as long as {@code give-up-after}. */
 	boolean isPastGiveUp(Trip trip) {
 		Failures known = this.failures.get(trip);
-		return known != null && known.outages + known.timeouts > 0
-				&& this.world.millis() + this.world.faults.clockErrorMillis() - known.first >= known.leastGiveUpMillis;
+		return isGivenUpWithItsTenant(trip) || (known != null && known.outages + known.timeouts > 0
+				&& this.world.millis() + this.world.faults.clockErrorMillis() - known.first >= known.leastGiveUpMillis);
+	}
+
+	/** failure-details.md, "A tenant is down": with a setting, it needs no attempt. */
+	private boolean isGivenUpWithItsTenant(Trip trip) {
+		return retry(trip).giveUpOnTenants() && this.world.down.contains(trip.tenant)
+				&& this.world.millis() - trip.sent >= retry(trip).giveUpAfter().toMillis();
 	}
 
 	private QueueProperties.Retry retry(Trip trip) {

@@ -6,6 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueConfigurationException;
@@ -185,6 +186,75 @@ class MaxAgeTests {
 		world.run(10_000);
 
 		assertThat(trip.successes).isOne();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "dead-letter", "skip" })
+	void recordThatRanBeforeAKillSaysThatItMayHaveRun(String action) {
+		World world = this.setup.withReports().with("on-too-old", action).start();
+		world.isWatched = false;
+		world.send(1, (trip, number) -> trip.key = null);
+		world.run(20_000);
+		world.step = 10;
+		Trip ran = world.send(1, (trip, number) -> trip.age = 50_000).get(0);
+		world.runUntil(1_000, () -> ran.successes == 1);
+		world.crash(world.instances.get(0));
+		world.step = 100;
+		world.run(60_000);
+		world.join();
+		world.run(20_000);
+		Trip later = world.send(1, (trip, number) -> trip.age = DAY).get(0);
+		world.run(10_000);
+
+		RecordOutcome outcome = world.instances.get(0).outcomeOf(ran);
+		assertThat(outcome.kind())
+			.isEqualTo(action.equals("skip") ? RecordOutcome.Kind.TOO_OLD : RecordOutcome.Kind.DEAD_LETTERED);
+		assertThat(outcome.mayHaveRun()).isTrue();
+		assertThat(outcome.text()).contains("may have run");
+		assertThat(world.instances.get(0).outcomeOf(later).mayHaveRun()).isFalse();
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 3 })
+	void recordThatAgedAfterOrderlyStopsHasNotRun(int restarts) {
+		World world = this.setup.withReports().start();
+		world.isWatched = false;
+		world.send(1, (trip, number) -> trip.key = null);
+		for (int restart = 1; restart < restarts; restart++) {
+			world.run(20_000);
+			world.leave(world.instances.get(0));
+			world.join();
+		}
+		world.run(20_000);
+		world.leave(world.instances.get(0));
+		Trip trip = world.send(1, (each, number) -> each.key = null).get(0);
+		world.run(70_000);
+		world.join();
+		world.run(20_000);
+
+		assertThat(reasonOf(trip)).isEqualTo("too_old");
+		assertThat(world.instances.get(0).outcomeOf(trip).mayHaveRun()).isFalse();
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "max-age, 600, skip", "max-age, 600, dead-letter", "lanes.named.test.max-age, 600, skip",
+			"max-age, 600ms, skip" })
+	void verdictSaysThatRecordsExpireUnderABareNumber(String key, String value, String action) {
+		World world = this.setup.withLanes().withReports().with(key, value).with("on-too-old", action).start();
+		world.isWatched = false;
+		world.run(10_000);
+		assertThat(world.instances.get(0).summary().verdict().level()).isEqualTo(Verdict.Level.GOOD);
+
+		world.send(1, (trip, number) -> {
+			trip.age = 1_000;
+			trip.lane = "test";
+		});
+		world.run(15_000);
+
+		Verdict verdict = world.instances.get(0).summary().verdict();
+		assertThat(verdict.text().contains("expire after 600 milliseconds, because max-age is 600 without a unit"))
+			.as(verdict.text())
+			.isEqualTo(value.equals("600"));
 	}
 
 	@Test

@@ -86,6 +86,30 @@ class ProviderOutageTests {
 	}
 
 	@ParameterizedTest
+	@Cases(value = { "80", "5000" }, variants = "50000")
+	void settingAppliesGiveUpAfterToAPausedTenant(int count) {
+		start(setup(TENANTS).with("retry.give-up-after", "10s").with("retry.give-up-on-tenants", true));
+		this.world.step = 100;
+		millisToProcess(send(2, 20, (number) -> "up"));
+		send(count, 0, (number) -> "down");
+		for (int second = 0; second < 14 + count / 1_000; second++) {
+			assertThat(millisToProcess(send(2, 20, (number) -> "up"))).isLessThan(500 + count / 5);
+			run(1_000, () -> false);
+			if (second == 5) {
+				assertThat(pausedCircuits()).containsExactly("billing.down");
+				assertThat(this.world.trips).allMatch((trip) -> trip.letter == null);
+			}
+		}
+		assertThat(this.world.trips).filteredOn((trip) -> trip.letter != null).hasSize(count);
+
+		this.world.down.clear();
+		assertThat(this.world.send(1, (trip, number) -> trip.tenant = "down")).allSatisfy((trip) -> {
+			this.world.finish(5_000);
+			assertThat(trip.successes).isOne();
+		});
+	}
+
+	@ParameterizedTest
 	@Cases(value = { "1", "2000" }, variants = { "3", "40" })
 	void queuePausesIfAllTenantsFail(int tenants) {
 		start(setup(TENANTS));

@@ -20,8 +20,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests for {@link QueueTest}.
  */
-@QueueTest(classes = QueueTestTests.Application.class,
-		properties = "spring.autoconfigure.exclude=org.springframework.boot.security.autoconfigure.UserDetailsServiceAutoConfiguration")
+@QueueTest(classes = QueueTestTests.Application.class, properties = { "kafka-queue.listeners.codes.max-age=10m",
+		"spring.autoconfigure.exclude=org.springframework.boot.security.autoconfigure.UserDetailsServiceAutoConfiguration" })
 @Tag("broker")
 @DirtiesContext
 class QueueTestTests {
@@ -60,6 +60,15 @@ class QueueTestTests {
 	}
 
 	@Test
+	void firstRecordOfANewTopicCanBeTooOld() {
+		long hourAgo = Instant.now().minusSeconds(3600).toEpochMilli();
+
+		assertThat(this.queues.send(new ProducerRecord<>("codes", null, hourAgo, null, Broker.bytes("4711")))
+			.awaitDeadLettered()
+			.reason()).isEqualTo("too_old");
+	}
+
+	@Test
 	void recordIsRejected() {
 		assertThat(this.queues.send("billing", new Trip("stolen")).awaitDeadLettered().reason()).isEqualTo("nack");
 	}
@@ -70,6 +79,11 @@ class QueueTestTests {
 
 	@SpringBootApplication
 	static class Application {
+
+		@QueueListener(id = "codes", topics = "codes", groupId = "codes")
+		void text(String code) {
+			throw new QueueRejectException("The code is too old to send");
+		}
 
 		@QueueListener(id = "billing", topics = "trips", groupId = "billing")
 		void charge(Trip trip) {

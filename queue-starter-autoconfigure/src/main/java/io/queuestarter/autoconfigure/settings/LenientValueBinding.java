@@ -54,8 +54,17 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 		return ValueParser.tryParse(text, type).orElse(null);
 	}
 
+	/**
+	 * Checks a duration or size.
+	 * @param text the value as it is written
+	 * @return whether it is a number above 0 without a unit
+	 */
+	public static boolean isBareNumber(String text) {
+		return text.matches("\\+?0*[1-9]\\d*");
+	}
+
 	static void warnIfUnitIsMissing(String location, String text, Object value) {
-		if (!text.matches("\\+?0*[1-9]\\d*")) {
+		if (!isBareNumber(text)) {
 			return;
 		}
 		if (value instanceof Duration duration) {

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -122,7 +123,27 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 			return ofLane;
 		}));
 		checkTenantLimit(lookup, resolved);
+		warnOfGiveUpWithoutEffect(resolved);
 		return resolved;
+	}
+
+	/**
+	 * Warns an application that may rely on {@code give-up-after} for a tenant that is
+	 * down, as it could before tenants were paused alone. An application with a preset is
+	 * newer than that.
+	 */
+	private void warnOfGiveUpWithoutEffect(QueueSettings queue) {
+		boolean isAffected = Stream.concat(Stream.of(queue), queue.lanes().served().values().stream())
+			.map(QueueSettings::properties)
+			.anyMatch((lane) -> lane.dispatch().tenantHeader() != null && lane.circuitBreaker().keyHeader() == null
+					&& lane.dlq().enabled() && lane.retry().rule() == QueueProperties.RetryRule.QUEUE);
+		if (isAffected && !queue.isDefault("retry.give-up-after") && queue.isDefault("retry.give-up-on-tenants")
+				&& Preset.of(this.properties.preset(), this.environment).rows().isEmpty()) {
+			LOGGER
+				.warn("Queue '{}' sets retry.give-up-after, but the records of a tenant that is down wait until it is back. "
+						+ "To dead-letter them after that time, set retry.give-up-on-tenants to true. Set it to false to silence this warning",
+						queue.id());
+		}
 	}
 
 	/**
@@ -162,6 +183,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
 		QueueProperties values = lookup.resolve(omitted(lookup, definition));
+		lookup.noteMissingUnit("max-age");
 		lookup.require(values.dispatch().mode() != Mode.VIRTUAL || QueueSettings.HAS_VIRTUAL_THREADS, "dispatch.mode",
 				"auto or platform before Java 21");
 		String deadLetterTopic = values.dlq().topic();

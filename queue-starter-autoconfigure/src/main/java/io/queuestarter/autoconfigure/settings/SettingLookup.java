@@ -380,7 +380,24 @@ final class SettingLookup {
 		return PREFIX.append("listeners").append(plain ? id : "[" + id + "]").append(key);
 	}
 
+	/** Notes in the origin of a duration if it was written as a bare number. */
+	void noteMissingUnit(String key) {
+		ConfigurationPropertyName name = !laneThatSets(key).isEmpty() ? lanePropertyName(key)
+				: isUnderId(key) ? queuePropertyName(key) : PREFIX.append("defaults").append(key);
+		ConfigurationProperty property = (isUnderId(key) || isFromDefaults(key)) ? propertyOf(name) : null;
+		if (property != null && LenientValueBinding
+			.isBareNumber(this.environment.resolvePlaceholders(property.getValue().toString()).strip())) {
+			Stream.of(key, LANES + this.lane + "." + key)
+				.forEach((each) -> this.origins.computeIfPresent(each, (same, origin) -> origin.withoutUnit()));
+		}
+	}
+
 	private String source(ConfigurationPropertyName name) {
+		ConfigurationProperty property = propertyOf(name);
+		return name + ((property != null && property.getOrigin() != null) ? " (" + property.getOrigin() + ")" : "");
+	}
+
+	private @Nullable ConfigurationProperty propertyOf(ConfigurationPropertyName name) {
 		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
 			ConfigurationProperty property = source.getConfigurationProperty(name);
 			if (property == null && source instanceof IterableConfigurationPropertySource names) {
@@ -394,10 +411,10 @@ final class SettingLookup {
 					.orElse(null);
 			}
 			if (property != null) {
-				return name + ((property.getOrigin() != null) ? " (" + property.getOrigin() + ")" : "");
+				return property;
 			}
 		}
-		return name.toString();
+		return null;
 	}
 
 	/**

@@ -39,6 +39,9 @@ public final class BrokerClock {
 	/** Volatile; written under this object's lock. */
 	private volatile @Nullable Estimate estimate;
 
+	/** Volatile; set once. */
+	private volatile boolean isLocal;
+
 	public BrokerClock(TimeSource local) {
 		this.local = local;
 	}
@@ -61,9 +64,14 @@ public final class BrokerClock {
 		this.estimate = new Estimate(topic, Math.max(timestamp, Math.min(expected, latest)), now);
 	}
 
-	/** Whether a broker has told its time yet. */
+	/** Notes that the broker runs in this process, as in a test, and so has its clock. */
+	public void assumeLocal() {
+		this.isLocal = true;
+	}
+
+	/** Whether a broker has told its time yet, or is known to have this host's. */
 	public boolean isKnown() {
-		return this.estimate != null;
+		return this.estimate != null || this.isLocal;
 	}
 
 	/**

@@ -41,6 +41,20 @@ sealed interface AdmissionDecision {
 	}
 
 	/**
+	 * The record is older than {@code max-age}.
+	 *
+	 * @param rule decides how it ends
+	 */
+	record Expire(MaxAgeRule rule) implements AdmissionDecision {
+
+		@Override
+		public void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter) {
+			this.rule.expire(delivery);
+		}
+
+	}
+
+	/**
 	 * The record stays unsettled, and this instance never runs it.
 	 *
 	 * @param reason what it waits for

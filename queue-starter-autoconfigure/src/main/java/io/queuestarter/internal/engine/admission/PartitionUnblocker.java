@@ -224,6 +224,11 @@ public final class PartitionUnblocker {
 	}
 
 	private boolean waitsLong(Delivery delivery, boolean anyLaneRuns, long nowNanos) {
+		// The inbox usually answers long before a move would end.
+		if (delivery.waitedFor(WaitReason.INBOX)
+				&& nowNanos - delivery.admittedNanos() < lane(delivery).timeout().toNanos()) {
+			return false;
+		}
 		// After a pause, it takes a moment to queue thousands of records again.
 		if (delivery.waitedFor(WaitReason.OUTAGE) && !this.lanes.get(delivery.context().index()).hasOutagePause()) {
 			return false;

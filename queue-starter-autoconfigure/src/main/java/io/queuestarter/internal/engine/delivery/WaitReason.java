@@ -73,6 +73,9 @@ public enum WaitReason {
 	/** Its handler has started, and waits for a permit of the connection pool. */
 	CONNECTION("its share of the database connections"),
 
+	/** It is older than {@code max-age}, but may be a duplicate. */
+	INBOX("the inbox to say whether it was processed"),
+
 	/** A later version of Queue Starter has written the record in an unknown format. */
 	UNREADABLE("a version that can read it"),
 

@@ -32,6 +32,12 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		LATE,
 
 		/**
+		 * It was too old for an attempt, but an earlier owner of its partition may have
+		 * run it.
+		 */
+		MAY_HAVE_RUN,
+
+		/**
 		 * An attempt got past the filters and interceptors, but did not settle the
 		 * record.
 		 */

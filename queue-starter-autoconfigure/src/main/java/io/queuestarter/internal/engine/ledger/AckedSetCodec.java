@@ -29,7 +29,8 @@ import java.util.zip.CRC32C;
  * offsets as three numbers: step, crashes and offset. The letter is then in upper case,
  * and format versions before 6 ignore the text. A {@link HandoverMark} takes the same
  * place, as the step {@code NONE}, its position and its offset. Format versions 6 to 13
- * read that as "no crash", and keep the settled offsets.
+ * read that as "no crash", and keep the settled offsets. The {@link EndMark} is written
+ * in a similar way.
  * <p>
  * Two flags are stored by <em>padding</em> a varint with one more byte of value 0.
  * Earlier versions can read such a text, because the number keeps its value:
@@ -405,7 +406,7 @@ public final class AckedSetCodec {
 		void begin(Header header) {
 			this.length = CHECKSUM_BYTES;
 			writeVarint(header.startedEnd());
-			OwnerMark mark = header.mark();
+			OwnerMark mark = (header.mark() instanceof EndMark) ? EndMark.STORED : header.mark();
 			if (header.hasExplicitMark()) {
 				writeVarint(mark.crash().step().ordinal());
 				writeVarint((mark instanceof HandoverMark handover) ? handover.position() : mark.crash().crashes());

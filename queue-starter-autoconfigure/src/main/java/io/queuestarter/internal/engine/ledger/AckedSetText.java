@@ -110,8 +110,11 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 			throw new IllegalArgumentException("Unknown step " + step);
 		}
 		long offset = (storedOffset > 0) ? Math.addExact(watermark, storedOffset - 1) : -1;
-		return (steps[(int) step] == CrashMark.Step.NONE && offset >= 0) ? new HandoverMark(crashesOrPosition, offset)
-				: new CrashMark(steps[(int) step], crashesOrPosition, offset);
+		if (steps[(int) step] == CrashMark.Step.NONE && offset >= 0) {
+			return new HandoverMark(crashesOrPosition, offset);
+		}
+		CrashMark crash = new CrashMark(steps[(int) step], crashesOrPosition, offset);
+		return crash.equals(EndMark.STORED) ? EndMark.ORDERLY : crash;
 	}
 
 	/**

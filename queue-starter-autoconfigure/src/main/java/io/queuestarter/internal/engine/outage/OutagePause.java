@@ -439,6 +439,16 @@ public final class OutagePause {
 		return current.state.paused() ? 0 : nowNanos - current.sinceNanos;
 	}
 
+	/**
+	 * For how long a tenant has been paused, without the pauses of its whole lane; -1 if
+	 * this is not the current pause of a tenant.
+	 */
+	public long tenantPausedNanos(long nowNanos) {
+		ObservedState current = this.observed;
+		long wider = this.widerClock.applyAsLong(nowNanos);
+		return (this.tenant != null && current.state.paused()) ? wider - current.working.changedNanos() : -1;
+	}
+
 	/** Current state, for endpoints and meters. */
 	public CircuitState state() {
 		isPaused();

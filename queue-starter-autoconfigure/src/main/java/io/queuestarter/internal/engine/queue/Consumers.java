@@ -412,6 +412,12 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
+	public boolean tracksEarlierRuns() {
+		return this.settings.inbox() == null
+				&& this.lanes.engines().stream().anyMatch((engine) -> engine.parts().maxAge() != null);
+	}
+
+	@Override
 	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		this.events.get().startsFrom(partitions, commits);
 	}

@@ -14,8 +14,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaUtils;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.admission.InboxQuestions;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
+import io.queuestarter.internal.engine.admission.ProcessedRecords;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.admission.TenantSurplus;
 import io.queuestarter.internal.engine.admission.WaitTimes;
@@ -171,7 +173,7 @@ public final class LaneEngine {
 				this.concurrencyLimit, this.parkedRecords, this.stuckHandlers, this.outcomes, time, fatal);
 		RecordAge age = new RecordAge(settings.properties().delay(), settings.followsSchedules(), time);
 		MaxAgeRule maxAge = settings.properties().maxAge().isZero() ? null
-				: new MaxAgeRule(settings.properties(), age, routes, this.parkedRecords, copyWriter);
+				: new MaxAgeRule(settings.properties(), age, routes, this.parkedRecords, copyWriter, this.outcomes);
 		this.parts = new Lane(this.dispatcher, this.circuits, this.parkedRecords, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge);
@@ -268,6 +270,17 @@ public final class LaneEngine {
 	/** Name of the lane. */
 	public String lane() {
 		return this.lane;
+	}
+
+	/** Lets the inbox decide whether a record that is too old was processed before. */
+	public void askBeforeExpiry(ProcessedRecords inbox) {
+		MaxAgeRule maxAge = this.parts.maxAge();
+		if (maxAge != null) {
+			maxAge.askFirst(new InboxQuestions(this.settings.id(), inbox, this.workers, this.runtime.time(),
+					(delivery) -> this.dispatcher.isPaused() || this.parkedRecords.isPaused(delivery.source())
+							|| this.parkedRecords.isPaused(delivery.range().partition()),
+					maxAge::end));
+		}
 	}
 
 	/** Holds the code that calls the lane's handler. The handler is registered there. */
@@ -416,6 +429,13 @@ public final class LaneEngine {
 			}
 			this.circuits.endIdlePauses();
 			this.settler.runPeriodicChecks();
+			QueueProperties.Retry retry = this.settings.properties().retry();
+			if (retry.giveUpOnTenants() && !this.dispatcher.isPaused()) {
+				this.settler.interventions().giveUpOnPausedTenants(retry.giveUpAfter());
+			}
+			if (this.parts.maxAge() != null) {
+				this.parts.maxAge().askInboxIfDue();
+			}
 			this.concurrencyLimit.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
 			this.dispatcher.catchUp();
 			return !isEmpty() || hasLimitThatFollowsTime();
@@ -436,7 +456,8 @@ public final class LaneEngine {
 
 	private boolean isEmpty() {
 		return this.dispatcher.inFlight() == 0 && this.dispatcher.waiting() == 0 && this.stuckHandlers.leaked() == 0
-				&& this.parkedRecords.waiting() == 0;
+				&& this.parkedRecords.waiting() == 0
+				&& (this.parts.maxAge() == null || !this.parts.maxAge().awaitsInbox());
 	}
 
 	/** Starts no further records; records in flight continue. */

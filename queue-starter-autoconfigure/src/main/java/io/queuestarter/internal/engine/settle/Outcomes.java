@@ -141,6 +141,13 @@ public final class Outcomes {
 		this.duplicates.increment();
 	}
 
+	/** Counts a record that was too old for an attempt, but that the inbox knows. */
+	public void duplicateWithoutAttempt(Delivery delivery) {
+		this.journal.add(delivery, RecordEvent.Kind.DUPLICATE);
+		this.duplicates.increment();
+		this.acknowledged.increment();
+	}
+
 	void timedOut() {
 		this.timedOut.increment();
 	}

@@ -21,6 +21,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
@@ -232,6 +233,37 @@ public final class RecordInterventions {
 			}
 		}
 		return count;
+	}
+
+	/**
+	 * Dead-letters the records of each tenant that has been paused for a time, once they
+	 * are that old themselves.
+	 */
+	public void giveUpOnPausedTenants(Duration after) {
+		long sentBefore = this.time.brokerNow().minus(after).toEpochMilli();
+		for (Delivery delivery : this.parkedRecords.inOutage().ofTenantsPausedFor(after, this.time.nanoTime())) {
+			Origin original = delivery.copiedFrom();
+			boolean isOld = ((original != null) ? original.timestamp() : delivery.timestamp()) <= sentBefore
+					|| this.time.nanoTime() - delivery.admittedNanos() >= after.toNanos();
+			if (isOld && !delivery.hasRestoreAction() && !this.parkedRecords.isPaused(delivery.source())) {
+				giveUp(delivery);
+			}
+		}
+	}
+
+	/** The pause may end while dropped content is fetched, and the record then runs. */
+	private void giveUp(Delivery delivery) {
+		Destination letters = this.routes.deadLetter(delivery);
+		if (letters == null || delivery.waitsFor() != WaitReason.OUTAGE) {
+			return;
+		}
+		if (delivery.claimWaiting(true)) {
+			publish(delivery, letters, failure(delivery, DeadLetterReason.OUTAGE,
+					"Its tenant was down for retry.give-up-after, so it was given up"));
+		}
+		else {
+			delivery.refetchThen(() -> giveUp(delivery));
+		}
 	}
 
 	/** Queues a record that waits for its next attempt. Returns false for any other. */

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.waiting;
 
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -173,6 +174,16 @@ public final class OutageRecords {
 			.filter((trial) -> trial.waitsFor() != WaitReason.PAUSE)
 			.sorted(Comparator.comparing(Delivery::toString));
 		return Stream.concat(waiting, tried).distinct().toList();
+	}
+
+	/** The parked records of the tenants that have been paused for at least so long. */
+	public List<Delivery> ofTenantsPausedFor(Duration duration, long nowNanos) {
+		return this.held.entrySet()
+			.stream()
+			.filter((pause) -> pause.getKey().tenantPausedNanos(nowNanos) >= duration.toNanos())
+			.flatMap((pause) -> pause.getValue().all().stream())
+			.filter((delivery) -> delivery.waitsFor() == WaitReason.OUTAGE)
+			.toList();
 	}
 
 	/**

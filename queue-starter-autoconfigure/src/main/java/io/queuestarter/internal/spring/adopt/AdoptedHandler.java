@@ -11,6 +11,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -57,6 +58,13 @@ record AdoptedHandler(PlainListener plain, Object adapter, WatchedAdapter watche
 	@Override
 	public boolean callsInterceptors() {
 		return true;
+	}
+
+	@Override
+	@SuppressWarnings("unchecked")
+	public @Nullable RecordInterceptor<Object, Object> interceptor(@Nullable RecordInterceptor<Object, Object> common) {
+		return (this.plain.interceptor() instanceof RecordInterceptor<?, ?> own)
+				? (RecordInterceptor<Object, Object>) own : null;
 	}
 
 	@Override

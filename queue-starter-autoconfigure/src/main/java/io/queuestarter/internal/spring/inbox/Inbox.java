@@ -2,9 +2,11 @@ package io.queuestarter.internal.spring.inbox;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -76,6 +78,25 @@ public final class Inbox implements AutoCloseable {
 		else {
 			call.run(handler);
 		}
+	}
+
+	/**
+	 * Returns those of the ids that are stored. It adds them and rolls back, because that
+	 * waits for a call that still runs elsewhere, whereas a query would miss its id.
+	 */
+	Set<String> findStored(Set<String> ids) {
+		Set<String> stored = new HashSet<>(ids);
+		if (!ids.isEmpty()) {
+			if (this.store instanceof JdbcInbox table) {
+				table.checkIfUnchecked(this.manager);
+			}
+			new TransactionTemplate(this.manager).executeWithoutResult((transaction) -> {
+				transaction.setRollbackOnly();
+				stored.removeAll(
+						(this.store instanceof JdbcInbox table) ? table.addToOwnTable(ids) : this.store.add(ids));
+			});
+		}
+		return stored;
 	}
 
 	private void warn(String text, Object... arguments) {

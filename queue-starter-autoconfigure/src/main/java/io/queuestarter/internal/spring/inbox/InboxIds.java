@@ -3,12 +3,14 @@ package io.queuestarter.internal.spring.inbox;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
 /**
  * Derives the ids that a record adds to the inbox. The record runs only if all of them
@@ -33,8 +35,12 @@ public record InboxIds(IdentityRule identityRule, BooleanSupplier hasListener) {
 
 	/** Returns the record's own id, followed by the shared id if it has one. */
 	List<String> of(Attempt attempt) {
-		String own = this.identityRule.of(attempt);
-		String shared = IdentityRule.isFromOutbox(attempt.record()) ? sharedId(attempt) : null;
+		return of(attempt.record(), attempt.delivery().range().role(), attempt.mergeCount());
+	}
+
+	List<String> of(ConsumerRecord<byte[], byte[]> record, TopicRole role, int merges) {
+		String own = this.identityRule.of(record, role);
+		String shared = IdentityRule.isFromOutbox(record) ? sharedId(record, role, merges) : null;
 		return (shared != null && !shared.equals(own)) ? List.of(own, shared) : List.of(own);
 	}
 
@@ -50,19 +56,16 @@ public record InboxIds(IdentityRule identityRule, BooleanSupplier hasListener) {
 	 * The id of the record's first dead letter. It is null after a merge, and if the
 	 * queue has no dead-letter listener.
 	 */
-	private @Nullable String sharedId(Attempt attempt) {
-		// The attempt belongs to the dead-letter listener, so its record is a dead
-		// letter.
+	private @Nullable String sharedId(ConsumerRecord<byte[], byte[]> record, TopicRole role, int merges) {
+		// The records of a dead-letter listener are dead letters.
 		if (this.identityRule.part().equals(IdentityRule.LETTER)) {
-			DeadLetter letter = DeadLetter.of(attempt.record());
+			DeadLetter letter = DeadLetter.of(record);
 			String group = letter.group();
 			return (group != null && letter.merges() == 0)
-					? IdentityRule.ofFirstLetter(group, attempt.record(), Origin.of(attempt.record(), true)) : null;
+					? IdentityRule.ofFirstLetter(group, record, Origin.of(record, true)) : null;
 		}
-		return (this.hasListener.getAsBoolean() && attempt.mergeCount() == 0)
-				? IdentityRule.ofFirstLetter(this.identityRule.group(), attempt.record(),
-						attempt.delivery().range().role().origin(attempt.record()))
-				: null;
+		return (this.hasListener.getAsBoolean() && merges == 0)
+				? IdentityRule.ofFirstLetter(this.identityRule.group(), record, role.origin(record)) : null;
 	}
 
 }

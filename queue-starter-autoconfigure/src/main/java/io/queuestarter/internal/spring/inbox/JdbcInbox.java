@@ -117,7 +117,19 @@ public final class JdbcInbox implements QueueInbox {
 
 	@Override
 	public Set<String> add(Set<String> ids) {
-		IdRows rows = rows();
+		return add(rows(), ids);
+	}
+
+	/**
+	 * Adds ids to the table that a handler's transaction would use now. It always looks
+	 * for that table, because no failed reservation may have shown yet that a tenant's
+	 * schema lacks one.
+	 */
+	Set<String> addToOwnTable(Set<String> ids) {
+		return add(new IdRows(this.jdbc, resolvedName()), ids);
+	}
+
+	private static Set<String> add(IdRows rows, Set<String> ids) {
 		Set<String> unknown = new TreeSet<>(ids);
 		if (ids.size() > 1) {
 			unknown.removeAll(rows.find(ids));
@@ -193,10 +205,11 @@ public final class JdbcInbox implements QueueInbox {
 	}
 
 	private IdRows rows() {
-		return new IdRows(this.jdbc,
-				this.resolvesTableName
-						? Tables.qualifiedName(this.jdbc, InboxTable.NAME).orElseGet(this.table::qualifiedName)
-						: InboxTable.NAME);
+		return new IdRows(this.jdbc, this.resolvesTableName ? resolvedName() : InboxTable.NAME);
+	}
+
+	private String resolvedName() {
+		return Tables.qualifiedName(this.jdbc, InboxTable.NAME).orElseGet(this.table::qualifiedName);
 	}
 
 	/**

@@ -8,6 +8,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 
@@ -52,6 +53,15 @@ public interface Handler {
 	 */
 	default boolean callsInterceptors() {
 		return false;
+	}
+
+	/**
+	 * The interceptor that runs around each record, whoever calls it.
+	 * @param common the interceptor of the queue's container factory
+	 */
+	default @Nullable RecordInterceptor<Object, Object> interceptor(
+			@Nullable RecordInterceptor<Object, Object> common) {
+		return common;
 	}
 
 	/**

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.listener;
 
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -31,6 +32,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.inbox.InboxHandler;
 import io.queuestarter.internal.spring.inbox.InboxIds;
+import io.queuestarter.internal.spring.inbox.InboxLookup;
 import io.queuestarter.internal.spring.inbox.LaneInbox;
 
 /**
@@ -56,6 +58,9 @@ final class QueueBinding implements AutoCloseable {
 
 	/** The lanes that have a handler of their own. */
 	private final Set<String> boundLanes = ConcurrentHashMap.newKeySet();
+
+	/** The methods that startup has warned of; several lanes may share one. */
+	private final Set<Method> namedMethods = ConcurrentHashMap.newKeySet();
 
 	/**
 	 * Binds all lanes to the queue's own handler. Its filter also applies to lanes that
@@ -166,6 +171,16 @@ final class QueueBinding implements AutoCloseable {
 				new DeserializerCures(decoder, handler.methods(), queue.settings().properties().batch() != null)::find)
 				: Diagnosis.NONE;
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
+		if (inbox != null) {
+			engine.askBeforeExpiry(
+					new InboxLookup(inbox.inbox(), inbox.ids(), tenantContext(engine, handler, decoder, consumer)));
+		}
+		if (handler instanceof AnnotatedHandler annotated && decoder.leavesText()) {
+			annotated.takingAnyObject()
+				.stream()
+				.filter(this.namedMethods::add)
+				.forEach((method) -> typeSettings().warnOfMappedObjects(QueueDefinition.nameOf(method)));
+		}
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = handler.batchListener(engine, environment,
 					(inner) -> (inbox != null) ? inbox.guard(inner) : inner);
@@ -182,6 +197,17 @@ final class QueueBinding implements AutoCloseable {
 			runner.setDiagnosis(diagnosis);
 			engine.runners().bind(runner);
 		}
+	}
+
+	/** Null unless an interceptor may choose the inbox's table for each record. */
+	@SuppressWarnings("unchecked")
+	private @Nullable InterceptedLookup tenantContext(LaneEngine engine, Handler handler, RecordDecoder decoder,
+			Consumer<?, ?> consumer) {
+		RecordInterceptor<Object, Object> own = handler.interceptor(this.interceptor);
+		return (own != null && engine.settings().properties().batch() == null)
+				? new InterceptedLookup(decoder, new RecordInterception(own), (Consumer<Object, Object>) consumer,
+						engine.settings().retry().rule().classifier())
+				: null;
 	}
 
 	private LaneInbox inboxOf(LaneEngine engine, Handler handler, IdentityRule identities) {

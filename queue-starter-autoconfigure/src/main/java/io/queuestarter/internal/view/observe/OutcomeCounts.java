@@ -38,6 +38,10 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 	/** Up to this number, records are too few to judge a queue by. */
 	public static final int FEW = 10;
 
+	private static final String ON_PURPOSE = "dead-lettered on purpose";
+
+	private static final String TOO_OLD = "skipped, because they were older than max-age";
+
 	/**
 	 * Classifies a block of records that have had the same event. A dead letter without
 	 * an exception was intended, and is no failure. A record whose header names no known
@@ -54,18 +58,18 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 			case PROCESSED, UNACKNOWLEDGED -> new OutcomeCounts(count, Map.of(), Map.of(), Map.of());
 			case DEAD_LETTERED -> (key.cause() != null || hasNoLane) ? new OutcomeCounts(0,
 					Map.of(Objects.requireNonNullElse(key.cause(), QueueException.class.getName()), count), Map.of(),
-					Map.of()) : passed("dead-lettered on purpose", count);
+					Map.of()) : passed(ON_PURPOSE, count);
 			case RECOVERED -> dropped(
 					"taken by the listener's recoverer after " + ClassUtils.getShortName(String.valueOf(key.cause())),
 					count);
 			case OTHER_LANE -> hasNoLane ? dropped("passed over, because their header names no lane", count)
 					: passed("meant for another lane", count);
 			case FILTERED -> passed("dropped by a filter or interceptor", count);
-			case TOO_OLD -> passed("skipped, because they were older than max-age", count);
+			case TOO_OLD -> passed(TOO_OLD, count);
 			case DUPLICATE -> passed("duplicates, according to the inbox", count);
 			case SKIPPED -> passed("skipped by an operator", count);
-			case LATE, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, ACKNOWLEDGED, MERGE_BEGUN, MERGED, REPLAYED, PURGED,
-					UNKNOWN ->
+			case LATE, MAY_HAVE_RUN, ATTEMPTED, BATCH_FAILED, PARTLY_COMMITTED, ACKNOWLEDGED, MERGE_BEGUN, MERGED,
+					REPLAYED, PURGED, UNKNOWN ->
 				NONE;
 		};
 	}
@@ -145,6 +149,13 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 		return share + " of the latest records" + sourceText + " failed: "
 				+ ((exception != null) ? "dead-lettered" + ((this.deadLettered.size() > 1) ? ", most often" : "")
 						+ " with " + ClassUtils.getShortName(exception) : largest(this.dropped));
+	}
+
+	/**
+	 * Whether records were skipped or dead-lettered in the way that {@code max-age} does.
+	 */
+	public boolean mayIncludeExpired() {
+		return Math.round(this.passed.getOrDefault(TOO_OLD, 0.0) + this.passed.getOrDefault(ON_PURPOSE, 0.0)) > 0;
 	}
 
 	/** What has happened to most of the passed records; there must be some. */

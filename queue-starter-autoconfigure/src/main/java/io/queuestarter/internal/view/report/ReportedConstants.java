@@ -25,7 +25,8 @@ final class ReportedConstants {
 	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.ofEntries(
 			Map.entry(WaitReason.UNKNOWN, WaitReason.SLOT), Map.entry(WaitReason.TENANT, WaitReason.SLOT),
 			Map.entry(WaitReason.CONNECTION, WaitReason.SLOT), Map.entry(WaitReason.RESULT, WaitReason.SLOT),
-			Map.entry(WaitReason.HANDOVER, WaitReason.SLOT),
+			Map.entry(WaitReason.HANDOVER, WaitReason.SLOT), Map.entry(WaitReason.INBOX, WaitReason.SLOT),
+			Map.entry(RecordEvent.Kind.MAY_HAVE_RUN, RecordEvent.Kind.LATE),
 			Map.entry(RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.LATE),
 			Map.entry(RecordEvent.Kind.TOO_OLD, RecordEvent.Kind.FILTERED),
 			Map.entry(Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK),

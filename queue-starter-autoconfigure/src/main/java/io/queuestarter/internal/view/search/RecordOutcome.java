@@ -39,8 +39,8 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 
 	/** Events after which the handler's work may be done. */
 	private static final Set<RecordEvent.Kind> POSSIBLE_EFFECTS = Set.of(RecordEvent.Kind.PROCESSED,
-			RecordEvent.Kind.LATE, RecordEvent.Kind.UNACKNOWLEDGED, RecordEvent.Kind.BATCH_FAILED,
-			RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN);
+			RecordEvent.Kind.LATE, RecordEvent.Kind.MAY_HAVE_RUN, RecordEvent.Kind.UNACKNOWLEDGED,
+			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN);
 
 	/**
 	 * Events that prove an attempt. If a filtered record has one, the filter has only
@@ -106,6 +106,9 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 		}
 		else if (has(events, RecordEvent.Kind.LATE)) {
 			text += " At least one attempt went on after it was cancelled, so it may have had its effect.";
+		}
+		if (!hasSucceeded && has(events, RecordEvent.Kind.MAY_HAVE_RUN)) {
+			text += " It may have run before a crash or rebalance, and was too old to run again.";
 		}
 		if (!hasSucceeded && has(events, RecordEvent.Kind.BATCH_FAILED)) {
 			text += " Its batch failed, and this record may have been processed before that.";

@@ -98,6 +98,14 @@ public interface ConsumerHost {
 	}
 
 	/**
+	 * Whether the queue must know which records an earlier owner may have run, because
+	 * {@code max-age} can end them without an attempt, and no inbox can tell.
+	 */
+	default boolean tracksEarlierRuns() {
+		return false;
+	}
+
+	/**
 	 * Finds the old copies in side and schedule topics that the consumer must skip,
 	 * because their source topics start at the end under {@code
 	 * auto.offset.reset=latest}. A source is left out if the group has a commit for it.

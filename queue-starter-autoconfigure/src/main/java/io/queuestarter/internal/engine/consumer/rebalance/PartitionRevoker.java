@@ -34,6 +34,7 @@ import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.EndMark;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
@@ -241,6 +242,9 @@ public final class PartitionRevoker {
 	private boolean commit(List<OwnedPartition> partitions, @Nullable KeptCalls kept, boolean isLeaving) {
 		partitions.forEach((partition) -> partition.ranges().advance());
 		partitions.forEach((partition) -> markCalls(partition, kept));
+		if (this.queue.tracksEarlierRuns()) {
+			partitions.forEach(PartitionRevoker::markOrderlyEnd);
+		}
 		this.recreatedTopics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
 		this.recreatedTopics.stamp(partitions);
 		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
@@ -257,6 +261,17 @@ public final class PartitionRevoker {
 			this.lastCommit.beforeRevocation(commit);
 		}
 		return this.lastCommit.failures() == failures;
+	}
+
+	/**
+	 * Tells the next owner that the commit names all records that have started. That is
+	 * not so while records are left that an earlier owner may have run.
+	 */
+	private static void markOrderlyEnd(OwnedPartition partition) {
+		PartitionRanges ranges = partition.ranges();
+		if (ranges.suspects().mark().equals(CrashMark.NONE) && ranges.watermark() >= ranges.possiblyRunEnd()) {
+			ranges.suspects().mark(EndMark.ORDERLY);
+		}
 	}
 
 	/**

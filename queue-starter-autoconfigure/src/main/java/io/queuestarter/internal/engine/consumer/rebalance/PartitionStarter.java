@@ -147,7 +147,9 @@ public final class PartitionStarter {
 		Map<TopicPartition, OffsetAndMetadata> committed = readCommits(partitions);
 		Map<TopicPartition, Progress> progress = (committed != null)
 				? requestOrPause(partitions, () -> this.stored.read(committed, leaderTimeout)) : null;
-		if (committed == null || progress == null) {
+		Map<TopicPartition, Long> possiblyRun = (progress != null)
+				? requestOrPause(partitions, () -> this.stored.possiblyRunEnds(progress, leaderTimeout)) : null;
+		if (committed == null || progress == null || possiblyRun == null) {
 			return false;
 		}
 		forget(partitions);
@@ -160,7 +162,9 @@ public final class PartitionStarter {
 			Progress before = (commit != null) ? progress.getOrDefault(partition, Progress.UNKNOWN)
 					: this.stored.recallUncommitted(partition);
 			restored += before.above().settled().count();
-			setPosition(begin(partition, before, commit), before, commit, fromBeginning.contains(partition));
+			OwnedPartition owned = begin(partition, before, commit);
+			owned.ranges().setPossiblyRunEnd(possiblyRun.getOrDefault(partition, 0L));
+			setPosition(owned, before, commit, fromBeginning.contains(partition));
 		}
 		LOGGER.info("Queue '{}' was assigned {}; {} records above the watermark are already settled", this.queue.id(),
 				partitions, restored);

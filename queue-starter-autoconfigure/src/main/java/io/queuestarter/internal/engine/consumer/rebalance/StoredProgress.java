@@ -81,6 +81,24 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	}
 
 	/**
+	 * The ends of the logs in which the last owner may have run records after its last
+	 * commit, if the queue needs them. Records do not run from a schedule topic.
+	 * @throws KafkaException without a response
+	 */
+	Map<TopicPartition, Long> possiblyRunEnds(Map<TopicPartition, Progress> progress, Duration leaderTimeout) {
+		Set<TopicPartition> inDoubt = new HashSet<>();
+		if (this.queue.tracksEarlierRuns()) {
+			progress.forEach((partition, stored) -> {
+				if (stored.watermark() >= 0 && stored.mark() instanceof CrashMark
+						&& !this.queue.sideTopics().isScheduleTopic(partition.topic())) {
+					inDoubt.add(partition);
+				}
+			});
+		}
+		return inDoubt.isEmpty() ? Map.of() : this.consumer.endOffsets(inDoubt, leaderTimeout);
+	}
+
+	/**
 	 * After a failover, a mirror may hold the last commit of this instance, but other
 	 * records above it. So before the memory lets any record be skipped, the broker must
 	 * confirm the topic.

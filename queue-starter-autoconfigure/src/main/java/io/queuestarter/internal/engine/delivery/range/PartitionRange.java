@@ -46,10 +46,10 @@ public final class PartitionRange {
 	private final PartitionTasks queues;
 
 	/**
-	 * Consumer thread only; offset after the highest record that had started before this
-	 * assignment.
+	 * Volatile, and written by the consumer thread; offset after the highest record that
+	 * had started before this assignment.
 	 */
-	private long begunBefore;
+	private volatile long begunBefore;
 
 	/** Consumer thread only; highest leader epoch of all records polled so far. */
 	private int leaderEpoch;
@@ -131,7 +131,7 @@ public final class PartitionRange {
 		if (epoch > this.leaderEpoch) {
 			if (this.leaderEpoch >= 0) {
 				this.ledger.forgetRestored(record.offset());
-				this.begunBefore = Math.min(this.begunBefore, record.offset());
+				this.begunBefore = isBegunBefore(record.offset()) ? record.offset() : begunBefore();
 			}
 			this.leaderEpoch = epoch;
 		}
@@ -317,10 +317,18 @@ public final class PartitionRange {
 
 	/**
 	 * Whether a handler may have been called with the record at an offset before this
-	 * assignment, so that the record counts as redelivered. Consumer thread only.
+	 * assignment, so that the record counts as redelivered.
 	 */
 	public boolean isBegunBefore(long offset) {
 		return offset < this.begunBefore;
+	}
+
+	/**
+	 * Whether an earlier owner may have called a handler with the record at an offset,
+	 * even after its last commit.
+	 */
+	public boolean mayHaveRunBefore(long offset) {
+		return isBegunBefore(offset) || offset < this.ranges.possiblyRunEnd();
 	}
 
 	long begunBefore() {

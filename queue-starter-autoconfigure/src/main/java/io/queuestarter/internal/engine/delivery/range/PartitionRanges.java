@@ -63,6 +63,9 @@ public final class PartitionRanges {
 	 */
 	private volatile @Nullable AwaitedCalls awaitedCalls;
 
+	/** Volatile; set before the first record. */
+	private volatile long possiblyRunEnd;
+
 	/** Volatile; set once. */
 	private volatile boolean isRevoked;
 
@@ -124,6 +127,18 @@ public final class PartitionRanges {
 
 	public void setAwaitedCalls(@Nullable AwaitedCalls calls) {
 		this.awaitedCalls = calls;
+	}
+
+	/**
+	 * The end of the log at the assignment, if the last owner may have crashed; otherwise
+	 * 0. That owner may have run any record before it. Thread-safe.
+	 */
+	public long possiblyRunEnd() {
+		return this.possiblyRunEnd;
+	}
+
+	public void setPossiblyRunEnd(long end) {
+		this.possiblyRunEnd = end;
 	}
 
 	/** Marks the partition as revoked. From now on, none of its records starts. */
