@@ -86,6 +86,9 @@
 		<azure-core.version>1.58.1</azure-core.version>
 		<cxf.version>4.2.4</cxf.version>
 		<feign-core.version>13.17</feign-core.version>
+		<gson-fire.version>1.9.0</gson-fire.version>
+		<okhttp.version>4.12.0</okhttp.version>
+		<openapi-generator.version>7.27.0</openapi-generator.version>
 		<gax.version>2.91.0</gax.version>
 		<google-http-client.version>2.2.0</google-http-client.version>
 		<retrofit.version>3.0.0</retrofit.version>

@@ -760,6 +760,19 @@
 					<version>${cxf.version}</version>
 					<scope>test</scope>
 				</dependency>
+				<!-- For the generated client -->
+				<dependency>
+					<groupId>com.squareup.okhttp3</groupId>
+					<artifactId>logging-interceptor</artifactId>
+					<version>${okhttp.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>io.gsonfire</groupId>
+					<artifactId>gson-fire</artifactId>
+					<version>${gson-fire.version}</version>
+					<scope>test</scope>
+				</dependency>
 				<dependency>
 					<groupId>io.github.openfeign</groupId>
 					<artifactId>feign-core</artifactId>
@@ -877,6 +890,23 @@
 			<build>
 				<plugins>
 					<plugin>
+						<groupId>org.openapitools</groupId>
+						<artifactId>openapi-generator-maven-plugin</artifactId>
+						<version>${openapi-generator.version}</version>
+						<configuration>
+							<inputSpec>${project.basedir}/src/main/resources/io/queuestarter/actuate/openapi.yaml</inputSpec>
+							<generatorName>java</generatorName>
+							<output>${project.build.directory}/generated-client</output>
+							<addCompileSourceRoot>false</addCompileSourceRoot>
+							<generateApiTests>false</generateApiTests>
+							<generateModelTests>false</generateModelTests>
+							<configOptions>
+								<useJakartaEe>true</useJakartaEe>
+								<openApiNullable>false</openApiNullable>
+							</configOptions>
+						</configuration>
+					</plugin>
+					<plugin>
 						<groupId>org.apache.maven.plugins</groupId>
 						<artifactId>maven-compiler-plugin</artifactId>
 						<executions>
@@ -887,7 +917,7 @@
 								</goals>
 								<configuration>
 									<proc>none</proc>
-									<compileSourceRoots>${project.basedir}/src/test/clients</compileSourceRoots>
+									<compileSourceRoots>${project.basedir}/src/test/clients,${project.build.directory}/generated-client/src/main/java</compileSourceRoots>
 									<outputDirectory>${project.build.directory}/client-classes</outputDirectory>
 								</configuration>
 							</execution>

@@ -62,6 +62,24 @@ class EndpointFieldsTests {
 			.containsExactlyInAnyOrderElementsOf(Stream.concat(listed("read|write|payloads"), constants()).toList());
 	}
 
+	/** A generated client reads all of them as the type of the first. */
+	@Test
+	void successfulAnswersOfAnOperationShareOneSchemaWithAllTheirFields() {
+		assertThat(OpenApi.FILE.get("paths").findValues("responses")).allSatisfy((responses) -> {
+			List<JsonNode> successes = responses.propertyStream()
+				.filter((response) -> response.getKey().startsWith("2"))
+				.map(Map.Entry::getValue)
+				.toList();
+			List<JsonNode> schemas = successes.stream().map((each) -> each.findValue("schema")).distinct().toList();
+			assertThat(schemas).hasSize(1);
+			successes.stream()
+				.flatMap((each) -> each.path("x-schemas").valueStream())
+				.map((name) -> OpenApi.FILE.at("/components/schemas/" + name.asString() + "/properties"))
+				.forEach((form) -> assertThat(OpenApi.resolve(schemas.get(0)).get("properties").propertyNames())
+					.containsAll(form.propertyNames()));
+		});
+	}
+
 	@Test
 	void eachParameterIsListed() {
 		Set<String> listed = new TreeSet<>();

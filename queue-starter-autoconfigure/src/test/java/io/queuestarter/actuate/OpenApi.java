@@ -104,6 +104,10 @@ final class OpenApi {
 			JsonNode content = response.get("content").get(answer.contentType().split(";")[0]);
 			assertThat(content).as("content of %s", answer).isNotNull();
 			validate(content.get("schema"), answer.json());
+			if (response.has("x-schemas")) {
+				assertThat(response.get("x-schemas").valueStream())
+					.anySatisfy((name) -> validate(FILE.at("/components/schemas/" + name.asString()), answer.json()));
+			}
 		}
 		if (answer.status() < 300) {
 			this.succeeded.add(operation.get("operationId").asString());
