@@ -120,7 +120,10 @@ final class SecondCopyRule implements Rule {
 				return false;
 			}
 			Delivery first = this.open;
-			return (first == null) ? this.isFinished : !first.mayHaveCopy() && first.state() != DeliveryState.RELEASED
+			if (first == null) {
+				return this.isFinished;
+			}
+			return !first.mayHaveCopy() && first.state() != DeliveryState.RELEASED
 					&& !first.range().ranges().isRevoked() && this.consumer.equals(Thread.currentThread());
 		}
 

@@ -305,10 +305,10 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	public void onEnd(Runnable action) {
 		Runnable earlier = this.endAction;
-		this.endAction = (earlier == null) ? action : () -> {
+		this.endAction = (earlier != null) ? () -> {
 			earlier.run();
 			action.run();
-		};
+		} : action;
 	}
 
 	/**

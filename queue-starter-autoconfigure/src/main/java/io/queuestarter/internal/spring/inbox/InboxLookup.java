@@ -57,7 +57,7 @@ public record InboxLookup(Inbox inbox, InboxIds ids,
 		for (Delivery delivery : records.keySet()) {
 			String id = unfinishedIds.get(delivery);
 			answers.accept(delivery,
-					(id == null) ? Answer.NEW : unfinished.contains(id) ? Answer.PARTLY_COMMITTED : Answer.PROCESSED);
+					(id != null) ? (unfinished.contains(id) ? Answer.PARTLY_COMMITTED : Answer.PROCESSED) : Answer.NEW);
 		}
 	}
 

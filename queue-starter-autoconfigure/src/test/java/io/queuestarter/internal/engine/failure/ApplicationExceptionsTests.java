@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -14,7 +15,6 @@ import io.queuestarter.internal.engine.failure.TroubleTests.WithCode;
 import io.queuestarter.internal.engine.failure.TroubleTests.WithStatus;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Named.named;
 
 /**
  * The usual exceptions of applications are no outage, although they resemble those of
@@ -25,23 +25,23 @@ class ApplicationExceptionsTests {
 	private static final ExceptionTypes DEFAULTS = new ExceptionTypes(List.of(), List.of());
 
 	static Stream<?> isAnOrdinaryFailure() {
-		return Stream.of(named("SOAP fault with the default status", new SoapFault(500)),
-				named("own answer as a number", new WithStatus(500)),
-				named("own answer as text", new WithStatus("500")),
-				named("own answer as Spring's status", new WithStatus(HttpStatus.INTERNAL_SERVER_ERROR)),
-				named("own answer with headers", new WithHeaders()),
-				named("card declined: do not honour", new Declined("530")),
-				named("card declined: insufficient funds", new Declined("521")),
-				named("card declined: pick up", new Declined("501")),
-				named("card declined, as a number", new Declined(530)),
-				named("card declined by ISO 8583", new Declined("05")),
-				named("product is unavailable", new WithCode(Problem.UNAVAILABLE)),
-				named("order was aborted", new WithStatus(Problem.ABORTED)),
-				named("offer has expired", new WithCode(Problem.DEADLINE_EXCEEDED)),
-				named("voucher is used up", new WithCode(Problem.RESOURCE_EXHAUSTED)),
-				named("error number of the application", new WithCode(500)),
-				named("state of an order", new WithStatus("UNAVAILABLE")),
-				named("flag that nobody has set", new Fluent()));
+		return Stream.of(Named.of("SOAP fault with the default status", new SoapFault(500)),
+				Named.of("own answer as a number", new WithStatus(500)),
+				Named.of("own answer as text", new WithStatus("500")),
+				Named.of("own answer as Spring's status", new WithStatus(HttpStatus.INTERNAL_SERVER_ERROR)),
+				Named.of("own answer with headers", new WithHeaders()),
+				Named.of("card declined: do not honour", new Declined("530")),
+				Named.of("card declined: insufficient funds", new Declined("521")),
+				Named.of("card declined: pick up", new Declined("501")),
+				Named.of("card declined, as a number", new Declined(530)),
+				Named.of("card declined by ISO 8583", new Declined("05")),
+				Named.of("product is unavailable", new WithCode(Problem.UNAVAILABLE)),
+				Named.of("order was aborted", new WithStatus(Problem.ABORTED)),
+				Named.of("offer has expired", new WithCode(Problem.DEADLINE_EXCEEDED)),
+				Named.of("voucher is used up", new WithCode(Problem.RESOURCE_EXHAUSTED)),
+				Named.of("error number of the application", new WithCode(500)),
+				Named.of("state of an order", new WithStatus("UNAVAILABLE")),
+				Named.of("flag that nobody has set", new Fluent()));
 	}
 
 	@ParameterizedTest
@@ -54,17 +54,17 @@ class ApplicationExceptionsTests {
 	}
 
 	static Stream<?> isAnOutage() {
-		return Stream.of(named("SOAP fault of a gateway", new SoapFault(503)),
-				named("SOAP fault with an outage as its cause", new SoapFault(500).initCause(new WithStatus(502))),
-				named("provider's status code", new TroubleTests.Flagged(500, false)),
-				named("status other than 500", new WithStatus(HttpStatus.SERVICE_UNAVAILABLE)),
-				named("status beside a response's body", new WithBody()),
-				named("response code of HTTP", new Declined(503)), named("the same as text", new Declined("503")),
-				named("response code of a proxy", new Declined(522)),
-				named("any response code of an HTTP client", new HttpFailure("530")),
-				named("constant that names the trouble", new WithCode(Problem.RATE_LIMITED)),
-				named("gRPC's code as text", new WithCode("RESOURCE_EXHAUSTED")),
-				named("flag beside its fluent setter", new Fluent().retryable()));
+		return Stream.of(Named.of("SOAP fault of a gateway", new SoapFault(503)),
+				Named.of("SOAP fault with an outage as its cause", new SoapFault(500).initCause(new WithStatus(502))),
+				Named.of("provider's status code", new TroubleTests.Flagged(500, false)),
+				Named.of("status other than 500", new WithStatus(HttpStatus.SERVICE_UNAVAILABLE)),
+				Named.of("status beside a response's body", new WithBody()),
+				Named.of("response code of HTTP", new Declined(503)), Named.of("the same as text", new Declined("503")),
+				Named.of("response code of a proxy", new Declined(522)),
+				Named.of("any response code of an HTTP client", new HttpFailure("530")),
+				Named.of("constant that names the trouble", new WithCode(Problem.RATE_LIMITED)),
+				Named.of("gRPC's code as text", new WithCode("RESOURCE_EXHAUSTED")),
+				Named.of("flag beside its fluent setter", new Fluent().retryable()));
 	}
 
 	@ParameterizedTest
