@@ -147,7 +147,12 @@ public final class InboxQuestions {
 	 * it may be the cause.
 	 */
 	private synchronized void failed(Set<Delivery> batch) {
-		List<Delivery> unanswered = new ArrayList<>(batch.stream().filter(this.waiting::remove).toList());
+		List<Delivery> unanswered = new ArrayList<>();
+		for (Delivery delivery : batch) {
+			if (this.waiting.remove(delivery)) {
+				unanswered.add(delivery);
+			}
+		}
 		Collections.rotate(unanswered, -1);
 		this.waiting.addAll(unanswered);
 		workerEnded(RETRY_NANOS);
