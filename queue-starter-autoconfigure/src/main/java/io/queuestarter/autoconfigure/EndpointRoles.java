@@ -14,6 +14,7 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
+import org.springframework.core.Ordered;
 import org.springframework.http.HttpStatus;
 
 import io.queuestarter.QueueConfigurationException;
@@ -29,11 +30,13 @@ import io.queuestarter.internal.base.names.Quotes;
  * @param readers roles that may read; the writers are among them
  * @param writers roles that may also use write and delete operations
  */
-record EndpointRoles(Set<String> readers, Set<String> writers) implements OperationInvokerAdvisor {
+record EndpointRoles(Set<String> readers, Set<String> writers) implements OperationInvokerAdvisor, Ordered {
 
 	static final String PAGE = "queueui";
 
 	static final List<String> ENDPOINTS = List.of(PAGE, "queues", "queuesearch", "queuedlq", "queuejobs");
+
+	static final WebEndpointResponse<Object> FORBIDDEN = new WebEndpointResponse<>(HttpStatus.FORBIDDEN.value());
 
 	static EndpointRoles of(KafkaQueueProperties.Security settings) {
 		Set<String> writers = names(settings.writeRoles());
@@ -69,8 +72,14 @@ record EndpointRoles(Set<String> readers, Set<String> writers) implements Operat
 			SecurityContext user = context.resolveArgument(SecurityContext.class);
 			boolean isJmx = !context.canResolve(WebServerNamespace.class);
 			return (isJmx || (user != null && allow(user, type == OperationType.READ))) ? invoker.invoke(context)
-					: new WebEndpointResponse<>(HttpStatus.FORBIDDEN.value());
+					: FORBIDDEN;
 		};
+	}
+
+	/** {@link IgnoredRolesGuard} wraps this check, and explains its refusal. */
+	@Override
+	public int getOrder() {
+		return 0;
 	}
 
 }

@@ -5,6 +5,7 @@ import java.security.Principal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import jakarta.servlet.Filter;
@@ -52,6 +53,8 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 
 	private final EndpointRoles roles;
 
+	private final BooleanSupplier hasIgnoredRoles;
+
 	private final Supplier<List<SecurityFilterChain>> chains;
 
 	private final Supplier<SecurityFilterChain> basicLogin;
@@ -63,14 +66,17 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	 * @param endpoints matches the requests to our endpoints
 	 * @param page matches those for the static files of the page
 	 * @param roles who may read and write
+	 * @param hasIgnoredRoles whether further roles are set under a wrong key
 	 * @param chains returns all chains of the application in their order
 	 * @param basicLogin returns a chain with HTTP Basic
 	 */
 	EndpointSecurityChain(RequestMatcher endpoints, RequestMatcher page, EndpointRoles roles,
-			Supplier<List<SecurityFilterChain>> chains, Supplier<SecurityFilterChain> basicLogin) {
+			BooleanSupplier hasIgnoredRoles, Supplier<List<SecurityFilterChain>> chains,
+			Supplier<SecurityFilterChain> basicLogin) {
 		this.endpoints = endpoints;
 		this.page = page;
 		this.roles = roles;
+		this.hasIgnoredRoles = hasIgnoredRoles;
 		this.chains = SingletonSupplier.of(chains)::obtain;
 		this.basicLogin = SingletonSupplier.of(basicLogin)::obtain;
 		CsrfTokenRequestAttributeHandler tokens = new CsrfTokenRequestAttributeHandler();
@@ -170,7 +176,10 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	private void requireRole(ServletRequest request, ServletResponse response, FilterChain rest)
 			throws IOException, ServletException {
 		HttpServletRequest http = (HttpServletRequest) request;
-		if (!this.roles.allow(new RequestUser(http), isRead(http))) {
+		// The operation checks the roles, too, and its refusal names the wrong key.
+		boolean isLeftToOperation = !isRead(http) && http.getUserPrincipal() != null && !this.page.matches(http)
+				&& this.hasIgnoredRoles.getAsBoolean();
+		if (!isLeftToOperation && !this.roles.allow(new RequestUser(http), isRead(http))) {
 			throw new AccessDeniedException("A role of kafka-queue.security is needed");
 		}
 		rest.doFilter(request, response);

@@ -63,8 +63,10 @@ final class IgnoredRolesGuard implements PayloadAccess.Restriction {
 		return (context) -> {
 			boolean isAllowed = !context.canResolve(WebServerNamespace.class) || !guardsChanges()
 					|| hasAny(context.resolveArgument(SecurityContext.class), rolesOf(Setting.WRITE));
-			return isAllowed ? invoker.invoke(context)
-					: Problem.ignoredRoles(cureFor(Setting.READ, Setting.WRITE)).response();
+			Object answer = isAllowed ? invoker.invoke(context) : EndpointRoles.FORBIDDEN;
+			// The correct roles may refuse a caller whom only the wrong key names.
+			return (EndpointRoles.FORBIDDEN.equals(answer) && guardsChanges())
+					? Problem.ignoredRoles(cureFor(Setting.READ, Setting.WRITE)).response() : answer;
 		};
 	}
 
@@ -90,12 +92,14 @@ final class IgnoredRolesGuard implements PayloadAccess.Restriction {
 
 	/** Empty if none of the settings has an ignored key. */
 	private String cureFor(Setting... settings) {
-		return this.ignored.obtain()
+		String corrections = this.ignored.obtain()
 			.stream()
 			.filter((each) -> List.of(settings).contains(each.setting()))
-			.map(IgnoredRoles::cure)
+			.map(IgnoredRoles::correction)
 			.distinct()
-			.collect(Collectors.joining(". "));
+			.collect(Collectors.joining(", and "));
+		return corrections.isEmpty() ? "" : "Change " + corrections
+				+ ". Add spring-boot-starter-security if the application lacks it, and restart";
 	}
 
 	private static boolean hasAny(@Nullable SecurityContext user, Set<String> roles) {

@@ -85,10 +85,12 @@ public final class QueueSecurityAutoConfiguration {
 		@Bean(CHAIN)
 
 		SecurityFilterChain queueStarterSecurityFilterChain(EndpointRoles roles,
-				ObjectProvider<SecurityFilterChain> chains, ObjectProvider<HttpSecurity> http) {
+				ObjectProvider<IgnoredRolesGuard> ignoredRoles, ObjectProvider<SecurityFilterChain> chains,
+				ObjectProvider<HttpSecurity> http) {
 			return new EndpointSecurityChain(requestsTo(EndpointRoles.ENDPOINTS),
-					requestsTo(List.of(EndpointRoles.PAGE)), roles, () -> chains.orderedStream().toList(),
-					ThrowingSupplier.of(() -> basicLogin(http.getObject())));
+					requestsTo(List.of(EndpointRoles.PAGE)), roles,
+					() -> ignoredRoles.stream().anyMatch(IgnoredRolesGuard::guardsChanges),
+					() -> chains.orderedStream().toList(), ThrowingSupplier.of(() -> basicLogin(http.getObject())));
 		}
 
 		private static RequestMatcher requestsTo(List<String> endpoints) {

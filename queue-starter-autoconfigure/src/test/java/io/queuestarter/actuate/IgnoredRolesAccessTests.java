@@ -54,6 +54,21 @@ class IgnoredRolesAccessTests {
 		}
 	}
 
+	@Test
+	void correctReadRolesDoNotHideTheCure() {
+		QueueApp.Builder builder = Checkout
+			.exposed(QueueApp.of(Billing.class, SecuredActionsTests.Users.class, OptionalLogin.class))
+			.secured();
+		try (QueueApp app = start(builder.with("kafka-queue.security.read-roles", "DEV"))) {
+			for (String user : new String[] { "dev", "ops" }) {
+				Http.Answer refusal = Http.actuator(app).as(user).post("queuedlq/billing", this.purge);
+				assertThat(refusal.status()).isEqualTo(403);
+				assertThat(refusal.at("/hint")).contains("Change " + KEY, "spring-boot-starter-security");
+			}
+			assertThat(Http.actuator(app).post("queuedlq/billing", this.purge).status()).isEqualTo(401);
+		}
+	}
+
 	private QueueApp start(QueueApp.Builder builder) {
 		QueueApp app = builder.with("topic", this.topic).with(KEY, "OPS").start();
 		Broker.send(this.topic, SECRET, SECRET);

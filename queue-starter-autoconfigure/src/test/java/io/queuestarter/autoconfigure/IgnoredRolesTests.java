@@ -31,7 +31,9 @@ class IgnoredRolesTests {
 			"KAFAK_QUEUE_SECURITY_WRITE_ROLES, WRITE", "KAFKA_QUEUE_WRITE_ROLES, WRITE",
 			"KAFKA_QUEUE_SECURITY_ROLES, WRITE", "KAFKA_QUEUE_SECURITY_ADMIN_ROLES, WRITE",
 			"KAFKA_QUEUE_DEFAULTS_SECURITY_WRITE_ROLES, WRITE", "SPRING_KAFKA_QUEUE_SECURITY_WRITE_ROLES, WRITE",
-			"KAFKA_QUEUE_DLQ_ROLE, PAYLOADS", "KAFKA_QUEUE_DLQ_KEY_LOOKUP_ROLE, KEY_LOOKUP" })
+			"KAFKA_QUEUE_SECURITY_WRITE_RULES, WRITE", "KAFKA_QUEUE_SECURITY_RAED_ROELS, READ",
+			"KAFKA_QUEUE_SECURITY_WRITERS, WRITE", "KAFKA_QUEUE_DLQ_ROLE, PAYLOADS",
+			"KAFKA_QUEUE_DLQ_KEY_LOOKUP_ROLE, KEY_LOOKUP" })
 	void wrongKeyIsRecognized(String key, Setting setting) {
 		assertThat(find(key, "DEV, OPS")).containsExactly(new IgnoredRoles(key, setting, List.of("DEV", "OPS")));
 	}
@@ -42,7 +44,10 @@ class IgnoredRolesTests {
 			"KAFKA_QUEUE_SECURITY_READ_ROLES_0", "KAFKA_QUEUE_SECURITY_PROTOCOL", "KAFKA_QUEUE_SECURITY_ENABLED",
 			"KAFKA_QUEUE_IAM_ROLE", "KAFKA_QUEUE_ROLE", "KAFKA_QUEUE_SERVICE_HOST", "KAFKA_QUEUE_READ_ONLY",
 			"KAFKA_QUEUE_DLQ_TOPIC", "kafka-queue.listeners.roles.timeout", "spring.security.user.roles",
-			"app.security.write-roles", "security.write-roles", "app.kafka.security.write-roles" })
+			"app.security.write-roles", "security.write-roles", "app.kafka.security.write-roles",
+			"KAFKA_QUEUE_WRITE_RETRIES", "app.kafka.queue.write-retries", "KAFKA_QUEUE_WRITE_MODE",
+			"KAFKA_QUEUE_SECURITY_REALM", "KAFKA_QUEUE_DLQ_RULES", "KAFKA_QUEUE_DLQ_ROUTES",
+			"KAFKA_QUEUE_SECURITY_IAM_ROLE", "KAFKA_QUEUE_SECURITY_ACCESS_CONTROL", "KAFKA_QUEUE_SECURITY_CONTROLS" })
 	void correctAndForeignKeysAreNot(String key) {
 		assertThat(find(key, "OPS")).isEmpty();
 	}
@@ -52,9 +57,29 @@ class IgnoredRolesTests {
 		assertThat(find("KAFKA_QUEUE_SECURITY_WRITE_ROLE", " ")).isEmpty();
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "KAFKA_QUEUE_DLQ_ROLE, KAFKA_QUEUE_DLQ_ROLE to KAFKA_QUEUE_DLQ_ROLES",
+			"spring.kafka-queue.dlq.roles[0], spring.kafka-queue.dlq.roles to kafka-queue.dlq.roles" })
+	void correctionHasTheFormOfTheKey(String key, String correction) {
+		assertThat(find(key, "OPS")).extracting(IgnoredRoles::correction).containsExactly(correction);
+	}
+
+	@Test
+	void roleOfAwsIsNotOurs() {
+		assertThat(find("KAFKA_QUEUE_WRITE_ROLE", "arn:aws:iam::1:role/producer")).isEmpty();
+	}
+
+	@Test
+	void correctKeyWithoutAValueHidesNoWrongOne() {
+		assertThat(find(Map.of(), Map.of("spring." + WRITE_ROLES, "OPS", WRITE_ROLES, "${UNSET:}"))).hasSize(1);
+	}
+
 	@Test
 	void keyThatHasLostItsIndentationIsRecognized() {
 		assertThat(find(Map.of(), Map.of("kafka-queue", "", "security.write-roles", "OPS"))).hasSize(1);
+		assertThat(find(Map.of(), Map.of("kafka-queue", "", "spring.security.write-roles", "OPS"))).hasSize(1);
+		assertThat(find(Map.of(), Map.of("kafka-queue.security", "", "write-roles[0]", "OPS"))).hasSize(1);
+		assertThat(find(Map.of(), Map.of("kafka-queue", "", "security.user.roles", "OPS"))).isEmpty();
 	}
 
 	@Test

@@ -30,7 +30,7 @@ class TombstoneHandlerTests {
 	private static final QueueSimulator QUEUES = QueueSimulator.of(
 			new SimulatorProperties(Map.of("spring.kafka.consumer.properties.spring.json.type.mapping",
 					"back:" + Refund.class.getName())),
-			new One(), new Several(), new Explicit(), new DefaultTakesAny(), new DefaultTakesText());
+			new One(), new Several(), new Explicit(), new DefaultTakesAny(), new DefaultTakesText(), new Generic());
 
 	@AfterAll
 	static void close() {
@@ -48,6 +48,8 @@ class TombstoneHandlerTests {
 			explicit     |                 | tombstone
 			default-any  |                 | default
 			default-text |                 | trip null
+			generic      |                 | generic null
+			generic      | com.sender.Trip | generic null
 			""")
 	void tombstoneGoesToTheMethodThatCanTakeIt(String queue, String type, String expected) {
 		CALLS.clear();
@@ -105,6 +107,20 @@ class TombstoneHandlerTests {
 		void charge(@Nullable Trip trip) {
 			CALLS.add("trip " + trip);
 		}
+
+	}
+
+	static class TakesAny<T> {
+
+		@KafkaHandler
+		void take(@Nullable T value) {
+			CALLS.add("generic " + value);
+		}
+
+	}
+
+	@QueueListener(id = "generic", topics = "generic", groupId = "generic")
+	static class Generic extends TakesAny<Trip> {
 
 	}
 

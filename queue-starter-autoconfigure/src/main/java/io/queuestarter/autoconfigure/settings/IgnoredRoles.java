@@ -5,6 +5,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,11 @@ import io.queuestarter.internal.base.names.Spelling;
  */
 public record IgnoredRoles(String key, Setting setting, List<String> roles) {
 
+	/** "Roles" at the end of a name, also with letters missing, doubled or swapped. */
+	private static final Pattern ROLES = Pattern.compile("(r+o+l+e*s*|roels?|rloes?|rolse|orles?|rles|roes)$");
+
+	private static final Pattern END_OF_KEY = Pattern.compile("(read|write|keylookup|dlq)roles$");
+
 	/**
 	 * Searches all sources that can list their keys. A key is left out if it would have
 	 * no effect even with the right spelling, because a correct key overrides it. So is a
@@ -43,10 +50,10 @@ public record IgnoredRoles(String key, Setting setting, List<String> roles) {
 		for (PropertySource<?> source : environment.getPropertySources()) {
 			for (Setting setting : List.copyOf(undecided)) {
 				String correct = setting.textIn(source);
-				if (correct != null) {
+				if (correct != null && StringUtils.hasText(environment.resolvePlaceholders(correct))) {
 					undecided.remove(setting);
 					found.removeIf((ignored) -> ignored.setting == setting && correct.contains("${")
-							&& Names.fold(correct).contains(Names.fold(ignored.key.replaceFirst("\\[\\d+]$", ""))));
+							&& Names.fold(correct).contains(Names.fold(withoutIndex(ignored.key))));
 				}
 			}
 			found.addAll(in(source, undecided, environment));
@@ -58,12 +65,14 @@ public record IgnoredRoles(String key, Setting setting, List<String> roles) {
 			ConfigurableEnvironment environment) {
 		List<IgnoredRoles> found = new ArrayList<>();
 		if (source instanceof EnumerablePropertySource<?> keys) {
-			boolean hasEmptyBlock = source.containsProperty(VariableNames.PREFIX);
+			boolean hasEmptyBlock = Stream.of("", ".security", ".dlq")
+				.anyMatch((block) -> source.containsProperty(VariableNames.PREFIX + block));
 			for (String key : MisplacedKeys.namesIn(keys)) {
 				Setting setting = settingOf(key, hasEmptyBlock);
 				String text = (setting != null && settings.contains(setting))
 						? environment.resolvePlaceholders(String.valueOf(source.getProperty(key))) : "";
-				if (setting != null && StringUtils.hasText(text)) {
+				// A role of AWS is for the brokers.
+				if (setting != null && StringUtils.hasText(text) && !text.startsWith("arn:")) {
 					found.add(new IgnoredRoles(key, setting, List.of(StringUtils.tokenizeToStringArray(text, ","))));
 				}
 			}
@@ -73,8 +82,8 @@ public record IgnoredRoles(String key, Setting setting, List<String> roles) {
 
 	/**
 	 * The setting that a key resembles, or null. Our prefix may stand anywhere in it.
-	 * @param hasEmptyBlock whether its file has nothing under {@code kafka-queue}, so
-	 * that the key may have lost that prefix through its indentation
+	 * @param hasEmptyBlock whether its file has nothing under one of our blocks, so that
+	 * the key may have lost that prefix through its indentation
 	 */
 	private static @Nullable Setting settingOf(String key, boolean hasEmptyBlock) {
 		List<String> words = Stream.of(key.toLowerCase(Locale.ROOT).split("[^a-z]+"))
@@ -89,13 +98,21 @@ public record IgnoredRoles(String key, Setting setting, List<String> roles) {
 				}
 			}
 		}
-		return (hasEmptyBlock && !words.isEmpty()) ? settingAfterPrefix(words) : null;
+		return hasEmptyBlock ? settingWithoutPrefix(String.join("", words)) : null;
+	}
+
+	private static @Nullable Setting settingWithoutPrefix(String name) {
+		Matcher end = END_OF_KEY.matcher(name);
+		if (!end.find()) {
+			return null;
+		}
+		return end.group(1).equals("dlq") ? Setting.PAYLOADS : settingOfName(end.group(1));
 	}
 
 	/**
 	 * The application may have variables of its own with our prefix, such as {@code
-	 * KAFKA_QUEUE_SECURITY_PROTOCOL} or {@code KAFKA_QUEUE_IAM_ROLE}. They must not
-	 * match.
+	 * KAFKA_QUEUE_SECURITY_PROTOCOL}, {@code KAFKA_QUEUE_WRITE_RETRIES} or {@code
+	 * KAFKA_QUEUE_IAM_ROLE}. They must not match.
 	 */
 	private static @Nullable Setting settingAfterPrefix(List<String> words) {
 		if (words.size() > 1 && words.get(0).equals("defaults")) {
@@ -104,17 +121,36 @@ public record IgnoredRoles(String key, Setting setting, List<String> roles) {
 		boolean isOfSecurity = isLike(words.get(0), "security");
 		boolean isOfLetters = isLike(words.get(0), "dlq") || words.get(0).equals("dql");
 		String name = String.join("", words.subList((isOfSecurity || isOfLetters) ? 1 : 0, words.size()));
-		if (isLike(name, "keylookuproles")) {
-			return Setting.KEY_LOOKUP;
+		Matcher roles = ROLES.matcher(name);
+		if (!roles.find()) {
+			return isOfSecurity ? settingInSecurity(name) : null;
 		}
-		if (isLike(name, "readroles") || (isOfSecurity && isLike(name, "readers", "read"))) {
+		String kind = name.substring(0, roles.start());
+		if (isOfLetters && kind.isEmpty()) {
+			return Setting.PAYLOADS;
+		}
+		Setting setting = settingOfName(kind);
+		return (setting == null && isOfSecurity && (kind.isEmpty() || name.endsWith("roles"))) ? Setting.WRITE
+				: setting;
+	}
+
+	/** Under {@code security}, a name needs no "roles", and may have more mistakes. */
+	private static @Nullable Setting settingInSecurity(String name) {
+		if (name.matches("read(ers)?") || isLike(name, "readroles")) {
 			return Setting.READ;
 		}
-		if (isLike(name, "writeroles")
-				|| (isOfSecurity && (isLike(name, "writers", "write", "roles") || name.endsWith("roles")))) {
-			return Setting.WRITE;
+		return (name.matches("write(rs)?") || isLike(name, "writeroles")) ? Setting.WRITE : null;
+	}
+
+	/** The setting for what stands before "roles", or null. */
+	private static @Nullable Setting settingOfName(String kind) {
+		if (isLike(kind, "keylookup")) {
+			return Setting.KEY_LOOKUP;
 		}
-		return (isOfLetters && isLike(name, "roles")) ? Setting.PAYLOADS : null;
+		if (isLike(kind, "read", "reader") || kind.equals("raed")) {
+			return Setting.READ;
+		}
+		return isLike(kind, "write", "writer") ? Setting.WRITE : null;
 	}
 
 	private static boolean isLike(String word, String... candidates) {
@@ -122,11 +158,18 @@ public record IgnoredRoles(String key, Setting setting, List<String> roles) {
 	}
 
 	/**
-	 * Says what is wrong and how to correct it, without the roles.
-	 * @return a sentence without its full stop
+	 * Names the wrong and the right key, without the roles. All elements of a list have
+	 * the same text.
+	 * @return a text such as "a.b to a.c"
 	 */
-	public String cure() {
-		return "Change " + this.key + " to " + this.setting.name + ", and restart";
+	public String correction() {
+		boolean isVariable = !this.key.contains(".") && this.key.equals(this.key.toUpperCase(Locale.ROOT));
+		return withoutIndex(this.key) + " to "
+				+ (isVariable ? this.setting.name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_") : this.setting.name);
+	}
+
+	private static String withoutIndex(String key) {
+		return key.replaceFirst("\\[\\d+]$", "");
 	}
 
 	/** The settings that name roles. */

@@ -144,21 +144,18 @@ public final class MaxAgeRule {
 			questions.add(delivery);
 		}
 		else if (delivery.claimWaiting(true)) {
-			boolean mayHaveRun = delivery.range().mayHaveRunBefore(delivery.offset());
-			if (mayHaveRun) {
-				this.copyWriter.journal().add(delivery, RecordEvent.Kind.MAY_HAVE_RUN);
-			}
-			endAsTooOld(delivery, mayHaveRun);
+			end(delivery, ProcessedRecords.Answer.NEW);
 		}
 		else {
 			delivery.requestRefetch();
 		}
 	}
 
-	/** Ends a record in state {@code DECIDING} for which the inbox has answered. */
+	/** Ends a record in state {@code DECIDING}, by what is known about it. */
 	public void end(Delivery delivery, ProcessedRecords.Answer answer) {
 		switch (answer) {
-			case NEW -> endAsTooOld(delivery, false);
+			case NEW -> endAsTooOld(delivery, delivery.range().mayHaveRunBefore(delivery.offset()));
+			case UNKNOWN -> endAsTooOld(delivery, true);
 			case PROCESSED -> {
 				if (delivery.settle(DeliveryState.DECIDING)) {
 					this.outcomes.duplicateWithoutAttempt(delivery);
@@ -175,6 +172,9 @@ public final class MaxAgeRule {
 
 	private void endAsTooOld(Delivery delivery, boolean mayHaveRun) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		if (mayHaveRun) {
+			this.copyWriter.journal().add(delivery, RecordEvent.Kind.MAY_HAVE_RUN);
+		}
 		if (this.skips) {
 			skip(delivery);
 		}

@@ -23,6 +23,9 @@ public interface ProcessedRecords {
 		/** No call has committed for it. */
 		NEW,
 
+		/** The application has no table for it, as for a tenant that was deleted. */
+		UNKNOWN,
+
 		/** It is a duplicate. */
 		PROCESSED,
 

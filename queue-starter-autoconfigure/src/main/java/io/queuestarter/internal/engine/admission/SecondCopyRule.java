@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -25,12 +26,13 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
  * so they meet here. <em>Thread-safe.</em>
  */
 /*
- * Skipping is safe only if the first record certainly stands in for the second:
+ * Skipping is safe only if the first record certainly stands in for the second. It must
+ * have another position, because a record that Kafka delivers again must run again. It
+ * must never have been copied, because the second record could be its only successor.
  *
- * - It was finished here, or it is unsettled in a partition that the calling consumer
- * still owns. Kafka then delivers it again if this instance fails. - It was never copied.
- * Otherwise the second record could be its only successor. - It has another position. A
- * record that Kafka delivers again must run again.
+ * It must also have run to its end here, or be unsettled in a partition that the calling
+ * consumer still owns, so that Kafka delivers it again if this instance fails. Until it
+ * has run, the skip is provisional.
  *
  * In every other case, both run.
  */
@@ -67,6 +69,7 @@ final class SecondCopyRule implements Rule {
 	private synchronized boolean isFirst(Identity identity, Delivery delivery) {
 		FirstCopy known = this.records.get(identity);
 		if (known != null && known.standsInFor(delivery)) {
+			delivery.range().ranges().skippedProvisionally(known.finished);
 			return false;
 		}
 		FirstCopy first = new FirstCopy(delivery);
@@ -100,8 +103,8 @@ final class SecondCopyRule implements Rule {
 		/** Volatile; null once it has ended, so that its partition can be collected. */
 		private volatile @Nullable Delivery open;
 
-		/** Volatile; set before {@code open} is cleared. */
-		private volatile boolean isFinished;
+		/** Completed before {@code open} is cleared, if it has run to its end. */
+		private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
 
 		FirstCopy(Delivery delivery) {
 			this.partition = delivery.range().partition();
@@ -111,7 +114,11 @@ final class SecondCopyRule implements Rule {
 
 		void ended() {
 			Delivery delivery = this.open;
-			this.isFinished = delivery != null && delivery.state() == DeliveryState.SETTLED && !delivery.mayHaveCopy();
+			// Retention settles a record without an attempt.
+			if (delivery != null && delivery.state() == DeliveryState.SETTLED && !delivery.mayHaveCopy()
+					&& delivery.startNumber() > 0) {
+				this.finished.complete(true);
+			}
 			this.open = null;
 		}
 
@@ -121,7 +128,7 @@ final class SecondCopyRule implements Rule {
 			}
 			Delivery first = this.open;
 			if (first == null) {
-				return this.isFinished;
+				return this.finished.isDone();
 			}
 			return !first.mayHaveCopy() && first.state() != DeliveryState.RELEASED
 					&& !first.range().ranges().isRevoked() && this.consumer.equals(Thread.currentThread());

@@ -39,6 +39,7 @@ import io.queuestarter.internal.engine.copies.PendingCopy.Form;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyRecord;
+import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.setting.TooLarge;
 
@@ -164,6 +165,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 
 	private void publish(PendingCopy copy) {
 		Delivery delivery = copy.delivery();
+		// The position of the copy will not show this doubt.
+		if (copy.destination().kind().isRead && delivery.offset() < delivery.range().ranges().possiblyRunEnd()) {
+			journal().add(delivery, RecordEvent.Kind.MAY_HAVE_RUN);
+		}
 		Runnable uncount = this.counts.countPending(copy);
 		delivery.onRelease(() -> {
 			copy.withdrawn().set(true);

@@ -41,7 +41,8 @@ final class HttpStatuses {
 	 * Clients whose {@code getStatus()} is that of a response, with no other sign of it.
 	 */
 	private static final TypePattern STATUS_OF_RESPONSE = new TypePattern(
-			"^(co\\.elastic|com\\.(influxdb|okta)|io\\.(confluent|fabric8)|org\\.(elasticsearch|opensearch))\\.");
+			"^(co\\.elastic|com\\.(influxdb|okta)|io\\.(confluent|fabric8)|org\\.(elasticsearch|opensearch))\\."
+					+ "|Http(Client|Response)[^.$]*$");
 
 	/** The statuses that HTTP servers usually send in an outage. */
 	private static final Set<String> USUAL_IN_OUTAGE = Set.of("408", "429", "500", "502", "503", "504");

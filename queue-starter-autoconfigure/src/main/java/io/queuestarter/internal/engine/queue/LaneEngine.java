@@ -433,7 +433,7 @@ public final class LaneEngine {
 			if (retry.giveUpOnTenants() && !this.dispatcher.isPaused()) {
 				this.settler.interventions().giveUpOnPausedTenants(retry.giveUpAfter());
 			}
-			if (this.parts.maxAge() != null) {
+			if (this.parts.maxAge() != null && !this.dispatcher.isPaused()) {
 				this.parts.maxAge().askInboxIfDue();
 			}
 			this.concurrencyLimit.update(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.inbox;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -20,21 +22,35 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
  * Tells a lane which of its records the inbox knows, without an attempt.
  * <em>Thread-safe.</em>
  *
- * @param tenantContext runs a lookup with the database and schema of a record's tenant;
- * {@code null} if all records use the same table, so that one query serves many
+ * @param tenantContext runs a lookup with the database and schema of a record's tenant,
+ * and returns {@code false} if there are none; {@code null} if all records use the same
+ * table, so that one query serves many
  */
 public record InboxLookup(Inbox inbox, InboxIds ids,
-		@Nullable BiConsumer<ConsumerRecord<byte[], byte[]>, Runnable> tenantContext) implements ProcessedRecords {
+		@Nullable BiPredicate<ConsumerRecord<byte[], byte[]>, Runnable> tenantContext) implements ProcessedRecords {
 
 	@Override
 	public void lookUp(Map<Delivery, ConsumerRecord<byte[], byte[]>> records, BiConsumer<Delivery, Answer> answers) {
-		BiConsumer<ConsumerRecord<byte[], byte[]>, Runnable> context = this.tenantContext;
+		BiPredicate<ConsumerRecord<byte[], byte[]>, Runnable> context = this.tenantContext;
 		if (context == null) {
 			lookUpTogether(records, answers);
+			return;
 		}
-		else {
-			records.forEach((delivery, record) -> context.accept(delivery.range().role().original(record),
-					() -> lookUpTogether(Map.of(delivery, record), answers)));
+		// The database of one tenant may be down, and must not hold up the others.
+		List<RuntimeException> failures = new ArrayList<>();
+		records.forEach((delivery, record) -> {
+			try {
+				if (!context.test(delivery.range().role().original(record),
+						() -> lookUpTogether(Map.of(delivery, record), answers))) {
+					answers.accept(delivery, Answer.UNKNOWN);
+				}
+			}
+			catch (RuntimeException ex) {
+				failures.add(ex);
+			}
+		});
+		if (!failures.isEmpty()) {
+			throw failures.get(0);
 		}
 	}
 

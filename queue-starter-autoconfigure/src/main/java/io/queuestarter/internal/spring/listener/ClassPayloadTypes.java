@@ -120,6 +120,14 @@ final class ClassPayloadTypes implements PayloadTypes {
 		return !this.nullable.isEmpty();
 	}
 
+	/** Whether a nullable payload is a type variable without a bound. */
+	boolean hasErasedPayload() {
+		return this.nullable.keySet()
+			.stream()
+			.anyMatch((method) -> method.getParameterTypes()[payloadIndexOf(method, this.bean)
+				.orElseThrow()] == Object.class);
+	}
+
 	Set<Method> nullableMethods() {
 		return this.nullable.keySet();
 	}
@@ -213,7 +221,7 @@ final class ClassPayloadTypes implements PayloadTypes {
 		Type byClass = (sent != null) ? byClass(sent.known()) : null;
 		if (sent != null && current.followsHeader() && (byClass != null || sent.isSpecific())) {
 			if (byClass == null && this.typeOfOthers == null && !this.hasDefault) {
-				throw noMethodFor(typeNamed(sent.name()));
+				throw noMethodFor(typeNamed(sent.name()), "");
 			}
 			return (byClass != null) ? byClass : this.typeOfOthers;
 		}
@@ -282,18 +290,23 @@ final class ClassPayloadTypes implements PayloadTypes {
 			return MessageBuilder.createMessage(this.elements.convert(message.getPayload(), named),
 					message.getHeaders());
 		}
-		throw noMethodFor((record.value() == null) ? "a tombstone" : (name != null) ? typeNamed(name)
-				: message.getPayload().getClass().getSimpleName() + " without the header " + TypeMapping.HEADER);
+		if (record.value() == null) {
+			throw noMethodFor("a tombstone", ", or mark a parameter as @Nullable");
+		}
+		throw noMethodFor(
+				(name != null) ? typeNamed(name)
+						: message.getPayload().getClass().getSimpleName() + " without the header " + TypeMapping.HEADER,
+				"");
 	}
 
 	private static String typeNamed(String name) {
 		return "the type '" + Text.printable(name) + "'";
 	}
 
-	private ConversionException noMethodFor(String what) {
+	private ConversionException noMethodFor(String what, String otherCure) {
 		return new ConversionException("No @KafkaHandler method of " + this.bean.getSimpleName() + " takes " + what
 				+ ", only " + this.types.stream().map((type) -> type.toClass().getSimpleName()).sorted().toList()
-				+ ". Add a method, or one with isDefault = true", null);
+				+ ". Add a method, or one with isDefault = true" + otherCure, null);
 	}
 
 }

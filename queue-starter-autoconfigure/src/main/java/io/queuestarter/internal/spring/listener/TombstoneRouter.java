@@ -45,6 +45,10 @@ final class TombstoneRouter extends InvocableHandlerMethod {
 	 */
 	static MessageHandlerMethodFactory addTo(MultiMethodKafkaListenerEndpoint<?, ?> endpoint, ClassPayloadTypes types,
 			MessageHandlerMethodFactory factory) {
+		// Spring Kafka itself chooses a method whose generic payload is erased to Object.
+		if (types.hasErasedPayload()) {
+			return factory;
+		}
 		endpoint.setMethods(Stream.concat(endpoint.getMethods().stream(), Stream.of(SIGNATURE)).distinct().toList());
 		return (bean, method) -> method.equals(SIGNATURE) ? new TombstoneRouter(types, handlersOf(bean, types, factory))
 				: factory.createInvocableHandlerMethod(bean, method);

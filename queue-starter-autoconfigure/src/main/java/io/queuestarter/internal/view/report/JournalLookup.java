@@ -70,7 +70,7 @@ public final class JournalLookup {
 	/** Events that are not the outcome of a record. */
 	private static final Set<RecordEvent.Kind> INTERMEDIATE_EVENTS = Set.of(RecordEvent.Kind.ATTEMPTED,
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN,
-			RecordEvent.Kind.LATE);
+			RecordEvent.Kind.LATE, RecordEvent.Kind.MAY_HAVE_RUN);
 
 	private final Reporter reporter;
 

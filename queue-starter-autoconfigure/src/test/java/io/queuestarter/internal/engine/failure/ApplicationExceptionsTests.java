@@ -59,6 +59,7 @@ class ApplicationExceptionsTests {
 				Named.of("provider's status code", new TroubleTests.Flagged(500, false)),
 				Named.of("status other than 500", new WithStatus(HttpStatus.SERVICE_UNAVAILABLE)),
 				Named.of("status beside a response's body", new WithBody()),
+				Named.of("status of a response by its name", new HttpResponseError()),
 				Named.of("response code of HTTP", new Declined(503)), Named.of("the same as text", new Declined("503")),
 				Named.of("response code of a proxy", new Declined(522)),
 				Named.of("any response code of an HTTP client", new HttpFailure("530")),
@@ -132,6 +133,14 @@ class ApplicationExceptionsTests {
 
 		Map<String, String> getHeaders() {
 			return Map.of();
+		}
+
+	}
+
+	static class HttpResponseError extends WithStatus {
+
+		HttpResponseError() {
+			super(500);
 		}
 
 	}

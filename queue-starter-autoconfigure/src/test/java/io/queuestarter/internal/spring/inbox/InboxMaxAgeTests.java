@@ -28,6 +28,7 @@ import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.RecordInterceptor;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
@@ -58,6 +59,8 @@ class InboxMaxAgeTests {
 	private final List<String> charged = new CopyOnWriteArrayList<>();
 
 	private final List<String> cancelled = new CopyOnWriteArrayList<>();
+
+	private final AtomicInteger reported = new AtomicInteger();
 
 	@ParameterizedTest
 	@Cases(value = "h2, unordered", variants = { "postgresql, key", "mysql, partition" })
@@ -93,9 +96,14 @@ class InboxMaxAgeTests {
 		QueueApp.Builder service = service(Billing.class, Tenants.class).with("factory", "tenants");
 		chargeAndForgetOffsets(service, 5);
 		send("late", 3);
+		this.reported.set(0);
 
 		try (QueueApp app = withMaxAge(service).start()) {
 			requireOnlyLateOnesCancelled(app, 5);
+			assertThat(DeadLetter.await(this.topic, 3)).as("that of the deleted tenant")
+				.filteredOn((letter) -> letter.text(KafkaHeaders.DLT_EXCEPTION_MESSAGE).contains("may have run"))
+				.hasSize(1);
+			assertThat(this.reported).as("successes that the interceptor has heard of").hasValue(0);
 		}
 	}
 
@@ -156,6 +164,9 @@ class InboxMaxAgeTests {
 			if (this.isDown) {
 				throw new SQLException("Connection refused", "08001");
 			}
+			if ("DELETED".equals(this.tenant.get())) {
+				throw new IllegalStateException("Cannot determine target DataSource for lookup key [DELETED]");
+			}
 			this.connections.incrementAndGet();
 			Connection connection = super.getConnection();
 			if (this.tenant.get() != null) {
@@ -178,8 +189,13 @@ class InboxMaxAgeTests {
 				@Override
 				public ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record,
 						Consumer<Object, Object> consumer) {
-					test.database.tenant.set("VISA");
+					test.database.tenant.set("late0".equals(record.value()) ? "DELETED" : "VISA");
 					return record;
+				}
+
+				@Override
+				public void success(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer) {
+					test.reported.incrementAndGet();
 				}
 
 				@Override

@@ -26,17 +26,23 @@ public final class PartitionMemory {
 	/** Partitions that were lost before their first commit. */
 	private final Map<TopicPartition, Uncommitted> uncommitted = new ConcurrentHashMap<>();
 
-	/** Saves the progress. A record that is still in flight counts as unsettled. */
+	/**
+	 * Saves the progress. A record that is still in flight counts as unsettled. Progress
+	 * with provisional skips is never recalled: another owner may meanwhile have read the
+	 * copies of a record in the other order, and skipped the other one.
+	 */
 	public void remember(OwnedPartition partition, boolean isLost) {
 		this.uncommitted.remove(partition.id());
-		this.memories.put(partition.id(), new Memory(partition.commitFingerprints(), partition.ranges().progress(),
+		Set<Long> commits = partition.ranges().hasProvisionalSkips() ? Set.of() : partition.commitFingerprints();
+		this.memories.put(partition.id(), new Memory(commits, partition.ranges().progress(),
 				partition.ranges().topicId(), partition.incarnation(), isLost));
 	}
 
 	/** Saves the progress of a lost partition, also if it has no commit yet. */
 	public void rememberLost(OwnedPartition partition) {
 		remember(partition, true);
-		if (partition.committedOffset() < 0 && partition.ranges().watermark() >= 0) {
+		if (partition.committedOffset() < 0 && partition.ranges().watermark() >= 0
+				&& !partition.ranges().hasProvisionalSkips()) {
 			this.uncommitted.put(partition.id(), new Uncommitted(partition.ranges().progress(),
 					partition.ranges().topicId(), partition.incarnation()));
 		}

@@ -23,6 +23,7 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.EndMark;
 
 /**
  * Finds out how far partitions have been processed, from their commits and from the
@@ -89,7 +90,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 		Set<TopicPartition> inDoubt = new HashSet<>();
 		if (this.queue.tracksEarlierRuns()) {
 			progress.forEach((partition, stored) -> {
-				if (stored.watermark() >= 0 && stored.mark() instanceof CrashMark
+				if (stored.watermark() >= 0 && !(stored.mark() instanceof EndMark)
 						&& !this.queue.sideTopics().isScheduleTopic(partition.topic())) {
 					inDoubt.add(partition);
 				}

@@ -4,6 +4,8 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -65,6 +67,8 @@ public final class PartitionRanges {
 
 	/** Volatile; set before the first record. */
 	private volatile long possiblyRunEnd;
+
+	private final AtomicInteger provisionalSkips = new AtomicInteger();
 
 	/** Volatile; set once. */
 	private volatile boolean isRevoked;
@@ -139,6 +143,18 @@ public final class PartitionRanges {
 
 	public void setPossiblyRunEnd(long end) {
 		this.possiblyRunEnd = end;
+	}
+
+	/** Notes that a record was skipped, because another copy of it runs instead. */
+	@SuppressWarnings("FutureReturnValueIgnored")
+	public void skippedProvisionally(CompletionStage<?> otherCopyHasRun) {
+		this.provisionalSkips.incrementAndGet();
+		otherCopyHasRun.thenRun(this.provisionalSkips::decrementAndGet);
+	}
+
+	/** Whether a record was skipped for a copy that has not run yet. */
+	public boolean hasProvisionalSkips() {
+		return this.provisionalSkips.get() > 0;
 	}
 
 	/** Marks the partition as revoked. From now on, none of its records starts. */
