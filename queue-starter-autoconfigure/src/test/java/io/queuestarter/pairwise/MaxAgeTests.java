@@ -258,6 +258,21 @@ class MaxAgeTests {
 	}
 
 	@Test
+	void verdictNamesTheInboxThatOldRecordsWaitFor() {
+		World world = this.setup.withReports().start();
+		world.isWatched = false;
+		world.run(10_000);
+		world.instances.get(0).queue.engines().get(0).askBeforeExpiry((records, answers) -> {
+			throw new IllegalStateException("Connection refused");
+		});
+
+		world.send(1, (trip, number) -> trip.age = DAY);
+		world.run(30_000);
+
+		assertThat(world.instances.get(0).summary().verdict().text()).contains("inbox's database does not answer");
+	}
+
+	@Test
 	void withoutDeadLettersTheSkipMustBeExplicit() {
 		assertThatExceptionOfType(QueueConfigurationException.class)
 			.isThrownBy(this.setup.with("dlq.enabled", false)::start)

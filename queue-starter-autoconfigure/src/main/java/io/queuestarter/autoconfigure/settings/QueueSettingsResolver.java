@@ -140,7 +140,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		if (isAffected && !queue.isDefault("retry.give-up-after") && queue.isDefault("retry.give-up-on-tenants")
 				&& Preset.of(this.properties.preset(), this.environment).rows().isEmpty()) {
 			LOGGER
-				.warn("Queue '{}' sets retry.give-up-after, but the records of a tenant that is down wait until it is back. "
+				.warn("Queue '{}' sets retry.give-up-after, but the records of a tenant that an outage has paused wait until it is back. "
 						+ "To dead-letter them after that time, set retry.give-up-on-tenants to true. Set it to false to silence this warning",
 						queue.id());
 		}

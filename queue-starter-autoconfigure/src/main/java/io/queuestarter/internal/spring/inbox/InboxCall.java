@@ -210,7 +210,7 @@ final class InboxCall {
 				.warn("The handler of {} left its connection in a state in which the inbox cannot write ({}). The call is rolled back and repeated. "
 						+ "From now on, this handler's ids are stored before its calls, which takes a second transaction. "
 						+ "To avoid that, undo the change before the handler returns", this.records.get(0).toString(),
-						Errors.describe(ex.getMostSpecificCause()));
+						isReadOnly(ex) ? "it is read-only" : "it lacks the privilege, or cannot see the table");
 			// This type counts as an outage, so the record loses no attempt.
 			throw new RecoverableDataAccessException("The inbox could not store its ids after the handler", ex);
 		}
@@ -218,9 +218,12 @@ final class InboxCall {
 
 	/** Whether a write was refused because of the connection's role or read-only mode. */
 	private static boolean isForbidden(DataAccessException error) {
-		return error instanceof BadSqlGrammarException || TableCheck.isDenied(error)
-				|| (error.getMostSpecificCause() instanceof SQLException cause
-						&& READ_ONLY_STATES.contains(String.valueOf(cause.getSQLState())));
+		return error instanceof BadSqlGrammarException || TableCheck.isDenied(error) || isReadOnly(error);
+	}
+
+	private static boolean isReadOnly(DataAccessException error) {
+		return error.getMostSpecificCause() instanceof SQLException cause
+				&& READ_ONLY_STATES.contains(String.valueOf(cause.getSQLState()));
 	}
 
 	private void store(Reservation made, boolean withUnfinishedIds) {

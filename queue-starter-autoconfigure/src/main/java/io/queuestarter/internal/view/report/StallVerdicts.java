@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.observe.Standstill;
 
@@ -86,6 +87,11 @@ record StallVerdicts(Group group) {
 		String held = partition.name() + " for " + format(partition.stuck()) + ".";
 		if (partition.records().isEmpty()) {
 			return new Verdict(level, "Nothing was fetched from " + held, partition.name());
+		}
+		if (partition.records().get(0).waitsFor() == WaitReason.INBOX) {
+			return new Verdict(level,
+					"The inbox's database does not answer, so records that are older than max-age have held " + held,
+					partition.name());
 		}
 		Standstill standstill = standstillOf(owned.report());
 		if (standstill.affectsSeveral()) {

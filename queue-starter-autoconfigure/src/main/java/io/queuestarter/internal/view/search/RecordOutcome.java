@@ -108,7 +108,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 			text += " At least one attempt went on after it was cancelled, so it may have had its effect.";
 		}
 		if (!hasSucceeded && has(events, RecordEvent.Kind.MAY_HAVE_RUN)) {
-			text += " It may have run before a crash or rebalance, and was too old to run again.";
+			text += " It may have run before a crash or rebalance.";
 		}
 		if (!hasSucceeded && has(events, RecordEvent.Kind.BATCH_FAILED)) {
 			text += " Its batch failed, and this record may have been processed before that.";
