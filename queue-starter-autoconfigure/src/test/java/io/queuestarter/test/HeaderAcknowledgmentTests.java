@@ -37,14 +37,12 @@ class HeaderAcknowledgmentTests {
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void warnsOnceForEachQueueThatUsesTheHeader(boolean hasOwnConverter) {
-		List<String> visible = List.of("message", "headers", "map", "accessor", "messages", "inherited");
-		List<String> hidden = List.of("late-ack", "late-nack", "late-batch");
+		List<String> users = List.of("message", "headers", "map", "accessor", "messages", "inherited", "late-ack",
+				"late-nack", "late-batch");
 		StartupLog startup = new StartupLog();
 		try (QueueSimulator queues = QueueSimulator.of(startup, new Handlers(),
 				hasOwnConverter ? new MessagingMessageConverter() : new Elsewhere()); LogLines log = startup.lines) {
-			assertThat(warnedQueues(log)).containsExactlyInAnyOrderElementsOf(visible);
-
-			Stream.of(visible, hidden, hidden, List.of("untouched", "parameter", "both", "context"))
+			Stream.of(users, users, List.of("untouched", "parameter", "both", "context"))
 				.flatMap(List::stream)
 				.forEach((queue) -> {
 					KEPT.clear();
@@ -62,7 +60,7 @@ class HeaderAcknowledgmentTests {
 					}
 				});
 
-			assertThat(warnedQueues(log)).hasSize(visible.size() + hidden.size()).containsAll(hidden);
+			assertThat(warnedQueues(log)).containsExactlyElementsOf(users);
 		}
 	}
 
@@ -102,7 +100,7 @@ class HeaderAcknowledgmentTests {
 		}
 
 		private void fetch(Message<?> message) {
-			message.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class);
+			KEPT.add(message.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class));
 		}
 
 	}
@@ -131,7 +129,8 @@ class HeaderAcknowledgmentTests {
 
 		@QueueListener(id = "messages", topics = "messages", groupId = "messages")
 		void messages(List<Message<String>> messages) {
-			messages.forEach((each) -> each.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class));
+			messages
+				.forEach((each) -> KEPT.add(each.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class)));
 		}
 
 		@QueueListener(id = "late-ack", topics = "late-ack", groupId = "late-ack")

@@ -8,7 +8,6 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.Acknowledgment;
-import org.springframework.kafka.support.KafkaHeaders;
 
 /**
  * Warns once if a handler of a queue takes its {@link Acknowledgment} from the headers of
@@ -27,21 +26,13 @@ final class HeaderAcknowledgments {
 		this.queue = queue;
 	}
 
-	/**
-	 * Warns now if the code of a method fetches an acknowledgment. If it leaves that to
-	 * another class, only a call of the acknowledgment reveals it.
-	 * @return what to run on such a call
-	 */
+	/** Returns what to run when the acknowledgment of one of the methods is called. */
 	Runnable watch(List<Method> methods) {
-		List<Method> unawaited = methods.stream()
-			.filter((method) -> !List.of(method.getParameterTypes()).contains(Acknowledgment.class))
-			.toList();
-		unawaited.stream()
-			.filter((method) -> Casts.occurIn(method, KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class))
-			.forEach((method) -> warn(List.of(method)));
+		// Otherwise the call may come from a method that has the parameter.
+		boolean isFromHeader = methods.stream()
+			.noneMatch((method) -> List.of(method.getParameterTypes()).contains(Acknowledgment.class));
 		return () -> {
-			// Otherwise the call may come from a method that has the parameter.
-			if (unawaited.size() == methods.size()) {
+			if (isFromHeader) {
 				warn(methods);
 			}
 		};
