@@ -61,6 +61,31 @@ class SlowFailureTests {
 		assertThat(world.trips.stream().filter((trip) -> trip.letter != null).count()).isZero();
 	}
 
+	/** The service has never been quicker, so no success shows that calls queue. */
+	@ParameterizedTest
+	@Cases(value = { "true, 1, 3000, 480, 0", "false, 1, 3000, 480, 10", "true, 2, 3000, 480, 0" },
+			variants = { "true, 1, 3000, 40, 0", "true, 1, 3000, 100, 0", "true, 1, 4000, 480, 0",
+					"true, 1, 2000, 480, 0", "false, 2, 3000, 480, 10" })
+	void serviceThatIsAlwaysSlowAndHidesItsTimeoutIsKeptBusy(boolean hasPreset, int instances, long millis, int keys,
+			int mostLetters) {
+		Setup setup = new Setup().on(instances, 4).with("ordering", (keys < 480) ? "key" : "unordered");
+		World world = (hasPreset ? setup.withPreset() : setup).start();
+		world.isWatched = false;
+		world.run(7_000);
+		SmallService service = new SmallService(10, () -> millis);
+		service.clientTimeout = 5_000;
+		service.timeout = new IllegalStateException("Billing failed");
+		List<Trip> trips = world.send(480, (trip, number) -> {
+			trip.service = service;
+			trip.key = "card" + number % keys;
+		});
+
+		world.run(300_000);
+
+		assertThat(trips.stream().filter((trip) -> trip.successes > 0).count()).isGreaterThan(300);
+		assertThat(trips.stream().filter((trip) -> trip.letter != null).count()).isLessThanOrEqualTo(mostLetters);
+	}
+
 	private static void succeed(World world, int count, long millis) {
 		for (int call = 0; call < count; call++) {
 			world.send(1, (trip, number) -> {

@@ -30,7 +30,6 @@ import io.queuestarter.internal.engine.dispatch.Batching;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
-import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.LateBoundRunner;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
@@ -108,6 +107,8 @@ public final class LaneEngine {
 
 	private final ConcurrencyLimit concurrencyLimit;
 
+	private final LaneLimiters limiters;
+
 	private final Outcomes outcomes;
 
 	private final ParkedRecords parkedRecords;
@@ -181,6 +182,7 @@ public final class LaneEngine {
 				runtime.freezeDetector(), maxAge);
 		this.waitTimes = new WaitTimes(age);
 		this.gate = newGate();
+		this.limiters = new LaneLimiters(this.concurrencyLimit, this.gate, this::attempts);
 		if (this.gate != null) {
 			this.dispatcher.gate(this.gate);
 		}
@@ -498,19 +500,8 @@ public final class LaneEngine {
 		return this.dispatcher;
 	}
 
-	/**
-	 * Why no more calls make progress. The pool counts if over a quarter of them wait for
-	 * it. It is slow, because it visits each call.
-	 */
-	LimitReason limitReason() {
-		LimitReason ofSlots = this.concurrencyLimit.limit().reason();
-		if (ofSlots == LimitReason.MAX_IN_FLIGHT && isShortOfProcessors()) {
-			ofSlots = LimitReason.THROUGHPUT;
-		}
-		List<Attempt> attempts = attempts();
-		boolean waitsForPool = 4 * attempts.stream().filter(Attempt::isWaitingForPermit).count() > attempts.size();
-		return (waitsForPool && ofSlots.compareTo(LimitReason.CONNECTION_POOL) < 0) ? LimitReason.CONNECTION_POOL
-				: ofSlots;
+	LaneLimiters limiters() {
+		return this.limiters;
 	}
 
 	/** The attempts in flight. Those that start or end meanwhile may be missed. */

@@ -119,7 +119,7 @@ public final class QueueFigures {
 	 * {@link #maxInFlight()} while the queue has lowered it, for example after timeouts.
 	 */
 	public int limit() {
-		return this.lanes.sum((engine) -> engine.concurrencyLimit().limit().tasks());
+		return this.lanes.sum((engine) -> engine.limiters().ofSlots().tasks());
 	}
 
 	/**

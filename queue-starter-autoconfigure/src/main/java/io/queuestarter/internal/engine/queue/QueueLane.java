@@ -35,12 +35,12 @@ public final class QueueLane {
 	 * The number of slots that may be used now, which can be below {@code max-in-flight}.
 	 */
 	public int limit() {
-		return this.engine.concurrencyLimit().limit().tasks();
+		return this.engine.limiters().ofSlots().tasks();
 	}
 
 	/** Why no more records may be in flight. */
 	public LimitReason limitReason() {
-		return this.engine.limitReason();
+		return this.engine.limiters().reason();
 	}
 
 	/** Number of polled records that wait for a slot. */

@@ -236,7 +236,7 @@ public final class QueueLanes {
 	/** The most serious reason that limits the concurrency of any lane. */
 	LimitReason limitReason() {
 		return this.engines.stream()
-			.map(LaneEngine::limitReason)
+			.map((engine) -> engine.limiters().reason())
 			.max(Comparator.naturalOrder())
 			.orElse(LimitReason.MAX_IN_FLIGHT);
 	}

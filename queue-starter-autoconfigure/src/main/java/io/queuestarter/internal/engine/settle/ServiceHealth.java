@@ -206,8 +206,9 @@ final class ServiceHealth {
 	 * the timeout of its client.
 	 */
 	private boolean looksLikeTimeout(Attempt attempt, AttemptFailure failure, long nowNanos) {
-		return failure.kind() != Kind.UNREADABLE && (failure.isAnyTimeout() || (!failure.isChosenByHandler()
-				&& this.concurrencyLimit.isLate(attempt.startedNanos(), nowNanos, attempt.outagePause().isPaused())));
+		return failure.kind() != Kind.UNREADABLE
+				&& (failure.isAnyTimeout() || (!failure.isChosenByHandler() && this.concurrencyLimit
+					.noteFailure(attempt.startedNanos(), nowNanos, attempt.outagePause().isPaused())));
 	}
 
 	/**

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
@@ -143,16 +144,27 @@ public final class ConcurrencyLimit {
 	}
 
 	/**
-	 * Whether a task failed so late that it has probably timed out, whatever its
-	 * exception says. That is assumed if a recent success was unusually slow, the task
-	 * took at least 90% as long, and it was not overtaken.
-	 * @param isPaused whether all records fail. Then any unusually slow failure is late,
-	 * because an instance whose calls queue behind those of others sees no slow success.
+	 * Notes a failure, and returns whether it came so late that it is probably a timeout,
+	 * whatever its exception says. The task must not have been overtaken, and one of
+	 * these must hold:
+	 * <ul>
+	 * <li>It took about as long as a recent success that was unusually slow.</li>
+	 * <li>All tasks fail, and it took longer than a success can take. A service whose
+	 * calls take over half of the timeout has no slow successes: each call that queues
+	 * fails.</li>
+	 * <li>It took as long as the timeout that has lowered the limit.</li>
+	 * </ul>
+	 * @param isPaused whether an outage pause shows that all tasks fail
 	 */
-	public boolean isLate(long startedNanos, long nowNanos, boolean isPaused) {
-		boolean isLate = this.successes.isLate(startedNanos, nowNanos)
-				|| (isPaused && this.successes.isSlow(nowNanos - startedNanos));
-		return isLate && !isOvertaken(startedNanos, nowNanos);
+	public boolean noteFailure(long startedNanos, long nowNanos, boolean isPaused) {
+		if (isOvertaken(startedNanos, nowNanos)) {
+			return false;
+		}
+		long nanos = nowNanos - startedNanos;
+		return this.successes.isLate(startedNanos, nowNanos) || (nanos >= RecentSuccesses.LATE_NANOS
+				&& this.lock.get(() -> (this.successes.isSlowerThanQuickest(nanos)
+						&& (this.detector.noteSlowFailure(this.overloadLimit.share(), nowNanos) || isPaused))
+						|| this.overloadLimit.isTimeout(nanos)));
 	}
 
 	/** A task was cancelled. Call it before its slot is released. */
@@ -317,25 +329,32 @@ public final class ConcurrencyLimit {
 			.get(() -> this.adaptiveLimit != null || this.heapLimit != null || this.overloadLimit.isLowered());
 	}
 
+	/** The {@link Limiter} of the maximum, of refusals, and of the adaptive search. */
+	public Limit byTarget() {
+		return this.lock.get(() -> new Limit(this.targetLimit.tasks(),
+				(this.targetLimit.tasks() == this.maxLimit) ? LimitReason.MAX_IN_FLIGHT : this.reason));
+	}
+
 	/**
-	 * The limit to show to operators. An overload limit that is far from being reached is
-	 * left out, because it would rise at once.
+	 * The {@link Limiter} of timeouts and the slow start. A limit that is far from being
+	 * reached is left out, because it would rise at once.
 	 */
-	public Limit limit() {
-		return this.lock.get(() -> {
-			if (this.limit < Math.min(this.targetLimit.tasks(), this.overloadLimit.limit())) {
-				int fitting = tasksThatFitHeap();
-				if (fitting > 0 || 2 * this.dispatcher.inFlight() >= this.limit) {
-					return new Limit(Math.max(this.limit, fitting),
-							(fitting > 0) ? LimitReason.HEAP : LimitReason.SLOW_START);
-				}
-			}
-			if (this.limit < this.targetLimit.tasks() && this.overloadLimit.isUsed(this.dispatcher.inFlight())) {
-				return new Limit(this.limit, this.overloadLimit.reason());
-			}
-			return new Limit(this.targetLimit.tasks(),
-					(this.targetLimit.tasks() == this.maxLimit) ? LimitReason.MAX_IN_FLIGHT : this.reason);
-		});
+	public @Nullable Limit byOverload() {
+		return this.lock
+			.get(() -> Optional.of(new Limit(this.overloadLimit.limit(), this.overloadLimit.reason()))
+				.filter((own) -> this.overloadLimit.isUsed(this.dispatcher.inFlight())))
+			.orElse(null);
+	}
+
+	/** The {@link Limiter} of the heap. It starts slowly until it knows what fits. */
+	public @Nullable Limit byHeap() {
+		HeapLimit heap = this.heapLimit;
+		int tasks = (heap != null) ? heap.tasks() : Integer.MAX_VALUE;
+		int fitting = tasksThatFitHeap();
+		if (fitting > 0) {
+			return new Limit(Math.max(tasks, fitting), LimitReason.HEAP);
+		}
+		return (2 * this.dispatcher.inFlight() >= tasks) ? new Limit(tasks, LimitReason.SLOW_START) : null;
 	}
 
 	private void setTarget(int newLimit, LimitReason newReason) {
@@ -357,16 +376,6 @@ public final class ConcurrencyLimit {
 			this.dispatcher.limit(lower);
 		}
 		this.isAtMax = lower == this.maxLimit && this.adaptiveLimit == null;
-	}
-
-	/**
-	 * A limit and its reason.
-	 *
-	 * @param tasks maximum number of tasks in flight
-	 * @param reason why it is not higher
-	 */
-	public record Limit(int tasks, LimitReason reason) {
-
 	}
 
 }

@@ -24,6 +24,11 @@ public enum LimitReason {
 	REFUSALS,
 
 	/** The process has crashed repeatedly, and more calls would fill its heap. */
-	HEAP
+	HEAP;
+
+	/** Whether failures have lowered the limit. */
+	public boolean followsFailures() {
+		return this == TIMEOUTS || this == REFUSALS || this == HEAP;
+	}
 
 }

@@ -21,6 +21,12 @@ final class OverloadDetector {
 	 */
 	private static final int SUCCESSES_PER_TIMEOUT = 2;
 
+	/**
+	 * So many slow failures in the group without a success show that all tasks fail.
+	 * Fifty bad records have as many attempts.
+	 */
+	private static final int MANY_FAILURES = 150;
+
 	private final RecentSuccesses successes;
 
 	/** Caps the credit, so that old successes cannot hide a new overload. */
@@ -39,9 +45,24 @@ final class OverloadDetector {
 
 	private int consecutiveTimeouts;
 
+	private long lastSlowFailureNanos;
+
+	private int consecutiveSlowFailures;
+
 	OverloadDetector(RecentSuccesses successes, int maxLimit) {
 		this.successes = successes;
 		this.maxCredit = Math.max(OVERLOAD_TIMEOUTS, maxLimit / 10.0);
+	}
+
+	/**
+	 * Notes a slow failure, and returns whether there were many since the last success.
+	 * @param share this instance's part of the group's partitions
+	 */
+	boolean noteSlowFailure(double share, long nowNanos) {
+		int before = this.successes.isAnyAfter(this.lastSlowFailureNanos) ? 0 : this.consecutiveSlowFailures;
+		this.consecutiveSlowFailures = Math.min(before, MANY_FAILURES) + 1;
+		this.lastSlowFailureNanos = nowNanos;
+		return this.consecutiveSlowFailures > MANY_FAILURES * share;
 	}
 
 	/** Notes a timeout, and finds its cause. */

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
@@ -98,6 +99,12 @@ final class OverloadLimit {
 	 */
 	private long timeoutNanos;
 
+	/** The last limit that successes had raised until tasks timed out. */
+	private double failedLimit = Double.MAX_VALUE;
+
+	/** Since when successes raise the limit, unless that has failed. */
+	private @Nullable Long risingSinceNanos;
+
 	private long restartedNanos;
 
 	/**
@@ -140,6 +147,11 @@ final class OverloadLimit {
 		set(wasAtMax ? newMaxLimit : Math.min(this.exactLimit, newMaxLimit));
 	}
 
+	/** Whether a duration is within a tenth of the timeout that has lowered the limit. */
+	boolean isTimeout(long nanos) {
+		return Math.abs(nanos - this.timeoutNanos) < this.timeoutNanos / 10;
+	}
+
 	LimitReason reason() {
 		return (this.timeoutNanos > 0) ? LimitReason.TIMEOUTS : LimitReason.SLOW_START;
 	}
@@ -152,7 +164,7 @@ final class OverloadLimit {
 		return 2 * tasks >= limit();
 	}
 
-	private double share() {
+	double share() {
 		return (this.share > 0) ? this.share : 1;
 	}
 
@@ -239,6 +251,10 @@ final class OverloadLimit {
 		}
 		this.unansweredNanos = null;
 		this.timeoutNanos = Math.max(1, nowNanos - startedNanos);
+		if (this.risingSinceNanos != null && startedNanos - this.risingSinceNanos >= 0) {
+			this.failedLimit = this.exactLimit;
+			this.risingSinceNanos = null;
+		}
 
 		// Count down from the limit in force, or in an overload from the tasks in
 		// flight, because lowering an unused limit would have no effect.
@@ -253,6 +269,8 @@ final class OverloadLimit {
 		if (newLimit == this.maxLimit) {
 			this.unansweredNanos = null;
 			this.latency = new LatencyTracker();
+			this.failedLimit = Double.MAX_VALUE;
+			this.risingSinceNanos = null;
 		}
 	}
 
@@ -288,11 +306,23 @@ final class OverloadLimit {
 		}
 		double waited = (nowNanos - startedNanos)
 				/ Math.max(LatencyTracker.MIN_ROUND_NANOS, this.timeoutNanos * INSTANT);
-		raise(Math.min(2 * this.roundStartLimit,
+		this.risingSinceNanos = Objects.requireNonNullElse(this.risingSinceNanos, nowNanos);
+		raise(Math.min(highestInRound(nowNanos - startedNanos),
 				this.exactLimit + Math.max(INSTANT, Math.min(1, waited)) * headroom(nowNanos - startedNanos)));
 		if (this.exactLimit == this.maxLimit) {
 			this.timeoutNanos = 0;
 		}
+	}
+
+	/**
+	 * A call that takes over a third of the timeout can hardly queue without failing, so
+	 * no success would warn of an overload. Such calls double the limit only up to half
+	 * of the one that has failed, and then add a tenth.
+	 */
+	private double highestInRound(long nanos) {
+		double start = this.roundStartLimit;
+		return (this.timeoutNanos == 0 || 3 * nanos <= this.timeoutNanos) ? 2 * start
+				: Math.max(Math.min(2 * start, this.failedLimit / 2), start + Math.max(share(), start / 10));
 	}
 
 	/**

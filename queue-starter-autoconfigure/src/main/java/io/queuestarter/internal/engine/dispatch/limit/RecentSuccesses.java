@@ -27,7 +27,7 @@ final class RecentSuccesses {
 	private static final long RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
 	/** A failure can count as late only if a recent success took at least this long. */
-	private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
+	static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/** A slow success is remembered for this many times its duration. */
 	private static final int RETENTION_FACTOR = 8;
@@ -166,8 +166,16 @@ final class RecentSuccesses {
 	 * Whether a task took at least a second, and over three times as long as the quickest
 	 * remote call so far.
 	 */
-	boolean isSlow(long nanos) {
+	private boolean isSlow(long nanos) {
 		return nanos >= LATE_NANOS && nanos / 3 > this.quickestRemoteNanos;
+	}
+
+	/**
+	 * Whether a task took over a tenth longer than the quickest remote call so far, or
+	 * none has succeeded. The calls of other instances may have been ahead of all.
+	 */
+	boolean isSlowerThanQuickest(long nanos) {
+		return this.quickestRemoteNanos == Long.MAX_VALUE || nanos / 11 * 10 > this.quickestRemoteNanos;
 	}
 
 	/**

@@ -59,7 +59,7 @@ class ConcurrencyLimitTests {
 			adaptive.succeeded(0, SECOND);
 		}
 		assertThat(this.dispatcher.limit()).isEqualTo(7);
-		assertThat(adaptive.limit().reason()).isEqualTo(LimitReason.REFUSALS);
+		assertThat(adaptive.byTarget().reason()).isEqualTo(LimitReason.REFUSALS);
 	}
 
 }

@@ -5,13 +5,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.internal.engine.dispatch.CallGate;
+import io.queuestarter.internal.engine.dispatch.limit.Limit;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.dispatch.limit.Limiter;
 
 /**
  * Knows the workers of one lane, and applies their {@link ComputeLimit} to its
  * dispatcher. <em>Thread-safe</em>, if only one thread takes samples.
  */
-public final class LaneGate implements CallGate, AutoCloseable {
+public final class LaneGate implements CallGate, Limiter, AutoCloseable {
 
 	/** A shorter shortage is not reported, because any first call may load classes. */
 	private static final long SHORTAGE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -83,6 +88,11 @@ public final class LaneGate implements CallGate, AutoCloseable {
 	/** Whether records wait because the lane's calls fill its share of the processors. */
 	public boolean isShortOfProcessors() {
 		return this.shortageNanos > SHORTAGE_NANOS;
+	}
+
+	@Override
+	public @Nullable Limit limit() {
+		return isShortOfProcessors() ? new Limit(this.workers.size(), LimitReason.THROUGHPUT) : null;
 	}
 
 	LaneSample sample(long nanos) {

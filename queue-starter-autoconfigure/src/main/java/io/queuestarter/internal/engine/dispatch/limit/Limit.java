@@ -1,0 +1,10 @@
+package io.queuestarter.internal.engine.dispatch.limit;
+
+/**
+ * What a {@link Limiter} allows.
+ *
+ * @param tasks number of tasks that may run
+ * @param reason why it is not higher
+ */
+public record Limit(int tasks, LimitReason reason) {
+}
