@@ -46,7 +46,7 @@ public final class HandlerEnvironment {
 
 	/** Creates the environment of a lane that has the default number of slots. */
 	public HandlerEnvironment(String queue, IdentityRule identities, boolean mdc, @Nullable AttemptObserver observer) {
-		this(queue, identities, mdc, observer, () -> 0);
+		this(queue, identities, mdc, observer, (size) -> 0);
 	}
 
 	/**

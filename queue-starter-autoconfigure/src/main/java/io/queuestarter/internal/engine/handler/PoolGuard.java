@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -16,6 +16,8 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import io.queuestarter.internal.engine.handler.pool.CallPermits;
 import io.queuestarter.internal.engine.handler.pool.ConnectionPool;
@@ -65,21 +67,40 @@ public final class PoolGuard implements BeanPostProcessor {
 
 	/** Returns the permits that this thread's call still holds when it ends. */
 	static void callEnded() {
-		releaseIf((transaction) -> true);
-		CURRENT.set(null);
-	}
-
-	private static void releaseIf(Predicate<TransactionExecution> hasEnded) {
 		CallPermits own = CURRENT.get();
 		if (own != null) {
-			own.releaseIf(hasEnded);
+			own.releaseAll();
+			CURRENT.set(null);
 		}
 	}
 
-	private void acquire(TransactionGuard.Call call, TransactionExecution transaction, ConnectionPool pool) {
+	private static void ended(TransactionExecution transaction) {
+		CallPermits own = CURRENT.get();
+		if (own != null) {
+			own.ended(transaction::equals);
+		}
+	}
+
+	private void acquire(TransactionGuard.Call call, TransactionExecution transaction,
+			PlatformTransactionManager manager, ConnectionPool pool) {
 		CallPermits own = Objects.requireNonNullElseGet(CURRENT.get(), call::newPermits);
 		CURRENT.set(own);
-		own.acquire(transaction, pool, this.permits.computeIfAbsent(pool.identity(), (first) -> new PoolPermits()));
+		own.acquire(transaction, openSessionOf(manager), pool,
+				this.permits.computeIfAbsent(pool.identity(), (first) -> new PoolPermits()));
+	}
+
+	/**
+	 * If the thread has a resource before its transaction, the manager uses that one and
+	 * leaves it open.
+	 * @return whether the resource is still there, or {@code null} without one
+	 */
+	private static @Nullable BooleanSupplier openSessionOf(PlatformTransactionManager manager) {
+		if (!(manager instanceof ResourceTransactionManager owner)) {
+			return null;
+		}
+		Object key = owner.getResourceFactory();
+		Object session = TransactionSynchronizationManager.getResource(key);
+		return (session != null) ? () -> TransactionSynchronizationManager.getResource(key) == session : null;
 	}
 
 	private final class Acquiring implements TransactionExecutionListener {
@@ -95,7 +116,8 @@ public final class PoolGuard implements BeanPostProcessor {
 			TransactionGuard.Call call = TransactionGuard.current();
 			// A savepoint takes no connection.
 			if (call != null && transaction.isNewTransaction()) {
-				PoolGuard.this.pools.apply(this.manager).ifPresent((pool) -> acquire(call, transaction, pool));
+				PoolGuard.this.pools.apply(this.manager)
+					.ifPresent((pool) -> acquire(call, transaction, this.manager, pool));
 			}
 		}
 
@@ -103,7 +125,7 @@ public final class PoolGuard implements BeanPostProcessor {
 		public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
 			CallPermits own = CURRENT.get();
 			if (failure != null) {
-				releaseIf(transaction::equals);
+				ended(transaction);
 			}
 			else if (own != null) {
 				own.begun(transaction);
@@ -116,12 +138,12 @@ public final class PoolGuard implements BeanPostProcessor {
 
 		@Override
 		public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-			releaseIf(transaction::equals);
+			ended(transaction);
 		}
 
 		@Override
 		public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-			releaseIf(transaction::equals);
+			ended(transaction);
 		}
 
 	}

@@ -33,6 +33,7 @@ import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.LateBoundRunner;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
+import io.queuestarter.internal.engine.handler.pool.PoolUser;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.limits.Rates;
@@ -109,6 +110,8 @@ public final class LaneEngine {
 
 	private final LaneLimiters limiters;
 
+	private final PoolUser poolUser;
+
 	private final Outcomes outcomes;
 
 	private final ParkedRecords parkedRecords;
@@ -181,6 +184,8 @@ public final class LaneEngine {
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
 				runtime.freezeDetector(), maxAge);
 		this.waitTimes = new WaitTimes(age);
+		this.poolUser = new LanePoolUser(settings.id(), () -> callsOf(this.limits), () -> callsOf(configuredLimits()),
+				() -> this.limits.maxInFlight() < configuredLimits().maxInFlight());
 		this.gate = newGate();
 		this.limiters = new LaneLimiters(this.concurrencyLimit, this.gate, this::attempts);
 		if (this.gate != null) {
@@ -254,7 +259,7 @@ public final class LaneEngine {
 	 */
 	private @Nullable LaneGate newGate() {
 		boolean isVirtual = this.settings.isVirtual();
-		if (configuredCalls() > 0
+		if (callsOf(this.limits) > 0
 				&& (!isVirtual || System.getProperty("jdk.virtualThreadScheduler.parallelism") != null)) {
 			return null;
 		}
@@ -367,12 +372,14 @@ public final class LaneEngine {
 		return Limits.of(this.settings, this.runtime.shares(), this.concurrency);
 	}
 
-	/**
-	 * The number of parallel calls that the application or an operator has set, or 0 if
-	 * the lane has the default.
-	 */
-	public int configuredCalls() {
-		int slots = this.limits.maxInFlight();
+	/** The lane as a user of connection pools. */
+	public PoolUser poolUser() {
+		return this.poolUser;
+	}
+
+	/** The number of parallel calls that a limit allows, or 0 if it is the default. */
+	private int callsOf(Limits chosen) {
+		int slots = chosen.maxInFlight();
 		boolean isSet = slots != this.settings.properties().dispatch().maxInFlight()
 				|| this.settings.isSetFor(this.lane, "dispatch.max-in-flight");
 		return isSet ? Math.max(1, slots / this.dispatcher.batchSize()) : 0;

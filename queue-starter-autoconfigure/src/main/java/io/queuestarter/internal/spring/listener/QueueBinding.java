@@ -164,7 +164,7 @@ final class QueueBinding implements AutoCloseable {
 		IdentityRule identities = queue.identities(engine.lane());
 		LaneInbox inbox = (queue.settings().inbox() != null) ? inboxOf(engine, handler, identities) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer,
-				engine::configuredCalls);
+				engine.poolUser());
 		RecordFiltering filtering = filteringFor(handler);
 		Diagnosis diagnosis = (handler instanceof AnnotatedHandler) ? new Diagnosis(
 				this.acknowledgments.watch(handler.methods()),

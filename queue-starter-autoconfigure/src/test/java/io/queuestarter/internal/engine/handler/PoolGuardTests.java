@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.handler;
 
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,10 +18,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mockito.Answers;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
@@ -93,18 +98,19 @@ class PoolGuardTests {
 
 	@Test
 	void waitingCostsNoTime() {
-		startHolding(7, this.lane);
-		awaitCalls(7, 0);
-		Attempt waiter = start(this.lane, () -> {
+		PoolUser nine = laneWith(9);
+		startHolding(9, nine);
+		awaitCalls(9, 0);
+		Attempt waiter = start(nine, () -> {
 			this.clock.advance(Duration.ofSeconds(1));
 			inTransaction(this::hold);
 		}).attempt;
-		awaitCalls(7, 1);
+		awaitCalls(9, 1);
 		this.clock.advance(Duration.ofHours(1));
 		assertThat(waiter.isOverdue(this.clock.nanoTime())).isFalse();
 		assertThat(waiter.isHalfOver(this.clock.nanoTime())).isFalse();
 		this.proceed.release();
-		awaitCalls(7, 0);
+		awaitCalls(9, 0);
 		assertThat(waiter.remaining()).hasSeconds(29);
 		this.clock.advance(Duration.ofSeconds(29));
 		assertThat(waiter.isOverdue(this.clock.nanoTime())).isTrue();
@@ -189,8 +195,8 @@ class PoolGuardTests {
 
 	@Test
 	void waitersFailDuringALongOutagePause() {
-		startHolding(7, this.lane);
-		awaitCalls(7, 0);
+		startHolding(9, laneWith(9));
+		awaitCalls(9, 0);
 		this.circuit = mock(Circuit.class, Answers.RETURNS_DEEP_STUBS);
 		given(this.circuit.pauseOf(null).isPaused()).willReturn(true);
 		Call waiter = start(this.lane, () -> inTransaction(this::hold));
@@ -211,8 +217,8 @@ class PoolGuardTests {
 
 	@Test
 	void waitersFailIfStuckHandlersKeepAllPermits() {
-		startHolding(7, this.lane);
-		awaitCalls(7, 0);
+		startHolding(9, laneWith(9));
+		awaitCalls(9, 0);
 		this.calls.forEach((call) -> call.attempt.cancel());
 		Call waiter = start(this.lane, () -> inTransaction(this::hold));
 		advanceUntilEndOf(waiter);
@@ -229,8 +235,8 @@ class PoolGuardTests {
 			}
 
 		});
-		startHolding(7, this.lane);
-		awaitCalls(7, 0);
+		startHolding(9, laneWith(9));
+		awaitCalls(9, 0);
 		Call waiter = start(this.lane, () -> inTransaction(this::hold));
 		advanceUntilEndOf(waiter);
 		assertFails(waiter, "the database is unreachable");
@@ -273,6 +279,104 @@ class PoolGuardTests {
 			.succeedsWithin(TIMEOUT);
 		this.proceed.release();
 		awaitCalls(19, 7);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void readsWithoutAConnectionOfThePoolGetFurtherPermitsButWritesDoNot(boolean hasReplica) {
+		LazyConnectionDataSourceProxy database = new LazyConnectionDataSourceProxy(this.pool);
+		HikariDataSource replica = newPool();
+		replica.getHikariConfigMXBean().setMaximumPoolSize(40);
+		database.setReadOnlyDataSource(replica);
+		TransactionTemplate reading = new TransactionTemplate(managerOf(database, this.pool));
+		reading.setReadOnly(true);
+		int count = hasReplica ? 40 : 150;
+		for (int index = 0; index < count; index++) {
+			start(this.lane, () -> reading.executeWithoutResult((transaction) -> {
+				if (hasReplica) {
+					new JdbcTemplate(database).execute("SELECT 1");
+				}
+				hold();
+			}));
+		}
+		for (int ended = 0; 7 + 4 * ended < count; ended++) {
+			awaitCalls(7 + 3 * ended, count - 7 - 4 * ended);
+			this.proceed.release();
+		}
+		int open = hasReplica ? 31 : 114;
+		awaitCalls(open, 0);
+
+		for (int index = 0; index < 10; index++) {
+			start(this.lane, () -> new TransactionTemplate(reading.getTransactionManager())
+				.executeWithoutResult((transaction) -> hold()));
+		}
+		QueueApp.eventually()
+			.until(() -> this.calls.stream().filter((call) -> call.attempt.isWaitingForPermit()).count() >= 3);
+	}
+
+	@Test
+	void callThatStoresATokenUnderALockGetsPastThoseThatNeedIt() {
+		CompletableFuture<Void> renewed = new CompletableFuture<>();
+		CompletableFuture<Void> stored = new CompletableFuture<>();
+		start(this.lane, () -> {
+			renewed.join();
+			inTransaction(Thread::yield);
+			stored.complete(null);
+		});
+		IntStream.range(0, 20).forEach((index) -> start(this.lane, () -> inTransaction(stored::join)));
+		awaitCalls(0, 13);
+		this.clock.advance(Duration.ofSeconds(4));
+		renewed.complete(null);
+		awaitCalls(0, 14);
+
+		this.clock.advance(Duration.ofSeconds(1));
+
+		assertAllSucceed();
+	}
+
+	@Test
+	void wayOutAdmitsOneCallAtATimeAndLeavesTheLastConnection() {
+		startHolding(20, this.lane);
+		awaitCalls(7, 13);
+		this.clock.advance(Duration.ofSeconds(5));
+		awaitCalls(8, 12);
+		this.clock.advance(Duration.ofSeconds(5));
+		awaitCalls(9, 11);
+
+		this.clock.advance(Duration.ofSeconds(10));
+		startHolding(1, this.lane);
+
+		awaitCalls(9, 12);
+	}
+
+	@Test
+	void sessionsThatHaveAllConnectionsGetPastTheHoldersOfPermits() {
+		CompletableFuture<Void> read = new CompletableFuture<>();
+		for (int index = 0; index < 10; index++) {
+			start(this.lane, () -> inSession(() -> {
+				read.join();
+				inTransaction(Thread::yield);
+			}));
+		}
+		QueueApp.eventually().until(() -> active() == 10);
+		IntStream.range(0, 7).forEach((index) -> start(this.lane, () -> inTransaction(Thread::yield)));
+		QueueApp.eventually().until(() -> this.pool.getHikariPoolMXBean().getThreadsAwaitingConnection() == 7);
+
+		read.complete(null);
+
+		assertAllSucceed();
+	}
+
+	private void inSession(Runnable work) {
+		Connection connection = DataSourceUtils.getConnection(this.pool);
+		TransactionSynchronizationManager.bindResource(this.pool, new ConnectionHolder(connection));
+		try {
+			work.run();
+		}
+		finally {
+			TransactionSynchronizationManager.unbindResource(this.pool);
+			JdbcUtils.closeConnection(connection);
+		}
 	}
 
 	private void advanceUntilEndOf(Call call) {
@@ -381,7 +485,7 @@ class PoolGuardTests {
 	}
 
 	private static PoolUser laneWith(int configuredCalls) {
-		return () -> configuredCalls;
+		return (size) -> (configuredCalls <= size) ? configuredCalls : 0;
 	}
 
 	private record Call(Attempt attempt, CompletableFuture<Void> end) {

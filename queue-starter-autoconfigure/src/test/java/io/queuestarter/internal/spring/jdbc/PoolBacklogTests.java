@@ -1,14 +1,18 @@
 package io.queuestarter.internal.spring.jdbc;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
+import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,7 +21,9 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
@@ -26,6 +32,8 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.finding.Finding;
@@ -52,11 +60,11 @@ class PoolBacklogTests {
 
 	@Test
 	void serviceWithAnAuditRowBooksAllRecordsOnceAndLeavesConnectionsFree() {
-		try (QueueApp app = start(CallingService.class, Jpa.class)) {
+		try (QueueApp app = start(CallingService.class, Jpa.class, TwoRequests.class)) {
 			awaitAllSlots(app);
 			assertThat(app.queue("a").figures().limitReason()).isEqualTo(LimitReason.CONNECTION_POOL);
 			assertThat(app.queue("a").figures().waiting()).containsEntry(WaitReason.CONNECTION, 243);
-			awaitConnections(app, 7);
+			awaitConnections(app, 7 + 2);
 			assertBooksAll(app, RECORDS);
 			assertThat(app.queue("a").figures().limitReason()).isNotEqualTo(LimitReason.CONNECTION_POOL);
 		}
@@ -81,6 +89,18 @@ class PoolBacklogTests {
 	}
 
 	@Test
+	void entityManagerThatStaysOpenKeepsItsPermit() {
+		try (QueueApp app = start(OpenEntityManager.class, Jpa.class)) {
+			app.bean(Ledger.class).open.complete(null);
+			QueueApp.eventually().until(() -> Broker.committedSum(this.topic, this.topic) == RECORDS);
+
+			assertThat(app.bean(Ledger.class).count("booked")).isEqualTo(RECORDS);
+			assertThat(app.queue("a").outcomes().retriedCount()).isZero();
+			assertThat(app.bean(OpenEntityManager.class).mostOpen).hasValueBetween(2, 8);
+		}
+	}
+
+	@Test
 	void callOutsideTheTransactionKeepsAllSlots() {
 		try (QueueApp app = start(CallingProvider.class)) {
 			app.bean(Ledger.class).open.complete(null);
@@ -93,7 +113,7 @@ class PoolBacklogTests {
 
 	@Test
 	void stopCancelsWaitingCallsInTimeForTheOthersToFinish() {
-		try (QueueApp app = start(CallingService.class)) {
+		try (QueueApp app = start(CallingService.class, TwoRequests.class)) {
 			awaitAllSlots(app);
 			CompletableFuture<Void> stop = CompletableFuture
 				.runAsync(app.bean(KafkaListenerEndpointRegistry.class)::stop, (task) -> new Thread(task).start());
@@ -219,6 +239,16 @@ class PoolBacklogTests {
 
 	}
 
+	/** They leave one connection, so that handlers which stand still have no way out. */
+	static class TwoRequests {
+
+		TwoRequests(DataSource database, Ledger ledger) throws SQLException {
+			List<Connection> taken = List.of(database.getConnection(), database.getConnection());
+			ledger.open.whenComplete((result, error) -> taken.forEach(JdbcUtils::closeConnection));
+		}
+
+	}
+
 	static class Jpa {
 
 		@Bean
@@ -243,6 +273,39 @@ class PoolBacklogTests {
 		@QueueListener(id = "a", topics = "${topic}", groupId = "${topic}")
 		void book(String trip) {
 			this.bookings.book(trip);
+		}
+
+	}
+
+	static class OpenEntityManager {
+
+		final AtomicInteger mostOpen = new AtomicInteger();
+
+		private final AtomicInteger open = new AtomicInteger();
+
+		@Autowired
+		private EntityManagerFactory factory;
+
+		@Autowired
+		private JpaTransactionManager transactions;
+
+		@Autowired
+		private Ledger ledger;
+
+		@QueueListener(id = "a", topics = "${topic}", groupId = "${topic}")
+		void book(String trip) {
+			TransactionTemplate template = new TransactionTemplate(this.transactions);
+			try (EntityManager manager = this.factory.createEntityManager()) {
+				TransactionSynchronizationManager.bindResource(this.factory, new EntityManagerHolder(manager));
+				template.execute((transaction) -> manager.createNativeQuery("SELECT 1").getSingleResult());
+				this.mostOpen.accumulateAndGet(this.open.incrementAndGet(), Math::max);
+				LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+				template.executeWithoutResult((transaction) -> this.ledger.add("booked", trip));
+				this.open.decrementAndGet();
+			}
+			finally {
+				TransactionSynchronizationManager.unbindResource(this.factory);
+			}
 		}
 
 	}

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * How many transactions of a lane do not count as holding a connection. With a lazy data
  * source, a transaction takes its connection only for its first statement, and may call
- * another service before that. The allowance grows while the lane has many more open
- * transactions than the pool has connections in use. <em>Guarded by the lock of
- * {@link PoolPermits}.</em>
+ * another service before that. Or it takes one from the pool of a replica. The allowance
+ * grows while the lane has many more open transactions than the pool has connections in
+ * use. <em>Guarded by the lock of {@link PoolPermits}.</em>
  */
 final class LazyAllowance {
 
@@ -45,10 +45,9 @@ final class LazyAllowance {
 
 	/**
 	 * Follows the end of a transaction, before its connection is returned.
-	 * @param writing number of the lane's open transactions, including that one. Those
-	 * that only read do not count, because they may have a connection of a replica's pool
+	 * @param open number of the open transactions that it is for, including that one
 	 */
-	void transactionEnds(ConnectionPool pool, int writing, boolean hasWaiters, long nowNanos) {
+	void transactionEnds(ConnectionPool pool, int open, boolean hasWaiters, long nowNanos) {
 		this.secondConnectionMemory = Math.max(0, this.secondConnectionMemory - 1);
 		if (this.secondConnectionMemory > 0 || (this.transactions == 0 && !hasWaiters)) {
 			return;
@@ -59,12 +58,12 @@ final class LazyAllowance {
 			long since = Objects.requireNonNullElse(this.busySinceNanos, nowNanos);
 			this.busySinceNanos = since;
 			if (nowNanos - since >= BURST_NANOS) {
-				this.transactions = Math.max(0, Math.min(this.transactions, writing) - 1);
+				this.transactions = Math.max(0, Math.min(this.transactions, open) - 1);
 			}
 			return;
 		}
 		this.busySinceNanos = null;
-		if (hasWaiters && writing > 1 && 2 * active <= Math.min(writing, share + 1)) {
+		if (hasWaiters && open > 1 && 2 * active <= Math.min(open, share + 1)) {
 			this.transactions += STEP;
 		}
 	}

@@ -12,24 +12,48 @@ final class Permit {
 
 	final ConnectionPool pool;
 
+	final Demand demand;
+
 	/** Whether the call has an open transaction already, in any pool. */
 	final boolean isInner;
 
 	final Condition granted;
+
+	final long requestedNanos;
+
+	/** For how long its call had run when it asked. */
+	final long ranNanos;
+
+	/** The last time at which its wait has seen the pool make progress. */
+	long progressNanos;
+
+	/** The number of transactions that had begun by then. */
+	long seenBegun;
 
 	boolean isGranted;
 
 	/** Whether the transaction has begun. Usually it then has its connection. */
 	boolean hasBegun;
 
-	/** Whether it is an outermost transaction that has begun, and is not read-only. */
-	boolean isWriting;
-
-	Permit(CallPermits call, ConnectionPool pool, boolean isInner, Condition granted) {
+	Permit(CallPermits call, ConnectionPool pool, Demand demand, Condition granted) {
 		this.call = call;
 		this.pool = pool;
-		this.isInner = isInner;
+		this.demand = demand;
+		this.isInner = call.holdsAny();
 		this.granted = granted;
+		this.requestedNanos = call.nanoTime();
+		this.ranNanos = this.requestedNanos - call.startedNanos();
+		this.progressNanos = this.requestedNanos;
+	}
+
+	/**
+	 * What is known about the transaction.
+	 *
+	 * @param isReadOnly whether it only reads, perhaps from the pool of a replica
+	 * @param hasSession whether it uses a session that outlives it, and that may have a
+	 * connection already
+	 */
+	record Demand(boolean isReadOnly, boolean hasSession) {
 	}
 
 }

@@ -19,7 +19,7 @@ final class PermitLimit {
 		int sum = 0;
 		int most = size - 1;
 		for (PoolUser lane : lanes) {
-			int calls = fittingCalls(lane, size);
+			int calls = lane.fittingCalls(size);
 			sum += calls;
 			most = this.needsSecondConnections ? most : Math.max(most, calls);
 		}
@@ -32,12 +32,7 @@ final class PermitLimit {
 			// The pool must still have room for an inner transaction.
 			return Math.max(total, Math.min(ConnectionPool.handlerShareOf(size) + 1, size - 1));
 		}
-		return (fittingCalls(lane, size) > 0) ? total : ConnectionPool.handlerShareOf(size);
-	}
-
-	private static int fittingCalls(PoolUser lane, int size) {
-		int calls = lane.configuredCalls();
-		return (calls <= size) ? calls : 0;
+		return (lane.fittingCalls(size) > 0) ? total : ConnectionPool.handlerShareOf(size);
 	}
 
 	/** From now on, not even a configured limit gets the whole pool. */

@@ -17,13 +17,14 @@ import org.springframework.transaction.CannotCreateTransactionException;
 /**
  * The permits of one connection pool, which all handlers of the application share. Each
  * transaction of a handler takes one, so that a backlog leaves connections to web
- * requests. Two kinds of transaction may exceed the {@link PermitLimit}:
+ * requests. Three kinds of transaction may exceed the {@link PermitLimit}:
  * <ul>
  * <li>An <em>inner</em> transaction, whose call has another one open. Such calls could
  * hold all permits and wait for each other. So they go first, and one of them at a time
  * needs no free permit.</li>
  * <li>One transaction of a lane that holds no permit, so that it need not wait for the
  * slow transactions of another lane.</li>
+ * <li>One transaction at a time through the {@link WayOut}.</li>
  * </ul>
  * <em>Thread-safe.</em>
  */
@@ -58,6 +59,9 @@ public final class PoolPermits {
 	@GuardedBy("lock")
 	private final Set<Permit> held = new LinkedHashSet<>();
 
+	@GuardedBy("lock")
+	private final WayOut wayOut = new WayOut();
+
 	/** The inner transaction that exceeds the limit, or null. */
 	@GuardedBy("lock")
 	private @Nullable Permit aboveLimit;
@@ -66,21 +70,32 @@ public final class PoolPermits {
 	@GuardedBy("lock")
 	private long totalBegun;
 
+	/** Asks for a permit, without waiting for it. */
+	Permit request(CallPermits call, ConnectionPool pool, Permit.Demand demand) {
+		Permit permit = new Permit(call, pool, demand, this.lock.newCondition());
+		this.lock.lock();
+		try {
+			permit.seenBegun = this.totalBegun;
+			enqueue(permit);
+			grantFreePermits(permit);
+			return permit;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
 	/**
-	 * Waits for a permit.
+	 * Waits for a requested permit.
 	 * @throws CannotCreateTransactionException if the call is cancelled meanwhile, or if
 	 * the pool makes no progress; the queue treats that as an outage
 	 */
-	Permit acquire(CallPermits call, ConnectionPool pool) {
-		Permit permit = new Permit(call, pool, call.holdsAny(), this.lock.newCondition());
+	void await(Permit permit) {
 		this.lock.lock();
 		try {
-			enqueue(permit);
-			grantFreePermits(pool.size());
 			if (!permit.isGranted) {
-				await(permit);
+				awaitGrant(permit);
 			}
-			return permit;
 		}
 		finally {
 			this.lock.unlock();
@@ -105,7 +120,8 @@ public final class PoolPermits {
 	}
 
 	@GuardedBy("lock")
-	private void grantFreePermits(int size) {
+	private void grantFreePermits(Permit cause) {
+		int size = cause.pool.size();
 		int permits = this.limit.total(size, this.turns.lanes());
 		while (!this.innerWaiters.isEmpty() && (heldWithinLimit() < permits || this.aboveLimit == null)) {
 			Permit inner = this.innerWaiters.element();
@@ -116,6 +132,17 @@ public final class PoolPermits {
 		}
 		for (Permit next = nextOutermost(size, permits); next != null; next = nextOutermost(size, permits)) {
 			grant(next);
+		}
+		admitWayOut(cause);
+	}
+
+	@GuardedBy("lock")
+	private void admitWayOut(Permit cause) {
+		Permit next = this.turns.hasWaiters()
+				? this.wayOut.next(this.turns, this.held, cause.pool, cause.call.nanoTime()) : null;
+		if (next != null) {
+			this.turns.granted(next, false);
+			hold(next);
 		}
 	}
 
@@ -137,19 +164,26 @@ public final class PoolPermits {
 			this.innerWaiters.remove(permit);
 		}
 		else {
-			this.turns.granted(permit);
+			this.turns.granted(permit, true);
 		}
+		hold(permit);
+	}
+
+	@GuardedBy("lock")
+	private void hold(Permit permit) {
 		permit.isGranted = true;
 		this.held.add(permit);
 		permit.granted.signal();
 	}
 
 	@GuardedBy("lock")
-	private void await(Permit permit) {
+	private void awaitGrant(Permit permit) {
 		boolean isAcquired = false;
 		try {
 			permit.call.beginWait();
-			awaitGrant(permit);
+			while (!check(permit)) {
+				permit.granted.await(CHECK_MILLIS, TimeUnit.MILLISECONDS);
+			}
 			isAcquired = true;
 		}
 		catch (InterruptedException ex) {
@@ -164,32 +198,42 @@ public final class PoolPermits {
 		}
 	}
 
+	/**
+	 * Applies the rules that depend on time, and returns whether the permit is granted.
+	 * @throws CannotCreateTransactionException if its wait must end without it
+	 */
+	boolean check(Permit permit) {
+		this.lock.lock();
+		try {
+			if (!permit.isGranted) {
+				long now = permit.call.nanoTime();
+				failIfWaitIsOver(permit, now);
+				if (permit.isInner && now - permit.requestedNanos >= LONGEST_INNER_WAIT_NANOS) {
+					grant(permit);
+				}
+				admitWayOut(permit);
+			}
+			return permit.isGranted;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
 	@GuardedBy("lock")
-	private void awaitGrant(Permit permit) throws InterruptedException {
-		long startNanos = permit.call.nanoTime();
-		long progressNanos = startNanos;
-		long seenBegun = this.totalBegun;
+	private void failIfWaitIsOver(Permit permit, long now) {
+		if ((this.totalBegun != permit.seenBegun || isAnyHolderWorking()) && !permit.call.isInOutage()) {
+			permit.seenBegun = this.totalBegun;
+			permit.progressNanos = now;
+		}
+		if (permit.call.isCancelled()) {
+			throw new CannotCreateTransactionException(
+					"The attempt timed out or was cancelled, so it does not wait for a database connection");
+		}
 		Duration longestStall = Collections.max(List.of(LONGEST_STALL, permit.call.remaining()));
-		while (!permit.isGranted) {
-			long now = permit.call.nanoTime();
-			if ((this.totalBegun != seenBegun || isAnyHolderWorking()) && !permit.call.isInOutage()) {
-				seenBegun = this.totalBegun;
-				progressNanos = now;
-			}
-			if (permit.call.isCancelled()) {
-				throw new CannotCreateTransactionException(
-						"The attempt timed out or was cancelled, so it does not wait for a database connection");
-			}
-			if (permit.isInner && now - startNanos >= LONGEST_INNER_WAIT_NANOS) {
-				grant(permit);
-			}
-			else if (now - progressNanos >= longestStall.toNanos()) {
-				throw new CannotCreateTransactionException("The handler has got no database connection for "
-						+ longestStall.toSeconds() + " s, because " + causeOfStall());
-			}
-			else {
-				permit.granted.await(CHECK_MILLIS, TimeUnit.MILLISECONDS);
-			}
+		if (!permit.isInner && now - permit.progressNanos >= longestStall.toNanos()) {
+			throw new CannotCreateTransactionException("The handler has got no database connection for "
+					+ longestStall.toSeconds() + " s, because " + causeOfStall());
 		}
 	}
 
@@ -209,14 +253,28 @@ public final class PoolPermits {
 		return this.held.stream().anyMatch((holder) -> holder.hasBegun && !holder.call.isCancelled());
 	}
 
-	void begun(Permit permit, boolean isReadOnly) {
+	void begun(Permit permit) {
 		this.lock.lock();
 		try {
-			permit.hasBegun = true;
-			if (!isReadOnly && !permit.isInner) {
-				this.turns.beginsWriting(permit);
+			if (!permit.hasBegun && !permit.isInner) {
+				this.turns.begun(permit);
 			}
+			permit.hasBegun = true;
 			this.totalBegun++;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** A transaction has ended, and its session keeps the permit. */
+	void keptBySession(Permit permit) {
+		this.lock.lock();
+		try {
+			if (permit.hasBegun && !permit.isInner) {
+				this.turns.transactionEnds(permit);
+				grantFreePermits(permit);
+			}
 		}
 		finally {
 			this.lock.unlock();
@@ -237,7 +295,8 @@ public final class PoolPermits {
 				this.aboveLimit = null;
 			}
 			this.held.remove(permit);
-			grantFreePermits(permit.pool.size());
+			this.wayOut.released(permit);
+			grantFreePermits(permit);
 		}
 		finally {
 			this.lock.unlock();

@@ -9,8 +9,13 @@ public interface PoolUser {
 
 	/**
 	 * The number of parallel calls that the application or an operator has set for the
-	 * lane, or 0 if it has the default. Never blocks.
+	 * lane. It is 0 if the lane has the default, or more calls than the pool has
+	 * connections. Never blocks.
 	 */
-	int configuredCalls();
+	int fittingCalls(int poolSize);
+
+	/** A call of the lane asks for a permit. */
+	default void uses(ConnectionPool pool) {
+	}
 
 }

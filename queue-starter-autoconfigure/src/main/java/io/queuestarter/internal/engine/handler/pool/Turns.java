@@ -5,9 +5,9 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -24,26 +24,34 @@ final class Turns {
 	private final Map<PoolUser, LaneShare> lanes = new LinkedHashMap<>();
 
 	void add(Permit waiter) {
-		LaneShare lane = this.lanes.computeIfAbsent(waiter.call.lane(), (first) -> new LaneShare());
+		LaneShare lane = this.lanes.computeIfAbsent(waiter.call.lane(),
+				(first) -> new LaneShare(waiter.requestedNanos));
 		lane.waiting++;
 		lane.tenants.computeIfAbsent(waiter.call.tenant(), (first) -> new TenantShare()).waiters.add(waiter);
 	}
 
-	/** Number of permits that the lanes hold within their {@link LazyAllowance}. */
+	/** Number of permits that the lanes hold within their {@link LazyAllowance}s. */
 	int uncounted() {
-		return this.lanes.values()
-			.stream()
-			.mapToInt((lane) -> Math.min(lane.held, lane.allowance.transactions()))
-			.sum();
+		return this.lanes.values().stream().mapToInt((lane) -> lane.held() - lane.counted()).sum();
 	}
 
 	void secondConnectionRequested(PoolUser user) {
-		Optional.ofNullable(this.lanes.get(user)).ifPresent((lane) -> lane.allowance.secondConnectionRequested());
+		LaneShare lane = this.lanes.get(user);
+		if (lane != null) {
+			lane.reading.allowance.secondConnectionRequested();
+			lane.writing.allowance.secondConnectionRequested();
+		}
 	}
 
-	void beginsWriting(Permit permit) {
-		permit.isWriting = true;
-		Objects.requireNonNull(this.lanes.get(permit.call.lane())).writing++;
+	void begun(Permit permit) {
+		laneOf(permit).kindOf(permit).begun++;
+	}
+
+	/** Lets the lane's allowance follow the connections that are in use now. */
+	void transactionEnds(Permit permit) {
+		LaneShare lane = laneOf(permit);
+		Kind kind = lane.kindOf(permit);
+		kind.allowance.transactionEnds(permit.pool, kind.begun, lane.waiting > 0, permit.call.nanoTime());
 	}
 
 	/**
@@ -54,24 +62,44 @@ final class Turns {
 		return this.lanes.entrySet()
 			.stream()
 			.filter((lane) -> lane.getValue().waiting > 0
-					&& (lane.getValue().counted() < 0 || mayTake.test(lane.getKey(), lane.getValue().held)))
+					&& (lane.getValue().isNextUncounted() || mayTake.test(lane.getKey(), lane.getValue().held())))
 			.map(Map.Entry::getValue)
 			.min(Comparator.comparingInt(LaneShare::counted))
-			.flatMap((lane) -> lane.tenants.values()
-				.stream()
-				.filter((tenant) -> !tenant.waiters.isEmpty())
-				.min(Comparator.comparingInt((tenant) -> tenant.held)))
-			.map((tenant) -> tenant.waiters.element())
+			.map(LaneShare::next)
 			.orElse(null);
 	}
 
-	void granted(Permit permit) {
+	boolean hasWaiters() {
+		return this.lanes.values().stream().anyMatch((lane) -> lane.waiting > 0);
+	}
+
+	/** The waiters of the lanes that have got no permit in turn since a time. */
+	Stream<Permit> waitersUnservedSince(long nanos) {
+		return this.lanes.values()
+			.stream()
+			.filter((lane) -> lane.servedNanos - nanos <= 0)
+			.flatMap((lane) -> lane.tenants.values().stream())
+			.flatMap((tenant) -> tenant.waiters.stream());
+	}
+
+	/**
+	 * Notes a grant.
+	 * @param isInTurn whether it is no {@link WayOut}
+	 */
+	void granted(Permit permit, boolean isInTurn) {
 		LaneShare lane = moveToEnd(this.lanes, permit.call.lane());
 		TenantShare tenant = moveToEnd(lane.tenants, permit.call.tenant());
 		tenant.waiters.remove(permit);
 		tenant.held++;
 		lane.waiting--;
-		lane.held++;
+		lane.kindOf(permit).held++;
+		if (isInTurn) {
+			lane.servedNanos = permit.call.nanoTime();
+		}
+	}
+
+	private LaneShare laneOf(Permit permit) {
+		return Objects.requireNonNull(this.lanes.get(permit.call.lane()));
 	}
 
 	private static <K, V> V moveToEnd(Map<K, V> map, K key) {
@@ -82,14 +110,19 @@ final class Turns {
 
 	/** Forgets a permit that was returned, or is no longer awaited. */
 	void remove(Permit permit) {
-		LaneShare lane = Objects.requireNonNull(this.lanes.get(permit.call.lane()));
+		LaneShare lane = laneOf(permit);
+		Kind kind = lane.kindOf(permit);
 		TenantShare tenant = Objects.requireNonNull(lane.tenants.get(permit.call.tenant()));
-		if (permit.isWriting) {
-			lane.allowance.transactionEnds(permit.pool, lane.writing--, lane.waiting > 0, permit.call.nanoTime());
+		if (permit.hasBegun) {
+			// A session has returned its connection by now, so the pool would seem idle.
+			if (!permit.demand.hasSession()) {
+				transactionEnds(permit);
+			}
+			kind.begun--;
 		}
 		if (permit.isGranted) {
 			tenant.held--;
-			lane.held--;
+			kind.held--;
 		}
 		else {
 			tenant.waiters.remove(permit);
@@ -111,16 +144,58 @@ final class Turns {
 
 		final Map<String, TenantShare> tenants = new LinkedHashMap<>();
 
+		/** Reads may go to a replica, so they earn no allowance for writes. */
+		final Kind reading = new Kind();
+
+		final Kind writing = new Kind();
+
+		int waiting;
+
+		/** When it last got a permit in its turn, or first asked. */
+		long servedNanos;
+
+		LaneShare(long nowNanos) {
+			this.servedNanos = nowNanos;
+		}
+
+		Kind kindOf(Permit permit) {
+			return permit.demand.isReadOnly() ? this.reading : this.writing;
+		}
+
+		int held() {
+			return this.reading.held + this.writing.held;
+		}
+
+		int counted() {
+			return Math.max(0, this.reading.beyondAllowance()) + Math.max(0, this.writing.beyondAllowance());
+		}
+
+		boolean isNextUncounted() {
+			return (this.reading.beyondAllowance() < 0 || this.writing.beyondAllowance() < 0)
+					&& kindOf(next()).beyondAllowance() < 0;
+		}
+
+		Permit next() {
+			return this.tenants.values()
+				.stream()
+				.filter((tenant) -> !tenant.waiters.isEmpty())
+				.min(Comparator.comparingInt((tenant) -> tenant.held))
+				.orElseThrow().waiters.element();
+		}
+
+	}
+
+	/** The transactions of a lane that only read, or its others. */
+	private static final class Kind {
+
 		final LazyAllowance allowance = new LazyAllowance();
 
 		int held;
 
-		int waiting;
-
-		int writing;
+		int begun;
 
 		/** Negative while a part of the allowance is unused. */
-		int counted() {
+		int beyondAllowance() {
 			return this.held - this.allowance.transactions();
 		}
 

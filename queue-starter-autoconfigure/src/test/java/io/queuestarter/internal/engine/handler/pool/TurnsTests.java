@@ -16,9 +16,9 @@ class TurnsTests {
 
 	private final Turns turns = new Turns();
 
-	private final PoolUser billing = () -> 0;
+	private final PoolUser billing = (size) -> 0;
 
-	private final PoolUser mail = () -> 0;
+	private final PoolUser mail = (size) -> 0;
 
 	@Test
 	void lanesThenTenantsTakeTurnsAndTheOldestCallGoesFirst() {
@@ -30,7 +30,7 @@ class TurnsTests {
 		for (Permit next = this.turns.next((lane, held) -> true); next != null; next = this.turns
 			.next((lane, held) -> true)) {
 			order.add(next.call.number());
-			this.turns.granted(next);
+			this.turns.granted(next, true);
 			next.isGranted = true;
 			this.turns.remove(next);
 		}
@@ -43,7 +43,7 @@ class TurnsTests {
 		given(call.lane()).willReturn(lane);
 		given(call.tenant()).willReturn(tenant);
 		given(call.number()).willReturn(number);
-		this.turns.add(new Permit(call, null, false, null));
+		this.turns.add(new Permit(call, null, new Permit.Demand(false, false), null));
 	}
 
 }

@@ -27,12 +27,6 @@ final class ComputeLimit {
 
 	private static final int SURPLUS_PER_WAITING = 4;
 
-	/**
-	 * So many unusually long calls do not count, so that they stop no others. With more,
-	 * a backlog of long calls would slow each other down until they time out.
-	 */
-	private static final int MAX_UNUSUAL = 2;
-
 	/** Cheaper calls are not paced, because samples cannot measure them. */
 	private static final long MIN_PACED_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -54,6 +48,8 @@ final class ComputeLimit {
 	private final int processors;
 
 	private final CallCosts costs;
+
+	private final UnusualCalls unusualCalls = new UnusualCalls();
 
 	/** Calls that the pace allows now. */
 	private final AtomicInteger starts = new AtomicInteger(UNPACED);
@@ -86,6 +82,7 @@ final class ComputeLimit {
 	}
 
 	void callBegins() {
+		this.unusualCalls.callBegins();
 		if (this.starts.get() != UNPACED) {
 			this.starts.updateAndGet((left) -> (left != UNPACED) ? Math.max(0, left - 1) : left);
 		}
@@ -94,10 +91,11 @@ final class ComputeLimit {
 	/**
 	 * Follows a sample.
 	 * @param share processors for this lane, at least 1
+	 * @param isHolding whether calls were held back since the last sample
 	 * @param nanos time since the last sample
 	 */
-	void update(LaneSample sample, int share, long nanos) {
-		int least = share + sample.overdue + Math.min(sample.unusual, MAX_UNUSUAL);
+	void update(LaneSample sample, int share, boolean isHolding, long nanos) {
+		int least = share + sample.overdue + this.unusualCalls.uncounted(sample, share, isHolding, nanos);
 		long cost = estimateCost();
 		int waiting = sample.waiting();
 		boolean isTrial = !this.costs.isKnown() && sample.longestWaitNanos < TRIAL_NANOS;

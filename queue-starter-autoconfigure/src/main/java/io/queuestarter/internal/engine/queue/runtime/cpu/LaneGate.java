@@ -103,7 +103,7 @@ public final class LaneGate implements CallGate, Limiter, AutoCloseable {
 	}
 
 	void follow(LaneSample sample, int share, long nanos) {
-		this.limit.update(sample, share, nanos);
+		this.limit.update(sample, share, this.isHolding, nanos);
 		long before = this.shortageNanos;
 		boolean isShort = this.isHolding && sample.running.size() >= share;
 		this.shortageNanos = Math.max(0, Math.min(2 * SHORTAGE_NANOS, before + (isShort ? nanos : -nanos)));

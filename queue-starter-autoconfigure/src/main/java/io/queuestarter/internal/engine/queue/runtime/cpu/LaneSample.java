@@ -12,7 +12,7 @@ final class LaneSample {
 
 	private final long medianCostNanos;
 
-	private final long timeoutNanos;
+	final long timeoutNanos;
 
 	int workers;
 

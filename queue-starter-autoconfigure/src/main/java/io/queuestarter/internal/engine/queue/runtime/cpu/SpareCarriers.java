@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.queue.runtime.cpu;
 import java.lang.management.ManagementFactory;
 import java.lang.management.PlatformManagedObject;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -19,7 +20,7 @@ import io.queuestarter.internal.base.thread.QueueThreads;
  * Replaces the carrier threads that computing handlers occupy. The JVM never takes a
  * carrier away from a virtual thread, so two long calls on two processors would stop all
  * other virtual threads. It needs Java 24, and leaves a number of carriers alone that the
- * user has set. <em>Not thread-safe.</em>
+ * user has set, at startup or while carriers were added. <em>Not thread-safe.</em>
  */
 /*
  * The workers' states do not show whether carriers are short: a thread whose sleep is
@@ -40,6 +41,9 @@ final class SpareCarriers {
 	private static final int LATE_SAMPLES = 4;
 
 	private static final long CANARY_SLEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+	/** The number of carriers that any instance has set last. Guarded by the class. */
+	private static int lastSet;
 
 	private final Supplier<ThreadFactory> threads = SingletonSupplier
 		.of(() -> QueueThreads.SHARED.virtual("queue-canary-"))::obtain;
@@ -125,8 +129,12 @@ final class SpareCarriers {
 			return;
 		}
 		try {
-			changeParallelism(change);
-			this.added = count;
+			OptionalInt made = changeParallelism(change, this.added > 0, count > 0);
+			this.added += made.orElse(0);
+			if (made.isEmpty()) {
+				this.isPossible = false;
+				LOGGER.info("The number of carrier threads was changed from outside, so the queues no longer adapt it");
+			}
 		}
 		catch (ReflectiveOperationException | RuntimeException ex) {
 			giveUp(ex);
@@ -139,11 +147,24 @@ final class SpareCarriers {
 				+ "other virtual threads; set dispatch.mode: platform for their queues", error);
 	}
 
-	/** Applies a difference, because other application contexts may do the same. */
-	private static synchronized void changeParallelism(int change) throws ReflectiveOperationException {
+	/**
+	 * Applies a difference, because other application contexts may do the same. A raised
+	 * number is odd: people choose even ones, and a change to the same number would not
+	 * show.
+	 * @return the change that was made, or nothing if someone else has set the number
+	 */
+	private static synchronized OptionalInt changeParallelism(int change, boolean wasRaised, boolean staysRaised)
+			throws ReflectiveOperationException {
+		int before = figure("getParallelism");
+		if (wasRaised && before != lastSet) {
+			return OptionalInt.empty();
+		}
+		lastSet = Math.max(1, before + change) | (staysRaised ? 1 : 0);
 		Class<? extends PlatformManagedObject> type = schedulerType();
-		type.getMethod("setParallelism", int.class)
-			.invoke(ManagementFactory.getPlatformMXBean(type), Math.max(1, figure("getParallelism") + change));
+		if (lastSet != before) {
+			type.getMethod("setParallelism", int.class).invoke(ManagementFactory.getPlatformMXBean(type), lastSet);
+		}
+		return OptionalInt.of(lastSet - before);
 	}
 
 	private static int figure(String getter) throws ReflectiveOperationException {

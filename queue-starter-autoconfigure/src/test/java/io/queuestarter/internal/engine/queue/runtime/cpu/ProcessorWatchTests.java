@@ -28,7 +28,7 @@ class ProcessorWatchTests {
 	private final Machine machine = new Machine(2);
 
 	@ParameterizedTest
-	@CsvSource({ "1,5", "1,100", "1,5000", "2,5", "2,100", "2,5000", "16,100" })
+	@CsvSource({ "1,5", "1,100", "2,5", "2,100", "16,100" })
 	void fewCallsComputeAtOnceAndUseAllProcessors(int processors, int millis) {
 		Machine other = new Machine(processors);
 		Lane lane = other.lane((call) -> new Call(0, millis, 0));
@@ -38,6 +38,34 @@ class ProcessorWatchTests {
 		assertThat(lane.peak).isBetween(processors, processors + 2);
 		assertThat(other.usage).isGreaterThan(0.99);
 		assertThat(lane.gate.isShortOfProcessors()).isTrue();
+	}
+
+	/** Until one has ended, nothing shows that the next record is as costly. */
+	@ParameterizedTest
+	@CsvSource({ "1,3000", "2,5000", "2,8000" })
+	void backlogOfLongCallsStaysWithinItsTimeout(int processors, int millis) {
+		Machine other = new Machine(processors);
+		Lane lane = other.lane((call) -> new Call(0, millis, 0));
+		other.run(60_000);
+		assertThat(lane.peak).isLessThanOrEqualTo(processors + 7);
+
+		other.run(60_000);
+
+		assertThat(lane.peak).isEqualTo(processors);
+		assertThat(lane.longestMillis).isLessThan(30_000);
+		assertThat(other.usage).isGreaterThan(0.99);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "2,4,0,3000", "2,6,0,10000", "1,3,0,3000", "2,20,1000,7000" })
+	void quickRecordsRunWhileLongCallsCompute(int processors, int longCalls, int quickBefore, int millis) {
+		Machine other = new Machine(processors);
+		Lane lane = other.lane((call) -> (call < quickBefore) ? new Call(50, 0, 0)
+				: (call < quickBefore + longCalls) ? new Call(0, 20_000, 0) : new Call(1, 0, 0));
+
+		other.run(millis);
+
+		assertThat(lane.begun).isGreaterThan(quickBefore + longCalls + 300);
 	}
 
 	@ParameterizedTest
@@ -52,13 +80,26 @@ class ProcessorWatchTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "5,100,0", "20,5,0", "100,100,0", "200,20,0", "0,100,100", "0,100,1000", "50,50,50", "200,1000,0" })
+	@CsvSource({ "5,100,0", "20,5,0", "100,100,0", "200,20,0", "0,100,100", "0,100,1000", "50,50,50" })
 	void callsThatWaitAndComputeNeitherCrowdNorIdleTheProcessors(int before, int millis, int after) {
 		this.machine.lane((call) -> new Call(before, millis, after));
 
 		this.machine.run(30_000);
 
 		assertThat(this.machine.mostComputing).isLessThanOrEqualTo(50);
+		assertThat(this.machine.usage).isGreaterThan(0.9);
+	}
+
+	/**
+	 * The first 50 are unusual, and hold all others back, so up to five get past them.
+	 */
+	@Test
+	void longCallsThatWaitFirstCrowdTheProcessorsLittleMore() {
+		this.machine.lane((call) -> new Call(200, 1000, 0));
+
+		this.machine.run(30_000);
+
+		assertThat(this.machine.mostComputing).isLessThanOrEqualTo(50 + 5);
 		assertThat(this.machine.usage).isGreaterThan(0.9);
 	}
 
@@ -217,6 +258,8 @@ class ProcessorWatchTests {
 
 		int peak;
 
+		int longestMillis;
+
 		Lane(LaneGate gate, IntFunction<Call> backlog) {
 			this.gate = gate;
 			this.backlog = backlog;
@@ -230,6 +273,7 @@ class ProcessorWatchTests {
 				this.calls.add(call);
 			}
 			this.peak = Math.max(this.peak, this.calls.size());
+			this.calls.forEach((call) -> this.longestMillis = Math.max(this.longestMillis, call.millis));
 		}
 
 	}
@@ -242,6 +286,8 @@ class ProcessorWatchTests {
 		double work;
 
 		int after;
+
+		int millis;
 
 		CallGate.Worker worker;
 
@@ -257,6 +303,7 @@ class ProcessorWatchTests {
 
 		/** Lets a millisecond pass, and returns whether the call has ended. */
 		boolean advance(double progress) {
+			this.millis++;
 			if (this.before > 0) {
 				this.before--;
 			}

@@ -1,13 +1,20 @@
 package io.queuestarter.internal.engine.queue.runtime.cpu;
 
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
+import javax.management.Attribute;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.testkit.QueueApp;
@@ -42,6 +49,38 @@ class SpareCarriersTests {
 		finally {
 			this.isOver = true;
 			carriers.removeAll();
+			for (Thread worker : workers) {
+				worker.join();
+			}
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 2, 4 })
+	void numberThatAnOperatorHasSetStays(int more) throws Exception {
+		Assumptions.assumeTrue(Runtime.version().feature() >= 24, "Adding carriers needs Java 24");
+		MBeanServer server = ManagementFactory.getPlatformMBeanServer();
+		ObjectName scheduler = new ObjectName("jdk.management:type=VirtualThreadScheduler");
+		int usual = (Integer) server.getAttribute(scheduler, "Parallelism");
+		int chosen = (usual + more) / 2 * 2;
+		ThreadFactory threads = QueueThreads.SHARED.virtual("occupying-");
+		List<Thread> workers = Stream.generate(() -> threads.newThread(this::compute)).limit(usual).toList();
+		SpareCarriers carriers = new SpareCarriers();
+		try {
+			workers.forEach(Thread::start);
+			QueueApp.eventually().pollInSameThread().until(() -> {
+				carriers.replace(usual, 0);
+				return carriers.hasAny();
+			});
+
+			server.setAttribute(scheduler, new Attribute("Parallelism", chosen));
+			carriers.removeAll();
+
+			assertThat(server.getAttribute(scheduler, "Parallelism")).isEqualTo(chosen);
+		}
+		finally {
+			this.isOver = true;
+			server.setAttribute(scheduler, new Attribute("Parallelism", usual));
 			for (Thread worker : workers) {
 				worker.join();
 			}
