@@ -97,10 +97,11 @@ class ProviderOutageTests {
 			run(1_000, () -> false);
 			if (second == 5) {
 				assertThat(pausedCircuits()).containsExactly("billing.down");
-				assertThat(this.world.trips).allMatch((trip) -> trip.letter == null);
 			}
 		}
-		assertThat(this.world.trips).filteredOn((trip) -> trip.letter != null).hasSize(count);
+		assertThat(this.world.trips).filteredOn((trip) -> trip.letter != null)
+			.hasSize(count)
+			.allMatch((trip) -> trip.deadLettered - trip.sent >= 10_000);
 
 		this.world.down.clear();
 		assertThat(this.world.send(1, (trip, number) -> trip.tenant = "down")).allSatisfy((trip) -> {

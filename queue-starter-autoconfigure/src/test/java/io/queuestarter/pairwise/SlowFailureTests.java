@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.util.List;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -84,6 +85,21 @@ class SlowFailureTests {
 
 		assertThat(trips.stream().filter((trip) -> trip.successes > 0).count()).isGreaterThan(300);
 		assertThat(trips.stream().filter((trip) -> trip.letter != null).count()).isLessThanOrEqualTo(mostLetters);
+	}
+
+	/** A call takes two seconds whether it fails or not. */
+	@Test
+	void limitComesBackAfterARunOfBadRecordsAtTheStart() {
+		World world = new Setup().start();
+		world.isWatched = false;
+		world.send(10_000, (trip, number) -> {
+			trip.millis = 2_000;
+			trip.isPoison = number < 300 || number % 3 == 0;
+		});
+
+		world.run(90_000);
+
+		assertThat(world.instances.get(0).queue.figures().limit()).isEqualTo(250);
 	}
 
 	private static void succeed(World world, int count, long millis) {

@@ -320,7 +320,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		int slots = lookup.get(key, Integer.class);
 		if (slots > connections) {
 			LOGGER.warn(
-					"Queue '{}' has {} slots, but the pool has {} connections, so {} transactions run at a time; set {} to at most {}, or enlarge the pool",
+					"Queue '{}' has {} slots, but the pool has {} connections, so {} transactions run at a time; set {} to at most {}, or enlarge the pool. With a lazy DataSource or a replica, more can run, and the value may stay",
 					definition.id(), slots, connections, ConnectionPool.handlerShareOf(connections), key,
 					Math.max(1, connections - 1));
 		}

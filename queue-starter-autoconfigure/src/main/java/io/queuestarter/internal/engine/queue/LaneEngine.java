@@ -100,6 +100,9 @@ public final class LaneEngine {
 	/** Volatile; written under this object's lock. */
 	private volatile Limits limits;
 
+	/** Volatile; the limits after the last change that added slots, or null. */
+	private volatile @Nullable Limits raisedLimits;
+
 	private final Lane parts;
 
 	private final StartCheck startCheck;
@@ -184,8 +187,9 @@ public final class LaneEngine {
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
 				runtime.freezeDetector(), maxAge);
 		this.waitTimes = new WaitTimes(age);
-		this.poolUser = new LanePoolUser(settings.id(), () -> callsOf(this.limits), () -> callsOf(configuredLimits()),
-				() -> this.limits.maxInFlight() < configuredLimits().maxInFlight());
+		this.poolUser = new LanePoolUser(settings.id(), () -> callsOf(this.limits),
+				() -> callsOf(limitsBeforeLowering()),
+				() -> this.limits.maxInFlight() < limitsBeforeLowering().maxInFlight());
 		this.gate = newGate();
 		this.limiters = new LaneLimiters(this.concurrencyLimit, this.gate, this::attempts);
 		if (this.gate != null) {
@@ -377,6 +381,13 @@ public final class LaneEngine {
 		return this.poolUser;
 	}
 
+	private Limits limitsBeforeLowering() {
+		Limits configured = configuredLimits();
+		Limits raised = this.raisedLimits;
+		return (raised != null && raised.maxInFlight() > configured.maxInFlight()
+				&& this.limits.maxInFlight() != configured.maxInFlight()) ? raised : configured;
+	}
+
 	/** The number of parallel calls that a limit allows, or 0 if it is the default. */
 	private int callsOf(Limits chosen) {
 		int slots = chosen.maxInFlight();
@@ -407,6 +418,9 @@ public final class LaneEngine {
 		Limits before = this.limits;
 		if (next.equals(before)) {
 			return;
+		}
+		if (next.maxInFlight() > before.maxInFlight()) {
+			this.raisedLimits = next;
 		}
 		this.limits = next;
 		this.refill = this.rates.limit(this.dispatcher, next);

@@ -12,7 +12,7 @@ import io.queuestarter.internal.engine.handler.pool.PoolUser;
 
 /**
  * What the limit of a lane claims of a connection pool. An operator who lowers the limit
- * claims no more than the configuration does. <em>Thread-safe.</em>
+ * claims no more than before. <em>Thread-safe.</em>
  */
 final class LanePoolUser implements PoolUser {
 
@@ -24,20 +24,20 @@ final class LanePoolUser implements PoolUser {
 
 	private final IntSupplier calls;
 
-	private final IntSupplier configuredCalls;
+	private final IntSupplier earlierCalls;
 
 	private final BooleanSupplier isLowered;
 
 	/**
 	 * Creates the claim. The numbers are 0 for the default.
 	 * @param calls the parallel calls that are set now
-	 * @param configuredCalls those without the changes by operators
+	 * @param earlierCalls those before an operator lowered the limit
 	 * @param isLowered whether an operator has lowered the limit
 	 */
-	LanePoolUser(String queue, IntSupplier calls, IntSupplier configuredCalls, BooleanSupplier isLowered) {
+	LanePoolUser(String queue, IntSupplier calls, IntSupplier earlierCalls, BooleanSupplier isLowered) {
 		this.queue = queue;
 		this.calls = calls;
-		this.configuredCalls = configuredCalls;
+		this.earlierCalls = earlierCalls;
 		this.isLowered = isLowered;
 	}
 
@@ -45,7 +45,7 @@ final class LanePoolUser implements PoolUser {
 	public int fittingCalls(int poolSize) {
 		int current = fitting(this.calls.getAsInt(), poolSize);
 		return (current > 0 && this.isLowered.getAsBoolean())
-				? Math.min(current, fitting(this.configuredCalls.getAsInt(), poolSize)) : current;
+				? Math.min(current, fitting(this.earlierCalls.getAsInt(), poolSize)) : current;
 	}
 
 	private static int fitting(int calls, int poolSize) {

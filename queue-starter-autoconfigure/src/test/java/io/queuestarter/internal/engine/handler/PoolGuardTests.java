@@ -347,6 +347,23 @@ class PoolGuardTests {
 		startHolding(1, this.lane);
 
 		awaitCalls(9, 12);
+		assertThat(start(laneWith(0), () -> inTransaction(Thread::yield)).end).as("the first call of another lane")
+			.succeedsWithin(TIMEOUT);
+	}
+
+	@Test
+	void wayOutLeavesRoomForAnInnerTransaction() {
+		assertThat(start(this.lane, () -> inTransaction(() -> inTransaction(Thread::yield))).end)
+			.succeedsWithin(TIMEOUT);
+		startHolding(20, this.lane);
+		awaitCalls(7, 13);
+		this.clock.advance(Duration.ofSeconds(5));
+		awaitCalls(8, 12);
+
+		this.clock.advance(Duration.ofSeconds(10));
+		startHolding(1, this.lane);
+
+		awaitCalls(8, 13);
 	}
 
 	@Test

@@ -152,7 +152,8 @@ public final class ConcurrencyLimit {
 	 * <li>All tasks fail, and it took longer than a success can take. A service whose
 	 * calls take over half of the timeout has no slow successes: each call that queues
 	 * fails.</li>
-	 * <li>It took as long as the timeout that has lowered the limit.</li>
+	 * <li>It took as long as the timeout that has lowered the limit, and no recent
+	 * success took longer.</li>
 	 * </ul>
 	 * @param isPaused whether an outage pause shows that all tasks fail
 	 */
@@ -161,10 +162,12 @@ public final class ConcurrencyLimit {
 			return false;
 		}
 		long nanos = nowNanos - startedNanos;
-		return this.successes.isLate(startedNanos, nowNanos) || (nanos >= RecentSuccesses.LATE_NANOS
-				&& this.lock.get(() -> (this.successes.isSlowerThanQuickest(nanos)
-						&& (this.detector.noteSlowFailure(this.overloadLimit.share(), nowNanos) || isPaused))
-						|| this.overloadLimit.isTimeout(nanos)));
+		if (this.successes.isLate(startedNanos, nowNanos)) {
+			return true;
+		}
+		return nanos >= RecentSuccesses.LATE_NANOS && this.successes.isSlowerThanQuickest(nanos)
+				&& this.lock.get(() -> this.detector.noteSlowFailure(this.overloadLimit.share(), nowNanos) || isPaused
+						|| (this.overloadLimit.isTimeout(nanos) && this.successes.slowestNanos(nowNanos) <= nanos));
 	}
 
 	/** A task was cancelled. Call it before its slot is released. */

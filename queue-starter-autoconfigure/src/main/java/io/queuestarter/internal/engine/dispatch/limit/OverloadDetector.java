@@ -27,6 +27,9 @@ final class OverloadDetector {
 	 */
 	private static final int MANY_FAILURES = 150;
 
+	/** An instance with few partitions may meet all attempts of ten bad records. */
+	private static final int FEWEST_FAILURES = 30;
+
 	private final RecentSuccesses successes;
 
 	/** Caps the credit, so that old successes cannot hide a new overload. */
@@ -62,7 +65,7 @@ final class OverloadDetector {
 		int before = this.successes.isAnyAfter(this.lastSlowFailureNanos) ? 0 : this.consecutiveSlowFailures;
 		this.consecutiveSlowFailures = Math.min(before, MANY_FAILURES) + 1;
 		this.lastSlowFailureNanos = nowNanos;
-		return this.consecutiveSlowFailures > MANY_FAILURES * share;
+		return this.consecutiveSlowFailures > Math.max(FEWEST_FAILURES, MANY_FAILURES * share);
 	}
 
 	/** Notes a timeout, and finds its cause. */

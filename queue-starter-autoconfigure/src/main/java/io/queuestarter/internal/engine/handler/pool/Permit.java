@@ -1,6 +1,9 @@
 package io.queuestarter.internal.engine.handler.pool;
 
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
+
+import org.jspecify.annotations.Nullable;
 
 /**
  * The right of one transaction to take a connection, from the moment it is asked for.
@@ -8,13 +11,15 @@ import java.util.concurrent.locks.Condition;
  */
 final class Permit {
 
+	private static final long ENDING_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
 	final CallPermits call;
 
 	final ConnectionPool pool;
 
 	final Demand demand;
 
-	/** Whether the call has an open transaction already, in any pool. */
+	/** Whether the call holds a permit already, in any pool. */
 	final boolean isInner;
 
 	final Condition granted;
@@ -32,6 +37,9 @@ final class Permit {
 
 	boolean isGranted;
 
+	/** Since when only its session needs it, or null during a transaction. */
+	@Nullable Long idleSinceNanos;
+
 	/** Whether the transaction has begun. Usually it then has its connection. */
 	boolean hasBegun;
 
@@ -44,6 +52,11 @@ final class Permit {
 		this.requestedNanos = call.nanoTime();
 		this.ranNanos = this.requestedNanos - call.startedNanos();
 		this.progressNanos = this.requestedNanos;
+	}
+
+	/** Whether its session may just have been closed, at the end of its call. */
+	boolean mayBeEnding(long nowNanos) {
+		return this.idleSinceNanos != null && nowNanos - this.idleSinceNanos < ENDING_NANOS;
 	}
 
 	/**

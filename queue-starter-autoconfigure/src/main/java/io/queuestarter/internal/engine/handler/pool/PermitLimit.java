@@ -35,6 +35,11 @@ final class PermitLimit {
 		return (lane.fittingCalls(size) > 0) ? total : ConnectionPool.handlerShareOf(size);
 	}
 
+	/** The last connection stays free, and another for an inner transaction. */
+	int connectionsToLeave() {
+		return this.needsSecondConnections ? 2 : 1;
+	}
+
 	/** From now on, not even a configured limit gets the whole pool. */
 	void secondConnectionRequested() {
 		this.needsSecondConnections = true;

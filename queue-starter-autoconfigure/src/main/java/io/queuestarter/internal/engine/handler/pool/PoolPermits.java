@@ -138,8 +138,8 @@ public final class PoolPermits {
 
 	@GuardedBy("lock")
 	private void admitWayOut(Permit cause) {
-		Permit next = this.turns.hasWaiters()
-				? this.wayOut.next(this.turns, this.held, cause.pool, cause.call.nanoTime()) : null;
+		Permit next = this.turns.hasWaiters() ? this.wayOut.next(this.turns, this.held, cause.pool,
+				this.limit.connectionsToLeave(), cause.call.nanoTime()) : null;
 		if (next != null) {
 			this.turns.granted(next, false);
 			hold(next);
@@ -149,8 +149,11 @@ public final class PoolPermits {
 	@GuardedBy("lock")
 	private @Nullable Permit nextOutermost(int size, int total) {
 		int taken = heldWithinLimit();
+		// The way out of one lane must not use up the first permit of another.
+		int takenInTurn = taken - this.wayOut.held();
 		PermitLimit limits = this.limit;
-		return this.turns.next((lane, heldByLane) -> taken < limits.forLane(lane, heldByLane, size, total));
+		return this.turns.next((lane, heldByLane) -> ((heldByLane == 0) ? takenInTurn : taken) < limits.forLane(lane,
+				heldByLane, size, total));
 	}
 
 	@GuardedBy("lock")
@@ -260,6 +263,7 @@ public final class PoolPermits {
 				this.turns.begun(permit);
 			}
 			permit.hasBegun = true;
+			permit.idleSinceNanos = null;
 			this.totalBegun++;
 		}
 		finally {
@@ -275,6 +279,7 @@ public final class PoolPermits {
 				this.turns.transactionEnds(permit);
 				grantFreePermits(permit);
 			}
+			permit.idleSinceNanos = permit.call.nanoTime();
 		}
 		finally {
 			this.lock.unlock();

@@ -2,10 +2,12 @@ package io.queuestarter.internal.engine.handler.pool;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
@@ -44,14 +46,17 @@ final class Turns {
 	}
 
 	void begun(Permit permit) {
-		laneOf(permit).kindOf(permit).begun++;
+		laneOf(permit).kindOf(permit).begun.add(permit);
 	}
 
 	/** Lets the lane's allowance follow the connections that are in use now. */
 	void transactionEnds(Permit permit) {
 		LaneShare lane = laneOf(permit);
 		Kind kind = lane.kindOf(permit);
-		kind.allowance.transactionEnds(permit.pool, kind.begun, lane.waiting > 0, permit.call.nanoTime());
+		long now = permit.call.nanoTime();
+		// A call that is ending has no connection, and would seem to be lazy.
+		int open = (int) kind.begun.stream().filter((each) -> !each.mayBeEnding(now)).count();
+		kind.allowance.transactionEnds(permit.pool, open, lane.waiting > 0, now);
 	}
 
 	/**
@@ -114,11 +119,8 @@ final class Turns {
 		Kind kind = lane.kindOf(permit);
 		TenantShare tenant = Objects.requireNonNull(lane.tenants.get(permit.call.tenant()));
 		if (permit.hasBegun) {
-			// A session has returned its connection by now, so the pool would seem idle.
-			if (!permit.demand.hasSession()) {
-				transactionEnds(permit);
-			}
-			kind.begun--;
+			transactionEnds(permit);
+			kind.begun.remove(permit);
 		}
 		if (permit.isGranted) {
 			tenant.held--;
@@ -192,7 +194,7 @@ final class Turns {
 
 		int held;
 
-		int begun;
+		final Set<Permit> begun = new HashSet<>();
 
 		/** Negative while a part of the allowance is unused. */
 		int beyondAllowance() {

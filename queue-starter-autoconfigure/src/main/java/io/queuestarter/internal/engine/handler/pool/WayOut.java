@@ -2,6 +2,8 @@ package io.queuestarter.internal.engine.handler.pool;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -23,35 +25,48 @@ final class WayOut {
 	private static final Comparator<Permit> LIKELIEST_CAUSE = Comparator.comparingLong((Permit each) -> each.ranNanos)
 		.thenComparingLong((each) -> -each.call.number());
 
-	/** The waiter that was admitted last, until it returns its permit. */
-	private @Nullable Permit admitted;
+	/** The waiters that were admitted, and still hold their permits. */
+	private final Set<Permit> admitted = new HashSet<>();
 
-	private long admittedNanos;
+	/** The last of them, until it returns its permit. */
+	private @Nullable Permit last;
+
+	private long lastNanos;
 
 	/**
 	 * The waiter to admit now, or null.
 	 * @param held all permits that are granted
+	 * @param toLeave connections that must stay free
 	 */
-	@Nullable Permit next(Turns turns, Collection<Permit> held, ConnectionPool pool, long nowNanos) {
-		if (this.admitted != null && nowNanos - this.admittedNanos < STALL_NANOS) {
+	@Nullable Permit next(Turns turns, Collection<Permit> held, ConnectionPool pool, int toLeave, long nowNanos) {
+		if (this.last != null && nowNanos - this.lastNanos < STALL_NANOS) {
 			return null;
 		}
+		long stalledSince = nowNanos - STALL_NANOS;
 		Stream<Permit> candidates = Stream.empty();
-		if (held.stream().noneMatch((holder) -> holder.hasBegun) && pool.isExhausted()) {
-			// All holders wait for a connection, and the sessions of waiters may have
-			// them.
-			candidates = turns.waitersUnservedSince(nowNanos).filter((waiter) -> waiter.demand.hasSession());
+		if (turns.waitersUnservedSince(stalledSince).findAny().isPresent()
+				&& pool.size() - inUse(turns, held, pool) > toLeave) {
+			candidates = turns.waitersUnservedSince(stalledSince);
 		}
-		else if (turns.waitersUnservedSince(nowNanos - STALL_NANOS).findAny().isPresent()
-				&& pool.size() - inUse(turns, held, pool) > 1) {
-			candidates = turns.waitersUnservedSince(nowNanos - STALL_NANOS);
+		else {
+			// The sessions of waiters may have the connections that the holders wait for.
+			long since = held.stream().anyMatch((holder) -> holder.hasBegun) ? stalledSince : nowNanos;
+			if (turns.waitersUnservedSince(since).findAny().isPresent() && pool.isExhausted()) {
+				candidates = turns.waitersUnservedSince(since).filter((waiter) -> waiter.demand.hasSession());
+			}
 		}
 		Permit next = candidates.max(LIKELIEST_CAUSE).orElse(null);
 		if (next != null) {
-			this.admitted = next;
-			this.admittedNanos = nowNanos;
+			this.admitted.add(next);
+			this.last = next;
+			this.lastNanos = nowNanos;
 		}
 		return next;
+	}
+
+	/** Number of permits that are held beyond the limit. */
+	int held() {
+		return this.admitted.size();
 	}
 
 	/** The connections that are taken, or that a holder is about to take. */
@@ -61,8 +76,9 @@ final class WayOut {
 	}
 
 	void released(Permit permit) {
-		if (this.admitted == permit) {
-			this.admitted = null;
+		this.admitted.remove(permit);
+		if (this.last == permit) {
+			this.last = null;
 		}
 	}
 
