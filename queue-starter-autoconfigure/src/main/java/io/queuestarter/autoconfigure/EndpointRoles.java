@@ -3,6 +3,7 @@ package io.queuestarter.autoconfigure;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 import org.springframework.boot.actuate.endpoint.EndpointId;
@@ -12,10 +13,7 @@ import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
-import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
-import org.springframework.core.Ordered;
-import org.springframework.http.HttpStatus;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.names.Quotes;
@@ -29,16 +27,16 @@ import io.queuestarter.internal.base.names.Quotes;
  *
  * @param readers roles that may read; the writers are among them
  * @param writers roles that may also use write and delete operations
+ * @param refusal returns the answer for a caller without them
  */
-record EndpointRoles(Set<String> readers, Set<String> writers) implements OperationInvokerAdvisor, Ordered {
+record EndpointRoles(Set<String> readers, Set<String> writers,
+		Supplier<Object> refusal) implements OperationInvokerAdvisor {
 
 	static final String PAGE = "queueui";
 
 	static final List<String> ENDPOINTS = List.of(PAGE, "queues", "queuesearch", "queuedlq", "queuejobs");
 
-	static final WebEndpointResponse<Object> FORBIDDEN = new WebEndpointResponse<>(HttpStatus.FORBIDDEN.value());
-
-	static EndpointRoles of(KafkaQueueProperties.Security settings) {
+	static EndpointRoles of(KafkaQueueProperties.Security settings, Supplier<Object> refusal) {
 		Set<String> writers = names(settings.writeRoles());
 		Set<String> readers = new HashSet<>(names(settings.readRoles()));
 		readers.addAll(writers);
@@ -46,7 +44,7 @@ record EndpointRoles(Set<String> readers, Set<String> writers) implements Operat
 			throw new QueueConfigurationException("kafka-queue.security is set, but names no role.",
 					"Set write-roles or read-roles to a role such as OPS, or remove these keys.");
 		}
-		return new EndpointRoles(readers, writers);
+		return new EndpointRoles(readers, writers, refusal);
 	}
 
 	private static Set<String> names(Set<String> roles) {
@@ -72,14 +70,8 @@ record EndpointRoles(Set<String> readers, Set<String> writers) implements Operat
 			SecurityContext user = context.resolveArgument(SecurityContext.class);
 			boolean isJmx = !context.canResolve(WebServerNamespace.class);
 			return (isJmx || (user != null && allow(user, type == OperationType.READ))) ? invoker.invoke(context)
-					: FORBIDDEN;
+					: this.refusal.get();
 		};
-	}
-
-	/** {@link IgnoredRolesGuard} wraps this check, and explains its refusal. */
-	@Override
-	public int getOrder() {
-		return 0;
 	}
 
 }

@@ -12,8 +12,10 @@ import org.springframework.boot.actuate.endpoint.OperationType;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.http.HttpStatus;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.actuate.PayloadAccess;
@@ -63,11 +65,16 @@ final class IgnoredRolesGuard implements PayloadAccess.Restriction {
 		return (context) -> {
 			boolean isAllowed = !context.canResolve(WebServerNamespace.class) || !guardsChanges()
 					|| hasAny(context.resolveArgument(SecurityContext.class), rolesOf(Setting.WRITE));
-			Object answer = isAllowed ? invoker.invoke(context) : EndpointRoles.FORBIDDEN;
-			// The correct roles may refuse a caller whom only the wrong key names.
-			return (EndpointRoles.FORBIDDEN.equals(answer) && guardsChanges())
-					? Problem.ignoredRoles(cureFor(Setting.READ, Setting.WRITE)).response() : answer;
+			return isAllowed ? invoker.invoke(context) : refusal();
 		};
+	}
+
+	/**
+	 * The answer for a caller without a role. It names the wrong keys, if there are any.
+	 */
+	Object refusal() {
+		return guardsChanges() ? Problem.ignoredRoles(cureFor(Setting.READ, Setting.WRITE)).response()
+				: new WebEndpointResponse<>(HttpStatus.FORBIDDEN.value());
 	}
 
 	@Override

@@ -63,7 +63,7 @@ public final class QueueSecurityAutoConfiguration {
 		if (!context.containsBean(CHAIN)) {
 			throw missingSecurity();
 		}
-		return EndpointRoles.of(properties.security());
+		return EndpointRoles.of(properties.security(), () -> context.getBean(IgnoredRolesGuard.class).refusal());
 	}
 
 	private static QueueConfigurationException missingSecurity() {

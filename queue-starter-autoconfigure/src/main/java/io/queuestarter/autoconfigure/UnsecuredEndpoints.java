@@ -34,7 +34,8 @@ record UnsecuredEndpoints(KafkaQueueProperties.Security settings, ObjectProvider
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
 			OperationInvoker invoker) {
 		return this.ignoredRoles.guard(endpoint, type, (hasRoles() && !isSecured())
-				? EndpointRoles.of(this.settings).apply(endpoint, type, parameters, invoker) : invoker);
+				? EndpointRoles.of(this.settings, this.ignoredRoles::refusal).apply(endpoint, type, parameters, invoker)
+				: invoker);
 	}
 
 	@Override

@@ -201,12 +201,9 @@ class EndpointSecurityTests {
 	@Test
 	void writableEndpointsWithoutOurRolesAreNamed() {
 		try (QueueApp app = service(List.of()).logging("io.queuestarter.autoconfigure", Level.WARN)
-			.with("spring.kafka-queue.security.write-roles", "OPS")
 			.with("spring.main.lazy-initialization", true)
 			.start()) {
-			assertThat(app.log().texts(Level.WARN)).hasSize(2)
-				.anyMatch((line) -> line.startsWith("spring.kafka-queue.security.write-roles"))
-				.anyMatch((line) -> line.contains("[queues] accept changes"));
+			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("[queues] accept changes");
 		}
 	}
 

@@ -152,6 +152,7 @@ class LetterPageTests extends BrowserVisits {
 	@Test
 	void verdictLeadsToTheNewestLettersWhichAreDeletedEditedAndRetried() {
 		IntStream.range(0, 40).forEach((number) -> send("older-" + number, "{}"));
+		awaitCommitted();
 		Stream.of("retried", "masked", "edited", "deleted")
 			.forEach((key) -> deadLetter(key,
 					"{\"" + key + "\":" + (key.equals("masked") ? "4111111111111111}" : "1}")));
