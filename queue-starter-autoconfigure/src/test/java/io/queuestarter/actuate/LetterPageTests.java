@@ -422,6 +422,8 @@ class LetterPageTests extends BrowserVisits {
 
 	private static void find(Page page, String key) {
 		link(page, "Queues").click();
+		// The page that is left may have such a field, too.
+		sees(page, "Per second");
 		page.getByLabel("Key of a record").fill(key);
 		button(page, "Find").click();
 	}
