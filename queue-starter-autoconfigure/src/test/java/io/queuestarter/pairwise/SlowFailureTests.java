@@ -102,6 +102,24 @@ class SlowFailureTests {
 		assertThat(world.instances.get(0).queue.figures().limit()).isEqualTo(250);
 	}
 
+	/** Its trials fail only a little later than the calls of the other tenant succeed. */
+	@Test
+	void pausedTenantDoesNotLowerTheLimitOfTheOthers() {
+		World world = new Setup().with("dispatch.tenant-header", "tenant").start();
+		world.isWatched = false;
+		world.down.add("down");
+		world.send(15_000, (trip, number) -> {
+			trip.tenant = (number < 1_000 && number % 10 == 0) ? "down" : "up";
+			trip.millis = trip.tenant.equals("down") ? 2_400 : 2_000;
+		});
+		world.run(20_000);
+
+		for (int second = 0; second < 60; second++) {
+			world.run(1_000);
+			assertThat(world.instances.get(0).queue.figures().limit()).isEqualTo(250);
+		}
+	}
+
 	private static void succeed(World world, int count, long millis) {
 		for (int call = 0; call < count; call++) {
 			world.send(1, (trip, number) -> {

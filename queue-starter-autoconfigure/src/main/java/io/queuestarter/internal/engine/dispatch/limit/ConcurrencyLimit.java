@@ -149,13 +149,13 @@ public final class ConcurrencyLimit {
 	 * these must hold:
 	 * <ul>
 	 * <li>It took about as long as a recent success that was unusually slow.</li>
-	 * <li>All tasks fail, and it took longer than a success can take. A service whose
+	 * <li>All tasks fail, and it took longer than the quickest success. A service whose
 	 * calls take over half of the timeout has no slow successes: each call that queues
 	 * fails.</li>
 	 * <li>It took as long as the timeout that has lowered the limit, and no recent
 	 * success took longer.</li>
 	 * </ul>
-	 * @param isPaused whether an outage pause shows that all tasks fail
+	 * @param isPaused whether the task was a trial in an outage pause
 	 */
 	public boolean noteFailure(long startedNanos, long nowNanos, boolean isPaused) {
 		if (isOvertaken(startedNanos, nowNanos)) {
@@ -165,9 +165,13 @@ public final class ConcurrencyLimit {
 		if (this.successes.isLate(startedNanos, nowNanos)) {
 			return true;
 		}
-		return nanos >= RecentSuccesses.LATE_NANOS && this.successes.isSlowerThanQuickest(nanos)
-				&& this.lock.get(() -> this.detector.noteSlowFailure(this.overloadLimit.share(), nowNanos) || isPaused
-						|| (this.overloadLimit.isTimeout(nanos) && this.successes.slowestNanos(nowNanos) <= nanos));
+		if (nanos < RecentSuccesses.LATE_NANOS || !this.successes.isSlowerThanQuickest(nanos)) {
+			return false;
+		}
+		// The pause may be that of one tenant or circuit key, while others succeed.
+		boolean isLateTrial = isPaused && (this.successes.isSlow(nanos) || !this.successes.isAnyAfter(startedNanos));
+		return this.lock.get(() -> this.detector.noteSlowFailure(this.overloadLimit.share(), nowNanos) || isLateTrial
+				|| (this.overloadLimit.isTimeout(nanos) && this.successes.slowestNanos(nowNanos) <= nanos));
 	}
 
 	/** A task was cancelled. Call it before its slot is released. */

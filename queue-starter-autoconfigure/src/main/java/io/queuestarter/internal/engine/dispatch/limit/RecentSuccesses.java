@@ -166,7 +166,7 @@ final class RecentSuccesses {
 	 * Whether a task took at least a second, and over three times as long as the quickest
 	 * remote call so far.
 	 */
-	private boolean isSlow(long nanos) {
+	boolean isSlow(long nanos) {
 		return nanos >= LATE_NANOS && nanos / 3 > this.quickestRemoteNanos;
 	}
 
