@@ -1,7 +1,7 @@
 spring.kafka.bootstrap-servers: ${KAFKA_BOOTSTRAP_SERVERS:localhost:9092}
 
 kafka-queue:
-  preset: 2027
+  preset: 2027b
   listeners:
     billing:
       group: billing

@@ -118,7 +118,7 @@ final class ActionParameters {
 
 	JobOptions options() {
 		return new JobOptions(flag(JobOptions.IGNORE_LISTENER, false), flag(JobOptions.IGNORE_MAX_MERGES, false),
-				(int) number(JobOptions.TRY_FIRST, 0, 0, 1_000_000));
+				(int) number(JobOptions.TRY_FIRST, 0, 0, 1_000_000), flag(JobOptions.BEFORE_WAITING, false));
 	}
 
 	LetterFilter filter(Queue queue, ContentSearch content) {

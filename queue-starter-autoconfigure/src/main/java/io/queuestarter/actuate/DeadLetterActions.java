@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +74,8 @@ public final class DeadLetterActions {
 	 * Parameters that do not change which letters a job takes. The request that executes
 	 * a plan may therefore set them.
 	 */
-	private static final List<String> AFTER_PLAN = List.of("rate", JobOptions.TRY_FIRST, JobOptions.IGNORE_LISTENER);
+	private static final List<String> AFTER_PLAN = List.of("rate", JobOptions.TRY_FIRST, JobOptions.IGNORE_LISTENER,
+			JobOptions.BEFORE_WAITING);
 
 	private final DeadLetterJobs jobs;
 
@@ -163,13 +166,14 @@ public final class DeadLetterActions {
 		}
 		Instant expires = queue.time().brokerNow().plus(PLAN_VALIDITY);
 		PlanId id = new PlanId(queue.id(), expires, parameters, Objects.requireNonNull(plan.request().ends()));
-		return new WebEndpointResponse<>(
-				Planned.of(plan, id.text(), expires, needsConfirmation(request) ? confirmation(queue, request) : null));
+		return new WebEndpointResponse<>(Planned.of(warningOf(queue, request), plan, id.text(), expires,
+				needsConfirmation(request) ? confirmation(queue, request) : null));
 	}
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
 		parameters.refuse("omit it for action give-up", "planId", "target", "rate", "max", "value", "headers",
-				"confirm", JobOptions.IGNORE_LISTENER, JobOptions.IGNORE_MAX_MERGES, JobOptions.TRY_FIRST);
+				"confirm", JobOptions.IGNORE_LISTENER, JobOptions.IGNORE_MAX_MERGES, JobOptions.TRY_FIRST,
+				JobOptions.BEFORE_WAITING);
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
 		GivenUp result = dryRun ? GivenUp.count(queue, this.reports) : QueueCommands.auditedIfUnconfirmed(
@@ -192,7 +196,11 @@ public final class DeadLetterActions {
 			@Nullable SecurityContext user) {
 		LetterFilter filter = parameters.filter(queue,
 				this.access.contents(queue, user, Integer.MAX_VALUE).newSearch());
-		int rate = (int) parameters.number("rate", (action == JobAction.MERGE) ? this.mergeRate : 0, 0, 1_000_000);
+		JobOptions options = parameters.options();
+		// Letters that go before waiting records must all be stored before the pause
+		// ends.
+		int rate = (int) parameters.number("rate",
+				(action == JobAction.MERGE && !options.beforeWaiting()) ? this.mergeRate : 0, 0, 1_000_000);
 		long max = parameters.number("max", Long.MAX_VALUE, 1, Long.MAX_VALUE);
 		Edit edit = null;
 		if (action == JobAction.REPLAY) {
@@ -209,8 +217,21 @@ public final class DeadLetterActions {
 		else {
 			parameters.refuse("omit it unless the action is purge", JobOptions.IGNORE_LISTENER);
 		}
-		return new JobRequest(action, filter, target(queue, action, parameters.text("target", "handler")), rate, max,
-				edit, null, nameOf(user), parameters.text("reason"), parameters.options());
+		JobRequest request = new JobRequest(action, filter, target(queue, action, parameters.text("target", "handler")),
+				rate, max, edit, null, nameOf(user), parameters.text("reason"), options);
+		OrderedMerge.checkOption(queue, request);
+		return request;
+	}
+
+	/**
+	 * Why a request may not mean what it does, or null. The harm to the order comes
+	 * first.
+	 */
+	private static @Nullable String warningOf(Queue queue, JobRequest request) {
+		String text = Stream.of(OrderedMerge.warning(queue, request), MistakenComment.warning(request))
+			.filter(Objects::nonNull)
+			.collect(Collectors.joining(" "));
+		return text.isEmpty() ? null : text;
 	}
 
 	private JobTarget target(Queue queue, JobAction action, String text) {
@@ -238,7 +259,7 @@ public final class DeadLetterActions {
 			return null;
 		}
 		String expected = confirmation(queue, request);
-		String warning = MistakenComment.warning(request);
+		String warning = warningOf(queue, request);
 		String detail = (request.action() == JobAction.PURGE) ? "A purge is final."
 				: "Without a filter, the action applies to all dead letters.";
 		return expected.equals(confirm) ? null
@@ -311,7 +332,7 @@ public final class DeadLetterActions {
 			if (warning != null) {
 				LOGGER.warn("Job '{}' of queue '{}': {}", job.id(), queue.id(), warning);
 			}
-			return accepted(warning, job);
+			return accepted(warningOf(queue, request), job);
 		}
 		catch (JobRunningException ex) {
 			return Problem.jobRunning(ex).response();
@@ -389,9 +410,9 @@ public final class DeadLetterActions {
 	public record Planned(@Nullable String warning, String action, Map<String, Object> filter, @Nullable String target,
 			boolean deletes, int rate, Counts plan, String planId, Instant expiresAt, @Nullable String confirm) {
 
-		static Planned of(Plan plan, String id, Instant expires, @Nullable String confirm) {
+		static Planned of(@Nullable String warning, Plan plan, String id, Instant expires, @Nullable String confirm) {
 			JobRequest request = plan.request();
-			return new Planned(MistakenComment.warning(request), request.action().name().toLowerCase(Locale.ROOT),
+			return new Planned(warning, request.action().name().toLowerCase(Locale.ROOT),
 					request.filter().parsedValues(),
 					(request.action() != JobAction.PURGE) ? request.target().toString() : null, request.isPurgeOfAll(),
 					request.rate(),

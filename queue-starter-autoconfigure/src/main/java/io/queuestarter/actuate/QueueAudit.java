@@ -47,6 +47,9 @@ public final class QueueAudit implements JobListener {
 		if (request.options().ignoresMaxMerges()) {
 			data.put(JobOptions.IGNORE_MAX_MERGES, true);
 		}
+		if (request.options().beforeWaiting()) {
+			data.put(JobOptions.BEFORE_WAITING, true);
+		}
 		publish("QUEUE_JOB_STARTED", job.by(), data);
 	}
 

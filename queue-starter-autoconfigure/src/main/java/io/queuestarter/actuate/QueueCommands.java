@@ -47,8 +47,9 @@ import io.queuestarter.internal.view.report.Group;
  * @param audit publishes the audit events
  * @param groupCommands sends commands to the instances of the consumer group, and waits
  * for their confirmations
+ * @param requiresUnits whether the duration of a command must have a unit
  */
-record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
+record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requiresUnits) {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueCommands.class);
 
@@ -286,11 +287,15 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		Class<?> type = isDuration ? Duration.class : Integer.class;
 		return ValueParser.tryParse(text, type)
 			// A number without a unit is probably not meant as milliseconds.
-			.filter((value) -> !isDuration || !text.matches("[+-]?[0-9]+"))
+			.filter((value) -> !isDuration || !isBareNumber(text))
 			.map(Object::toString)
 			.filter(setting::accepts)
 			.orElseThrow(() -> new InvalidParameterException("value", text,
 					List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change")));
+	}
+
+	private static boolean isBareNumber(String text) {
+		return text.matches("[+-]?[0-9]+");
 	}
 
 	/** Returns what {@link #changeLimit} would store for a value, and changes nothing. */
@@ -397,14 +402,14 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 				"No record " + command.target() + " is waiting or running.", hint);
 	}
 
-	private static @Nullable Instant expiryOf(Instant now, @Nullable String duration) {
+	private @Nullable Instant expiryOf(Instant now, @Nullable String duration) {
 		if (!StringUtils.hasText(duration)) {
 			return null;
 		}
 		try {
 			Duration length = ValueParser.tryParse(duration, Duration.class).orElse(Duration.ZERO);
-			if (length.compareTo(Duration.ofSeconds(1)) < 0) {
-				throw new IllegalArgumentException("Too short, perhaps without a unit");
+			if (length.compareTo(Duration.ofSeconds(1)) < 0 || (this.requiresUnits && isBareNumber(duration.strip()))) {
+				throw new IllegalArgumentException("Too short, or without a unit");
 			}
 			return now.plus(length);
 		}

@@ -215,6 +215,8 @@ public class QueueDlqEndpoint {
 	 * {@code kafka-queue.dlq.max-merges}
 	 * @param tryFirst number of letters that a merge runs first; it pauses unless one of
 	 * them succeeds
+	 * @param beforeWaiting {@code true} to store the letters of an ordered queue even
+	 * while it is paused, and run them before the waiting records of their keys
 	 * @return a plan, a job, or a problem
 	 */
 	@WriteOperation
@@ -225,13 +227,13 @@ public class QueueDlqEndpoint {
 			@Nullable String key, @Nullable String contains, @Nullable String topic, @Nullable String partition,
 			@Nullable String offsets, @Nullable String from, @Nullable String to, @Nullable String lane,
 			@Nullable SecurityContext securityContext, @Nullable String ignoreListener,
-			@Nullable String ignoreMaxMerges, @Nullable String tryFirst) {
+			@Nullable String ignoreMaxMerges, @Nullable String tryFirst, @Nullable String beforeWaiting) {
 		Map<String, String> parameters = parameterMap("action", action, "dryRun", dryRun, "planId", planId, "target",
 				target, "rate", rate, "max", max, "value", value, "headers", headers, "reason", reason, "confirm",
 				confirm, "ignoreListener", ignoreListener, "ignoreMaxMerges", ignoreMaxMerges, "tryFirst", tryFirst,
-				"exception", exception, "deadLetterReason", deadLetterReason, "header", header, "key", key, "contains",
-				contains, "topic", topic, "partition", partition, "offsets", offsets, "from", from, "to", to, "lane",
-				lane);
+				"beforeWaiting", beforeWaiting, "exception", exception, "deadLetterReason", deadLetterReason, "header",
+				header, "key", key, "contains", contains, "topic", topic, "partition", partition, "offsets", offsets,
+				"from", from, "to", to, "lane", lane);
 		return withLetters(id, (queue) -> this.actions.act(queue, parameters, securityContext));
 	}
 

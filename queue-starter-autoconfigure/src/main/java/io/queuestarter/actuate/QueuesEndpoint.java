@@ -61,15 +61,16 @@ public class QueuesEndpoint {
 	 * @param access who may see keys and payloads
 	 * @param reports the reports of all instances
 	 * @param outbox has the state of the outbox, or {@code null} without one
+	 * @param requiresUnits whether the duration of a command must have a unit
 	 */
 	public QueuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports, @Nullable OutboxWatch outbox) {
+			PayloadAccess access, Reports reports, @Nullable OutboxWatch outbox, boolean requiresUnits) {
 		this.outbox = outbox;
 		this.reports = reports;
 		this.queues = queues;
 		this.doctor = doctor;
 		this.deadLetters = deadLetters;
-		this.commands = new QueueCommands(audit, new GroupCommands(reports));
+		this.commands = new QueueCommands(audit, new GroupCommands(reports), requiresUnits);
 		this.access = access;
 	}
 

@@ -9,13 +9,14 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.ConfigurationReload;
-import io.queuestarter.autoconfigure.settings.LenientValueBinding;
+import io.queuestarter.autoconfigure.settings.MissingUnits;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -41,7 +42,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 	private static final Pattern NOT_IN_PATH = Pattern.compile("[/\\\\;%\\p{Cntrl}]");
 
 	static CodeQueue of(String id, TypedMethod method, QueueRegistry.ContextHandler<?> handler,
-			Consumer<QueueRegistry.Options> options) {
+			Consumer<QueueRegistry.Options> options, Environment environment) {
 		Choices chosen = new Choices();
 		options.accept(chosen);
 		require(!chosen.topics.isEmpty(), "Queue '" + id + "' has no topic.",
@@ -60,7 +61,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 			.synthesize();
 		return new CodeQueue(
 				new QueueDefinition(id, annotation, List.of(method.method()), null, null, null, null,
-						ConfigurationReload.bindQueue(id, chosen.settings)),
+						ConfigurationReload.bindQueue(id, chosen.settings, environment)),
 				chosen.consumerProperties, method.implementWith(handler), chosen.settings);
 	}
 
@@ -75,7 +76,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 		try {
 			QueueSettings resolved = factory.builder().settingsOf(this.definition);
 			this.settings.forEach((key, value) -> {
-				if (key.endsWith("max-age") && LenientValueBinding.isBareNumber(value.toString().strip())) {
+				if (key.endsWith("max-age") && MissingUnits.isBareNumber(value.toString().strip())) {
 					resolved.origins()
 						.computeIfPresent(key, (same, origin) -> origin.source().equals(this.definition.methodName())
 								? origin.withoutUnit() : origin);

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
+import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
 import io.queuestarter.QueueConfigurationException;
@@ -24,10 +25,13 @@ final class CodeQueues implements QueueRegistry {
 
 	private final RuntimeQueues queues;
 
+	private final Environment environment;
+
 	/** By class of payloads, so that each call does not generate a class. */
 	private final Map<Class<?>, TypedMethod> methods = new ConcurrentHashMap<>();
 
-	CodeQueues(RuntimeQueues queues) {
+	CodeQueues(RuntimeQueues queues, Environment environment) {
+		this.environment = environment;
 		this.queues = queues;
 	}
 
@@ -52,8 +56,8 @@ final class CodeQueues implements QueueRegistry {
 		MethodReferences.requireSynchronous(id, handler);
 		TypedMethod method = this.methods.computeIfAbsent(type, TypedMethod::of);
 		try {
-			this.queues.change(CodeQueue.class, List.of(), List.of(CodeQueue.of(id, method, handler, options)),
-					NOTHING);
+			this.queues.change(CodeQueue.class, List.of(),
+					List.of(CodeQueue.of(id, method, handler, options, this.environment)), NOTHING);
 		}
 		catch (QueueException ex) {
 			throw (ex.getCause() instanceof QueueConfigurationException mistake) ? mistake : ex;

@@ -120,8 +120,8 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static LenientValueBinding queueStarterTypedValues() {
-		return new LenientValueBinding();
+	static LenientValueBinding queueStarterTypedValues(Environment environment) {
+		return new LenientValueBinding(environment);
 	}
 
 	@Bean
@@ -206,8 +206,8 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	QueueRegistry queueStarterQueueRegistry(RuntimeQueues queues) {
-		return new CodeQueues(queues);
+	QueueRegistry queueStarterQueueRegistry(RuntimeQueues queues, Environment environment) {
+		return new CodeQueues(queues, environment);
 	}
 
 	@Bean

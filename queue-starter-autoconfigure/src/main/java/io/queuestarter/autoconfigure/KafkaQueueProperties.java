@@ -25,8 +25,10 @@ import io.queuestarter.setting.QueueProperties;
  *
  * @param enabled Whether QueueListener methods run. With 'false', startup fails while any
  * such method remains.
- * @param preset Set of better defaults for queues: '2027' or 'none'. Explicit settings
- * override it, and it does not apply to adopted listeners.
+ * @param preset Set of better defaults for queues: '2027b', '2027' or 'none'. Explicit
+ * settings override it, and it does not apply to adopted listeners.
+ * @param requireUnits Whether a duration without a unit is refused. Otherwise it is read
+ * as milliseconds, with a warning.
  * @param adopt Ids of the KafkaListener methods that run as queues, or "*" for all that
  * can.
  * @param defaults Default settings of all queues. The annotation and
@@ -47,7 +49,8 @@ import io.queuestarter.setting.QueueProperties;
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
 public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nullable String preset,
-		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
+		@Nullable Boolean requireUnits, @DefaultValue List<String> adopt,
+		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
 		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Endpoints endpoints,

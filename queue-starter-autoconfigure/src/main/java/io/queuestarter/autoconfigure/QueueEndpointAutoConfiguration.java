@@ -36,6 +36,7 @@ import io.queuestarter.actuate.QueueUiEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.actuate.RequestPathFilter;
 import io.queuestarter.actuate.StandardJson;
+import io.queuestarter.autoconfigure.settings.MissingUnits;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
@@ -66,9 +67,10 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueuesEndpoint queueStarterEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports, ObjectProvider<OutboxWatch> outboxes) {
+			PayloadAccess access, Reports reports, ObjectProvider<OutboxWatch> outboxes, Environment environment) {
 
-		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports, outboxes.getIfAvailable());
+		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports, outboxes.getIfAvailable(),
+				new MissingUnits(environment).areRefused());
 	}
 
 	@Bean

@@ -194,9 +194,13 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param size Maximum number of records per batch, up to 'max-in-flight'. Defaults to
 	 * 100, or to 'max-in-flight' if that is lower.
 	 * @param linger Maximum time that an incomplete batch waits for more records.
+	 * @param keepOrder Whether the later records of a key run again after one of them has
+	 * failed in their batch. Otherwise they count as processed, unless the exception
+	 * names them. Applies with ordering.
 	 */
 	public record Batch(@Setting(min = "1", attribute = "batchSize") Integer size,
-			@Setting(builtIn = "10ms", min = "0ms", max = "1m") Duration linger) {
+			@Setting(builtIn = "10ms", min = "0ms", max = "1m") Duration linger,
+			@Setting(builtIn = "false") Boolean keepOrder) {
 
 	}
 
@@ -302,6 +306,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * like an outage. Pauses of the queue do not count.
 	 * @param giveUpOnTenants Whether 'give-up-after' also applies while a tenant is
 	 * paused alone. Otherwise its records wait until it is back.
+	 * @param pauseForFailingKeys Whether an ordered queue pauses instead of
+	 * dead-lettering a record if ten keys have failed in a row. Their records are then
+	 * dead-lettered after 'give-up-after'.
 	 * @param outageFor Exception classes that indicate an outage, in addition to the
 	 * built-in ones.
 	 * @param dlqFor Exception classes after which a record is dead-lettered without a
@@ -322,6 +329,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 			@Setting(builtIn = "1.0", min = "0", max = "1") Double jitter,
 			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
 			@Setting(builtIn = "false") Boolean giveUpOnTenants,
+			@Setting(builtIn = "false") Boolean pauseForFailingKeys,
 			@Setting(attribute = "outageFor") List<String> outageFor,
 			@Setting(attribute = "dlqFor") List<String> dlqFor,
 			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic, @Setting(builtIn = "true") Boolean crashSearch,

@@ -313,6 +313,7 @@ components:
         rate: { type: integer, minimum: 0, description: "Maximum number of letters per second; 0 for no limit" }
         max: { type: integer, format: int64, minimum: 1, description: Maximum number of letters }
         tryFirst: { type: integer, minimum: 0, description: "Number of letters that a merge runs first; it pauses unless one of them succeeds" }
+        beforeWaiting: { type: boolean, description: "Whether an ordered queue stores the letters even while it is paused, and runs them before the waiting records of their keys" }
         ignoreMaxMerges: { type: boolean, description: "Whether to run letters that have reached `kafka-queue.dlq.max-merges`" }
         ignoreListener: { type: boolean, description: Whether a purge of all may delete letters that the dead-letter listener has not finished }
         value: { type: string, description: New payload for a replay }
@@ -1100,7 +1101,7 @@ components:
       description: The kind of a finding
       x-java: Finding.Kind
       type: string
-      examples: [RETENTION, COMMITS_FAILING, WATERMARK_STUCK, TOPIC_MISSING, NO_PARTITIONS, BROKER, FETCH_TOO_WIDE, PATTERN_GROWING, CONSUMERS_RESTARTING, PAUSED, PERMISSION_MISSING, TOPIC_UNUSABLE, TOPIC_WEAK, STATE_UNKNOWN, STATE_UNREADABLE, TOPIC_DRAINED, INBOX_OUTLIVED, CRASH_SEARCH, HEAP_LIMIT, HANDLERS_STUCK, PARTIAL_OUTAGE, CUT_OFF, SOURCE_REMOVED, SLOW_RECORDS, RECORDS_FAILING, OUTBOX_BEHIND, CLOCK_SKEW, SOURCE_RESET, GROUP_STOPPED, HEADER_MISSING, TOO_FEW_PARTITIONS, POOL_EXHAUSTED, OUTBOX_STRANDED, COPIES_MISSING, JOB_STUCK]
+      examples: [RETENTION, COMMITS_FAILING, WATERMARK_STUCK, TOPIC_MISSING, NO_PARTITIONS, BROKER, FETCH_TOO_WIDE, PATTERN_GROWING, CONSUMERS_RESTARTING, PAUSED, PERMISSION_MISSING, TOPIC_UNUSABLE, TOPIC_WEAK, STATE_UNKNOWN, STATE_UNREADABLE, TOPIC_DRAINED, INBOX_OUTLIVED, CRASH_SEARCH, HEAP_LIMIT, HANDLERS_STUCK, PARTIAL_OUTAGE, CUT_OFF, SOURCE_REMOVED, SLOW_RECORDS, RECORDS_FAILING, OUTBOX_BEHIND, CLOCK_SKEW, SOURCE_RESET, GROUP_STOPPED, HEADER_MISSING, TOO_FEW_PARTITIONS, POOL_EXHAUSTED, OUTBOX_STRANDED, COPIES_MISSING, JOB_STUCK, KEYS_FAILING, KEY_MISSING, MERGES_REPEATED]
     WaitReason:
       description: What a record waits for while it is neither running nor settled
       x-java: WaitReason

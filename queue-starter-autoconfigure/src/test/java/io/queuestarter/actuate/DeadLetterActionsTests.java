@@ -211,6 +211,8 @@ class DeadLetterActionsTests {
 			action=merge rate=2000000                        | rate
 			action=merge max=0                               | max
 			action=merge tryFirst=true                       | tryFirst
+			action=merge beforeWaiting=true                  | beforeWaiting
+			action=purge beforeWaiting=true                  | beforeWaiting
 			action=purge tryFirst=10                         | tryFirst
 			action=merge ignoreMaxMerges=5                   | ignoreMaxMerges
 			action=purge ignoreMaxMerges=true                | ignoreMaxMerges

@@ -43,6 +43,7 @@ import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.BeforeWaiting;
 import io.queuestarter.testkit.Balancer;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
@@ -282,11 +283,16 @@ class LetterPageTests extends BrowserVisits {
 		as("ops", (page) -> {
 			page.locator("#letters-ledger").click();
 			choose(page, "account-1", "Retry selected");
+			PlaywrightAssertions.assertThat(page.getByLabel("Plan").locator("p").first())
+				.containsText("This queue is ordered");
+			page.getByLabel("run before the waiting records").check();
+			look(page, "ordered-plan");
 			carryOut(page, "Retry 1", "handed over to the owner of its partition");
 			page.locator(".job").getByText("0@0").click();
 			PlaywrightAssertions.assertThat(page.locator(".outcome strong")).containsText("handed over, ");
 			this.shop.booking.release();
 			sees(page, "retried, then processed");
+			assertThat(Broker.records(this.ordered + "-ledger-retry")).allMatch(BeforeWaiting::isOn).hasSize(1);
 			link(page, "Retries").click();
 			sees(page, "No record waits for a retry, outside of jobs.");
 			PlaywrightAssertions.assertThat(button(page, "Retry all now")).isHidden();

@@ -4,20 +4,25 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.mock.env.MockEnvironment;
 
+import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
+import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.ConfigurationReload;
 import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.internal.base.clock.Backoff;
@@ -28,6 +33,7 @@ import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * The rows of {@code kafka-queue.preset}, and what overrides them. No queue starts.
@@ -38,7 +44,7 @@ class PresetTests {
 		.withUserConfiguration(ExistingBeansTests.Application.class, StartupAdviceTests.Stopped.class);
 
 	private final ApplicationContextRunner billing = this.empty.withBean(Billing.class)
-		.withPropertyValues("kafka-queue.preset=2027");
+		.withPropertyValues("kafka-queue.preset=2027b");
 
 	@Test
 	void releasedPresetNeverChanges() {
@@ -47,6 +53,36 @@ class PresetTests {
 				"defaults.retry.jitter", "0.3", "defaults.startup.ready-timeout", "1m", "endpoints.standard-json",
 				"true", "defaults.follow-type-header", "true", "defaults.takeover-time", "8s", "send.type-mapping",
 				"true"));
+	}
+
+	@Test
+	void secondPresetHasAllRowsOfTheFirst() {
+		assertThat(Preset.of("2027b", new MockEnvironment()).rows())
+			.containsAllEntriesOf(Preset.of("2027", new MockEnvironment()).rows());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "kafka-queue.defaults.timeout", "kafka-queue.listeners.billing.retry.give-up-after",
+			"kafka-queue.defaults.lanes.named.test.timeout", "kafka-queue.doctor.interval", "delay" })
+	void durationWithoutAUnitIsRefused(String key) {
+		ApplicationContextRunner bare = this.billing.withPropertyValues(key + "=3000",
+				"kafka-queue.defaults.lanes.header=lane");
+
+		bare.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
+			.isInstanceOf(QueueConfigurationException.class)
+			.hasMessageContainingAll(key, "is 3000 without a unit", "3000s"));
+		Stream.of("kafka-queue.preset=2027", "kafka-queue.require-units=false")
+			.forEach((other) -> bare.withPropertyValues(other).run((context) -> assertThat(context).hasNotFailed()));
+	}
+
+	@Test
+	void zeroAndSizesNeedNoUnitButQueuesInCodeDo() {
+		this.billing
+			.withPropertyValues("kafka-queue.defaults.max-age=0", "kafka-queue.defaults.buffer.max-size=1000000")
+			.run((context) -> assertThatExceptionOfType(QueueConfigurationException.class)
+				.isThrownBy(() -> context.getBean(QueueRegistry.class).put("coded", String.class, (trip) -> {
+				}, (options) -> options.topics("trips").groupId("coded").set("timeout", 30)))
+				.withMessageContainingAll("Queue 'coded'", "timeout", "is 30 without a unit"));
 	}
 
 	@Test
@@ -120,7 +156,7 @@ class PresetTests {
 	@Test
 	void reloadedPushQueueGetsEachRow() {
 		ConfigurationReload reload = new ConfigurationReload(
-				new MockEnvironment().withProperty("kafka-queue.preset", "2027")
+				new MockEnvironment().withProperty("kafka-queue.preset", "2027b")
 					.withProperty("kafka-queue.listeners.pushed.push.topics", "trips")
 					.withProperty("kafka-queue.listeners.pushed.push.url", "http://localhost/trips"));
 
@@ -132,7 +168,7 @@ class PresetTests {
 	void unknownPresetFailsStartupEvenWithoutQueues() {
 		this.empty.withPropertyValues("kafka-queue.preset=2028")
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("kafka-queue.preset (", "is '2028'", "Set it to 2027 or none"));
+				.hasMessageContainingAll("kafka-queue.preset (", "is '2028'", "Set it to 2027b, 2027 or none"));
 	}
 
 	@ParameterizedTest
@@ -149,7 +185,11 @@ class PresetTests {
 	}
 
 	private static List<String> rowsOfQueues() {
-		return Preset.LATEST.rows().keySet().stream().filter((key) -> key.startsWith("defaults.")).toList();
+		return Preset.LATEST.rows()
+			.keySet()
+			.stream()
+			.filter((key) -> key.startsWith("defaults.") && !key.startsWith("defaults.batch."))
+			.toList();
 	}
 
 	private static QueueSettings settings(ApplicationContext context, String id) {
@@ -160,13 +200,14 @@ class PresetTests {
 		return settings.origins()
 			.keySet()
 			.stream()
-			.filter((key) -> settings.origins().get(key).source().equals("preset 2027"))
+			.filter((key) -> settings.origins().get(key).source().equals("preset 2027b"))
 			.toList();
 	}
 
 	static class Billing {
 
-		@QueueListener(id = "billing", topics = "trips", groupId = "billing", maxAttempts = "${attempts:}")
+		@QueueListener(id = "billing", topics = "trips", groupId = "billing", maxAttempts = "${attempts:}",
+				delay = "${delay:}")
 		void charge(String trip) {
 		}
 

@@ -20,6 +20,8 @@ final class AttemptRules {
 
 	private static final int FAILURES_UNTIL_PAUSE = 200;
 
+	private static final int KEYS_UNTIL_PAUSE = 10;
+
 	/** So few records that time out are no partial outage, however they count. */
 	private static final int FEW_TIMEOUTS = 2;
 
@@ -35,6 +37,9 @@ final class AttemptRules {
 
 	/** By instance, lane, and circuit key or tenant. */
 	private final Map<List<Object>, FailureRow> rows = new HashMap<>();
+
+	/** The records that have failed since the last success, by instance and lane. */
+	private final Map<List<Object>, Set<Trip>> failedInLane = new HashMap<>();
 
 	AttemptRules(World world, Rules rules) {
 		this.world = world;
@@ -53,6 +58,7 @@ final class AttemptRules {
 	}
 
 	void succeeded(Handler.Run run) {
+		this.failedInLane.remove(List.of(run.instance(), run.trip().lane));
 		// A call from before a pause does not end it.
 		rowsOf(run).filter((row) -> run.started() >= row.since).forEach((row) -> row.clear(this.world.millis()));
 	}
@@ -130,9 +136,12 @@ final class AttemptRules {
 		int faults = known.faults + known.timeouts + (trip.isMerged ? known.outages : 0);
 		// failure-details.md: while many records hang, a timeout counts like an outage.
 		boolean endsAnOutage = reason.equals("timeout") && hasGivenUp;
+		// ordering-and-batches.md, "When many keys fail": a pause allows few attempts.
+		boolean endsAPause = pausesForKeys(trip) && known.faults > 0
+				&& this.world.millis() - known.first >= known.leastGiveUpMillis;
 		this.rules.require(
 				reason.equals("outage") ? hasGivenUp || isGivenUpWithItsTenant(trip)
-						: faults >= known.leastAttempts || endsAnOutage,
+						: faults >= known.leastAttempts || endsAnOutage || endsAPause,
 				"Attempts: %s is dead-lettered as %s after %d faults, %d timeouts and %d outages", trip, reason,
 				known.faults, known.timeouts, known.outages);
 	}
@@ -156,7 +165,16 @@ final class AttemptRules {
 
 	private void addToRows(Handler.Run run, Kind kind) {
 		long giveUpMillis = retry(run.trip()).giveUpAfter().toMillis();
-		rowsOf(run).forEach((row) -> row.add(run.trip(), kind, this.world.millis(), giveUpMillis));
+		Set<Trip> ofLane = this.failedInLane.computeIfAbsent(List.of(run.instance(), run.trip().lane),
+				(absent) -> new HashSet<>());
+		ofLane.add(run.trip());
+		rowsOf(run).forEach((row) -> row.add(run.trip(), kind, this.world.millis(), giveUpMillis,
+				pausesForKeys(run.trip()) && Math.max(ofLane.size(), row.failed.size() + 1) >= KEYS_UNTIL_PAUSE));
+	}
+
+	/** ordering-and-batches.md, "When many keys fail". */
+	private boolean pausesForKeys(Trip trip) {
+		return retry(trip).pauseForFailingKeys() && this.world.settings.properties().isOrdered();
 	}
 
 	private boolean mayBePausedSince(Handler.Run run, long millis) {
@@ -254,7 +272,7 @@ final class AttemptRules {
 		/** Time until which a pause was possible. */
 		long pausedUntil = Long.MIN_VALUE;
 
-		void add(Trip trip, Kind kind, long now, long giveUpMillis) {
+		void add(Trip trip, Kind kind, long now, long giveUpMillis, boolean doManyKeysFail) {
 			this.since = this.failed.isEmpty() ? now : this.since;
 			this.failed.add(trip);
 			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
@@ -262,7 +280,7 @@ final class AttemptRules {
 				this.unreachable.add(trip);
 			}
 			// Rules 3 and 4; a few timeouts pause an ordered queue, or are an overload.
-			boolean mayPause = this.failed.size() >= FAILURES_UNTIL_PAUSE
+			boolean mayPause = doManyKeysFail || this.failed.size() >= FAILURES_UNTIL_PAUSE
 					|| this.unreachable.size() >= OUTAGES_UNTIL_PAUSE || this.timeouts >= 5
 					|| (this.unreachable.size() > 1 && now - this.since >= giveUpMillis / 2);
 			if (mayPause && this.pausedUntil != Trip.NEVER) {

@@ -117,6 +117,9 @@ final class Coverage {
 		/** No record passes an earlier one of its key. */
 		ORDER("starts in an ordered queue", 75, 65),
 
+		/** A key goes back only by repeating all of its later records. */
+		NEWEST_WINS("starts in an ordered queue", 65, 55),
+
 		/** A free slot goes to the tenant with the fewest. */
 		FAIR_SLOTS("calls with tenants", 34, 15),
 

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
@@ -118,11 +119,25 @@ final class Faults {
 				-this.world.instances.stream().mapToLong((instance) -> instance.clock.offsetMillis).min().orElse(0));
 	}
 
+	/**
+	 * An operator runs {@code --reset-offsets --to-earliest --all-topics} while no
+	 * instance runs.
+	 */
+	void resetToEarliest() {
+		this.world.history.add("the offsets of all topics are reset to the earliest");
+		expectEachCopyAgain((trip) -> true);
+		restart(OffsetReset.BY_CLIENT, () -> {
+			this.world.kafka.commits.replaceAll((partition, commit) -> new OffsetAndMetadata(0));
+			this.world.trips.forEach((trip) -> trip.isMergedBeforeReset = trip.isMerged);
+		});
+	}
+
 	/** An operator deletes the group while no instance runs. */
 	void loseOffsets(OffsetReset reset) {
 		this.world.history.add("the group is deleted, and starts with " + reset);
 		restart(reset, () -> {
 			this.world.kafka.commits.clear();
+			this.world.trips.forEach((trip) -> trip.isMergedBeforeReset = trip.isMerged);
 			expectEachCopyAgain(this::seemsToWait);
 		});
 	}

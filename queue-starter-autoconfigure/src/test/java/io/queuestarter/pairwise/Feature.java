@@ -14,7 +14,7 @@ enum Feature {
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP, CLOCKS,
-	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN, MAX_AGE;
+	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN, MAX_AGE, SLOW_DECODING, PARTLY_FAILED_BATCHES;
 
 	/**
 	 * Features with which the rules of progress and of fair slots judge most occasions.
@@ -71,12 +71,12 @@ enum Feature {
 					.with("dispatch.tenant-max-in-flight", variant ? 3 : 12);
 			case SCHEDULE, ASYNCHRONOUS, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 					LATE_COMMANDS, LIVE_LIMITS, BAD_PRODUCER, RETRY_ALL, CLOCKS, BROKEN_CONSUMER, SILENT_WRITES,
-					LOST_OFFSETS, PROVIDER_DOWN ->
+					LOST_OFFSETS, PROVIDER_DOWN, SLOW_DECODING, PARTLY_FAILED_BATCHES ->
 				setup;
 			case ATTEMPTS -> setup.with("retry.max-attempts", variant ? 2 : 5);
 			case GIVE_UP -> setup.with("retry.give-up-after", variant ? "10s" : "40s");
 			case MAX_AGE -> setup.with("max-age", variant ? "20s" : "90s");
-			case PRESET -> setup.withPreset();
+			case PRESET -> (variant && random.nextBoolean()) ? setup.with("preset", 2027) : setup.withPreset();
 			case REPORTS -> setup.withReports();
 		};
 	}

@@ -4,13 +4,18 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.messaging.converter.MessageConversionException;
 
+import io.queuestarter.QueueBatchException;
 import io.queuestarter.QueueBusyException;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
@@ -38,6 +43,9 @@ final class Handler {
 	/** Number of calls. */
 	int calls;
 
+	/** Attempts whose records were slow to decode. The rules have seen their start. */
+	private final Set<Attempt> delayed = new HashSet<>();
+
 	Handler(World world, Instance instance) {
 		this.world = world;
 		this.instance = instance;
@@ -53,7 +61,12 @@ final class Handler {
 			runs.add(new Run(this.world.tripOf((byte[]) record.value()), record, call.attempts().get(runs.size()),
 					this.instance, this.world.millis()));
 		}
-		this.world.started(runs);
+		if (!this.delayed.contains(runs.get(0).attempt())) {
+			this.world.started(runs);
+		}
+		if (this.world.isWatched) {
+			this.world.rules.called(runs);
+		}
 		runs.forEach((run) -> takeMemory(run.trip()));
 		Trip first = runs.get(0).trip();
 		if (first.isFiltered) {
@@ -161,33 +174,99 @@ final class Handler {
 		}, Math.min(millis, service.clientTimeout), TimeUnit.MILLISECONDS);
 	}
 
-	/** Stops at the first record that fails. */
+	/** The records are being decoded, so their attempts may time out without a call. */
+	void isDelayed(List<Run> runs, long millis) {
+		if (this.instance.isGone) {
+			return;
+		}
+		if (runs.stream().noneMatch((run) -> this.delayed.contains(run.attempt()))) {
+			runs.forEach((run) -> this.delayed.add(run.attempt()));
+			this.world.started(runs);
+		}
+		runs.forEach((run) -> run.trip().hasFailed = true);
+		watchTimeout(runs, millis);
+	}
+
 	private void answer(List<Run> runs, HandlerCall call) {
+		if (this.world.namesAllFailures && !(call instanceof Attempt)) {
+			answerAll(runs, call);
+		}
+		else {
+			answerUntilFailure(runs, call);
+		}
+	}
+
+	/**
+	 * Like the handler that stores a list, and names the records that it could not store.
+	 */
+	private void answerAll(List<Run> runs, HandlerCall call) {
+		boolean keepsOrder = this.world.settings.properties().batch().keepOrder();
+		Map<Integer, Exception> failures = new HashMap<>();
+		Map<List<Object>, List<Trip>> failedByKey = new HashMap<>();
 		for (int index = 0; index < runs.size(); index++) {
 			Run run = runs.get(index);
-			if (run.trip().isDeadly && !run.isOver()) {
-				this.world.kill(this.instance);
+			List<Object> key = this.world.rules.orderKey(run.trip());
+			List<Trip> failedBefore = (key != null) ? failedByKey.computeIfAbsent(key, (same) -> new ArrayList<>())
+					: new ArrayList<>();
+			if (keepsOrder && !failedBefore.isEmpty()) {
+				this.world.history.add(run.trip(), "follows a failed record, and so must run again");
+				continue;
 			}
+			failedBefore.forEach((failed) -> failed.wasOvertakenInBatch = true);
+			Exception error = process(run);
 			if (this.instance.isGone) {
 				return;
 			}
-			Exception error = failure(run.trip());
 			if (error != null) {
-				run.trip().hasFailed |= !(error instanceof IOException) || run.trip().looksLikeOutage;
-				run.trip().failed = Trip.NEVER;
-				noteFailure(run, error);
-				if (error instanceof QueueRetryException && !run.isOver()) {
-					this.world.rules.delayed(run.trip());
-				}
+				failures.put(index, error);
+				failedBefore.add(run.trip());
+			}
+		}
+		if (failures.isEmpty()) {
+			call.handled();
+		}
+		else {
+			call.failed(new QueueBatchException(failures));
+		}
+	}
+
+	private void answerUntilFailure(List<Run> runs, HandlerCall call) {
+		for (Run run : runs) {
+			Exception error = process(run);
+			if (this.instance.isGone) {
+				return;
+			}
+			if (error != null) {
 				call.failed((call instanceof Attempt) ? error
 						: new BatchListenerFailedException("Fails", error, run.record()));
 				return;
 			}
-			this.world.history.add(run.trip(), run.isOver() ? "succeeds too late" : "succeeds");
-			this.world.rules.accounts.processed(run);
-			run.trip().processed = Math.min(run.trip().processed, this.world.millis());
 		}
 		call.handled();
+	}
+
+	/** Returns the record's failure, or null. */
+	private Exception process(Run run) {
+		if (run.trip().isDeadly && !run.isOver()) {
+			this.world.kill(this.instance);
+		}
+		if (this.instance.isGone) {
+			return null;
+		}
+		Exception error = failure(run.trip());
+		if (error != null) {
+			run.trip().hasFailed |= !(error instanceof IOException) || run.trip().looksLikeOutage;
+			run.trip().failed = Trip.NEVER;
+			noteFailure(run, error);
+			if (error instanceof QueueRetryException && !run.isOver()) {
+				this.world.rules.delayed(run.trip());
+			}
+			return error;
+		}
+		this.world.history.add(run.trip(), run.isOver() ? "succeeds too late" : "succeeds");
+		this.world.rules.accounts.processed(run);
+		run.trip().processed = Math.min(run.trip().processed, this.world.millis());
+		return null;
 	}
 
 	private void noteFailure(Run run, Exception error) {
@@ -228,6 +307,11 @@ final class Handler {
 	 * @param started time of its start
 	 */
 	record Run(Trip trip, ConsumerRecord<Object, Object> record, Attempt attempt, Instance instance, long started) {
+
+		/** A deserializer that ignores its interrupt keeps its slot for some time. */
+		boolean hasFreedItsSlot() {
+			return isOver() && (this.attempt.hasLeft() || this.attempt.isSlotClaimed() || this.instance.isGone);
+		}
 
 		boolean isOver() {
 			return this.attempt.isDecided() || this.instance.isGone;

@@ -11,7 +11,6 @@ import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
@@ -128,6 +127,8 @@ final class Instance {
 
 	private final QueueRuntime runtime;
 
+	private final SlowDecoding decoding;
+
 	private Consumer<byte[], byte[]> consumer;
 
 	Instance(World world) {
@@ -136,6 +137,7 @@ final class Instance {
 		this.timer = new ManualTimer(world.clock);
 		this.clock = new HostClock(world);
 		this.handler = new Handler(world, this);
+		this.decoding = new SlowDecoding(world, this);
 		this.member = new FakeConsumer(world.kafka);
 		this.member.afterHandover = () -> world.rules.accounts.gaveUpPartitions(this.member);
 		this.member.blocks = (time) -> LongStream.rangeClosed(0, time.toMillis() / world.step)
@@ -234,14 +236,15 @@ final class Instance {
 	}
 
 	private void bind(LaneEngine engine) {
-		PartDecoder bytes = PartDecoder.single("value", new ByteArrayDeserializer());
+		PartDecoder bytes = this.decoding.decoder();
 		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
 		Consumer<?, ?> none = this.member.proxy();
 		if (engine.settings().properties().batch() != null) {
-			engine.runners()
-				.bind(new BatchHandlerRunner(decoder,
-						(records, call, unused) -> this.handler.handle(records, (HandlerCall) call), none,
-						engine.opener(), HandlerEnvironment.NONE));
+			BatchHandlerRunner runner = new BatchHandlerRunner(decoder,
+					(records, call, unused) -> this.handler.handle(records, (HandlerCall) call), none, engine.opener(),
+					HandlerEnvironment.NONE);
+			runner.setOrder(engine.newBatchOrder());
+			engine.runners().bind(runner);
 		}
 		else {
 			engine.runners()
@@ -296,7 +299,7 @@ final class Instance {
 		this.timer.runDue();
 		boolean hasWorked = !this.workers.isEmpty();
 		while (!this.workers.isEmpty()) {
-			this.workers.remove().run();
+			this.decoding.run(this.workers.remove());
 			this.timer.runDue();
 		}
 		return hasWorked;

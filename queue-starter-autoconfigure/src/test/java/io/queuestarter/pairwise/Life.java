@@ -53,6 +53,7 @@ final class Life {
 	}
 
 	private void live() {
+		this.world.namesAllFailures = this.scenario.firstFeatures.contains(Feature.PARTLY_FAILED_BATCHES);
 		this.world.operator.isHeardAtOnce = !this.scenario.firstFeatures.contains(Feature.LATE_COMMANDS);
 		for (Scenario.Step step : this.scenario.steps) {
 			this.world.plan(step.millis(), () -> {

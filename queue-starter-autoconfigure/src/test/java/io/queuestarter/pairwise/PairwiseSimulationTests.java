@@ -111,7 +111,7 @@ class PairwiseSimulationTests {
 	 * kind runs only while its own floor is missed.
 	 */
 	private static long[] withCalmLives(long[] required) {
-		LongStream further = LongStream.concat(plainestFirst(), seeds().limit(LIVES / 2).map((seed) -> -seed));
+		LongStream further = LongStream.concat(plainestFirst(), seeds().map((seed) -> -seed));
 		return LongStream.concat(LongStream.of(required), further).distinct().toArray();
 	}
 

@@ -51,6 +51,8 @@ final class Rules {
 
 	final IdleSlots slots;
 
+	final NewestWins newestWins;
+
 	final Coverage coverage = new Coverage();
 
 	private final ControlRules control;
@@ -83,6 +85,7 @@ final class Rules {
 		this.accounts = new Accounts(world, this);
 		this.attempts = new AttemptRules(world, this);
 		this.slots = new IdleSlots(world, this);
+		this.newestWins = new NewestWins(world, this);
 	}
 
 	void regrouped() {
@@ -122,6 +125,9 @@ final class Rules {
 	void deployed(QueueSettings before) {
 		this.deployed = this.world.millis();
 		this.starts.clear();
+		if (!before.lanes().served().keySet().equals(this.world.settings.lanes().served().keySet())) {
+			this.newestWins.lanesChanged();
+		}
 		if (before.properties().ordering() != this.world.settings.properties().ordering()) {
 			this.world.trips.forEach((trip) -> trip.hadOtherOrder = true);
 		}
@@ -167,7 +173,7 @@ final class Rules {
 	}
 
 	void started(List<Handler.Run> call) {
-		this.running.removeIf(Handler.Run::isOver);
+		this.running.removeIf(Handler.Run::hasFreedItsSlot);
 		Set<Trip> before = new HashSet<>();
 		for (Handler.Run run : call) {
 			Trip trip = run.trip();
@@ -178,8 +184,10 @@ final class Rules {
 					trip);
 			requireRate(trip);
 			require(run.instance().member.isMember(), "Owner: %s starts outside of the group", trip);
+
 			if (orderKey(trip) != null) {
 				requireOrder(trip, before);
+
 			}
 			before.add(trip);
 			this.attempts.started(trip);
@@ -188,6 +196,17 @@ final class Rules {
 		this.running.addAll(call);
 		this.control.started(call, this.running);
 		FairSlots.require(this, this.world, call, this.running);
+	}
+
+	/** The handler is called, which can be long after its attempts have started. */
+	void called(List<Handler.Run> call) {
+		for (Handler.Run run : call) {
+			require(!run.attempt().isDecided(), "Order: %s is called for an attempt that has ended", run.trip());
+			if (orderKey(run.trip()) != null) {
+				require(run.instance().member.isMember(), "Owner: %s is called outside of the group", run.trip());
+				this.newestWins.called(run);
+			}
+		}
 	}
 
 	private void requireOrigin(Handler.Run run) {
@@ -299,9 +318,9 @@ final class Rules {
 	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
-		this.running
-			.forEach((other) -> require(!key.equals(orderKey(other.trip())) || !other.instance().member.isMember(),
-					"Order: %s runs beside %s", trip, other.trip()));
+		this.running.forEach((other) -> require(
+				!key.equals(orderKey(other.trip())) || !other.instance().member.isMember() || other.isOver(),
+				"Order: %s runs beside %s", trip, other.trip()));
 		if (!this.coverage.applies(Coverage.Rule.ORDER,
 				trip.isMerged ? "merged" : trip.hadOtherOrder ? "sent before the order was set" : null)) {
 			return;
@@ -340,7 +359,7 @@ final class Rules {
 
 	/** Checks what must hold over time. Called once a second. */
 	void look() {
-		this.running.removeIf(Handler.Run::isOver);
+		this.running.removeIf(Handler.Run::hasFreedItsSlot);
 		for (Instance instance : this.world.instances) {
 			require(instance.queue.failure() == null, "The queue failed: %s", instance.queue.failure());
 			instance.queue.partitions()
@@ -404,6 +423,7 @@ final class Rules {
 	}
 
 	void atRest() {
+		this.newestWins.atRest();
 		for (Trip trip : this.world.trips) {
 			require(trip.isFinished(), "Accounted for: %s is not finished", trip);
 		}

@@ -88,11 +88,14 @@ final class Scenario {
 		this.endsWithBacklog = !"partition".equals(this.setup.keys.get("ordering"));
 		List<Trip> last = traffic();
 		Function<World, Instance> merging = anyInstance();
+		boolean isOrdered = this.setup.keys.containsKey("ordering");
+		boolean isBeforeWaiting = isOrdered && happens(50);
 		this.merge = (world) -> {
 			world.send(last);
-			world.merge(merging.apply(world));
+			world.merge(merging.apply(world), isBeforeWaiting);
 		};
-		this.loseOffsets = this.firstFeatures.contains(Feature.LOST_OFFSETS) ? drawLostOffsets() : null;
+		this.loseOffsets = this.firstFeatures.contains(Feature.LOST_OFFSETS)
+				? ((isOrdered && happens(60)) ? drawReset() : drawLostOffsets()) : null;
 		if (this.isCalm) {
 			this.backlog = 240;
 		}
@@ -155,6 +158,24 @@ final class Scenario {
 				world.run(later - 4_000);
 			}
 			world.faults.loseOffsets(isLatest ? OffsetReset.EXPLICIT_LATEST : OffsetReset.BY_CLIENT);
+		};
+	}
+
+	/**
+	 * An operator rebuilds what an ordered queue has written, and an instance may crash
+	 * meanwhile.
+	 */
+	private Consumer<World> drawReset() {
+		long crashMillis = oneOf(0, 300, 1_500);
+		Function<World, Instance> choice = anyInstance();
+		return (world) -> {
+			world.runUntil(MILLIS * 10, world.rules::isCalm);
+			world.faults.resetToEarliest();
+			if (crashMillis > 0) {
+				world.run(crashMillis);
+				world.kill(choice.apply(world));
+				world.rules.killed();
+			}
 		};
 	}
 
@@ -258,6 +279,8 @@ final class Scenario {
 			trip.retryAfter = (happens(troubled) && happens(50))
 					? oneOf(200, 2_500, has(Feature.LONG_DELAYS) ? 70_000 : 14_000) : 0;
 			trip.hangs = !this.isCalm && happens(troubled) && happens(20);
+			trip.decodeMillis = (has(Feature.SLOW_DECODING) && this.random.nextInt(150) == 0)
+					? oneOf(1_000, 4_000, 12_000) : 0;
 			trip.looksLikeOutage = has(Feature.GIVE_UP) && happens(troubled) && happens(20);
 			trips.add(trip);
 		}

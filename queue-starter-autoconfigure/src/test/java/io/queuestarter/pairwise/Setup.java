@@ -48,7 +48,7 @@ final class Setup {
 	}
 
 	Setup withPreset() {
-		return with("preset", 2027);
+		return with("preset", "2027b");
 	}
 
 	Setup withLanes() {

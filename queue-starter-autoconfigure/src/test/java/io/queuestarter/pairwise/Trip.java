@@ -85,6 +85,18 @@ final class Trip {
 	/** Whether its first attempt never ends. */
 	boolean hangs;
 
+	/** Time that its first decoding takes. */
+	long decodeMillis;
+
+	/**
+	 * Whether a later record of its key has counted as processed in a batch in which it
+	 * failed.
+	 */
+	boolean wasOvertakenInBatch;
+
+	/** Whether the offsets were reset or lost after its last merge. */
+	boolean isMergedBeforeReset;
+
 	long offset;
 
 	long sent;

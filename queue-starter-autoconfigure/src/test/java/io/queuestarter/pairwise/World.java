@@ -85,6 +85,14 @@ final class World implements TimeSource {
 	/** By tenant, the time until which its service refuses all calls. */
 	final Map<String, Long> busyUntil = new HashMap<>();
 
+	/** Records whose slow decoding has not begun. */
+	final Set<Trip> slowToDecode = new HashSet<>();
+
+	/**
+	 * Whether a batch goes on after a failure, and throws a {@code QueueBatchException}.
+	 */
+	boolean namesAllFailures;
+
 	final History history = new History(this);
 
 	final SplittableRandom random;
@@ -233,6 +241,9 @@ final class World implements TimeSource {
 		trip.sent = millis();
 		trip.offset = this.kafka.append(record).offset();
 		this.trips.add(trip);
+		if (trip.decodeMillis > 0) {
+			this.slowToDecode.add(trip);
+		}
 		this.history.add(trip, "is sent with key %s, lane %s, tenant %s, zone %s, due at %d ms; a call takes %d ms",
 				trip.key, trip.lane, trip.tenant, trip.zone, trip.due, trip.millis);
 	}
@@ -365,17 +376,28 @@ final class World implements TimeSource {
 
 	/** Repairs the handler, and merges all dead letters through an instance. */
 	void merge(Instance instance) {
-		List<Trip> dead = this.trips.stream()
-			.filter((trip) -> trip.letter != null)
-			.sorted(Comparator.comparingLong((trip) -> trip.letter.offset()))
-			.toList();
-		instance.merges.add(new Merge(instance.queue, dead.stream().map((trip) -> trip.letter).toList()));
+		merge(instance, false);
+	}
+
+	void merge(Instance instance, boolean isBeforeWaiting) {
+		merge(instance,
+				this.trips.stream()
+					.filter((trip) -> trip.letter != null)
+					.sorted(Comparator.comparingLong((trip) -> trip.letter.offset()))
+					.toList(),
+				isBeforeWaiting);
+	}
+
+	void merge(Instance instance, List<Trip> dead, boolean isBeforeWaiting) {
+		instance.merges
+			.add(new Merge(instance.queue, dead.stream().map((trip) -> trip.letter).toList(), isBeforeWaiting));
 		for (Trip trip : dead) {
 			trip.letter = null;
 			trip.isPoison = false;
 			trip.looksLikeOutage = false;
 			trip.isUnreadable = false;
 			trip.isMerged = true;
+			trip.isMergedBeforeReset = false;
 			trip.failed = Trip.NEVER;
 		}
 	}
@@ -442,6 +464,7 @@ final class World implements TimeSource {
 		trip.letter = letter;
 		trip.deadLettered = millis();
 		this.rules.accounts.deadLettered(trip);
+		this.rules.newestWins.deadLettered(trip);
 	}
 
 }

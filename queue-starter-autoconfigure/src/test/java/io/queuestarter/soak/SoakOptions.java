@@ -53,7 +53,7 @@ record SoakOptions(int minutes, long seed, int rate) {
 	 * protocol.
 	 */
 	String preset() {
-		return ((this.seed + 1) % 4 >= 2) ? "2027" : "none";
+		return ((this.seed + 1) % 4 >= 2) ? "2027b" : "none";
 	}
 
 	/**

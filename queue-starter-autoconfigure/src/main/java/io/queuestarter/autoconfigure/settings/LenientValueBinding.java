@@ -5,8 +5,6 @@ import java.util.List;
 import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
@@ -16,8 +14,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
 
+import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.names.Quotes;
 import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.setting.QueueProperties;
@@ -26,8 +26,7 @@ import io.queuestarter.setting.QueueProperties;
  * Hooks into Spring Boot's binding of the {@code kafka-queue} properties, to handle
  * values as people write them.
  * <ul>
- * <li>It warns of durations and sizes without a unit. Spring Boot reads them as
- * milliseconds and bytes, which is rarely what was meant.</li>
+ * <li>It checks durations and sizes for {@link MissingUnits}.</li>
  * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
  * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
  * <li>It removes quotes around a list and its elements.</li>
@@ -39,9 +38,13 @@ import io.queuestarter.setting.QueueProperties;
  */
 public final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(LenientValueBinding.class);
-
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
+
+	private final MissingUnits missingUnits;
+
+	public LenientValueBinding(Environment environment) {
+		this.missingUnits = new MissingUnits(environment);
+	}
 
 	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
 	private static @Nullable Object parseLeniently(String text, Class<?> type) {
@@ -54,29 +57,6 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 		return ValueParser.tryParse(text, type).orElse(null);
 	}
 
-	/**
-	 * Checks a duration or size.
-	 * @param text the value as it is written
-	 * @return whether it is a number above 0 without a unit
-	 */
-	public static boolean isBareNumber(String text) {
-		return text.matches("\\+?0*[1-9]\\d*");
-	}
-
-	static void warnIfUnitIsMissing(String location, String text, Object value) {
-		if (!isBareNumber(text)) {
-			return;
-		}
-		if (value instanceof Duration duration) {
-			LOGGER.warn("{} is {} without a unit, and is read as {} milliseconds; add ms, s, m, h or d", location, text,
-					duration.toMillis());
-		}
-		else if (value instanceof DataSize size) {
-			LOGGER.warn("{} is {} without a unit, and is read as {} bytes; add B, KB or MB", location, text,
-					size.toBytes());
-		}
-	}
-
 	@Override
 	public BindHandler apply(BindHandler handler) {
 		return new AbstractBindHandler(handler) {
@@ -87,7 +67,8 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 				ConfigurationProperty property = context.getConfigurationProperty();
 				if (PREFIX.isAncestorOf(name) && property != null
 						&& (result instanceof Duration || result instanceof DataSize)) {
-					warnIfUnitIsMissing(name + " (" + property.getOrigin() + ")", text(name, context), result);
+					LenientValueBinding.this.missingUnits.check(name + " (" + property.getOrigin() + ")",
+							text(name, context), result);
 				}
 				if (PREFIX.isAncestorOf(name) && result instanceof List<?> list
 						&& list.stream().allMatch(String.class::isInstance)) {
@@ -100,6 +81,9 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 			@Override
 			public @Nullable Object onFailure(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					Exception error) throws Exception {
+				if (error instanceof QueueConfigurationException) {
+					throw error;
+				}
 				Class<?> type = target.getType().toClass();
 				boolean hasLenientForm = type == Duration.class || type == DataSize.class
 						|| type == QueueProperties.Dlq.class;

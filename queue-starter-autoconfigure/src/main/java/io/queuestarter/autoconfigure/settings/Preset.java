@@ -1,5 +1,6 @@
 package io.queuestarter.autoconfigure.settings;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -39,12 +40,26 @@ public record Preset(String name, Map<String, String> rows) {
 			"send.type-mapping", "true"));
 			// @formatter:on
 
+	/** Adds the cures that could surprise a program that was written for 2027. */
+	private static final Preset OF_2027B = OF_2027.extendedTo("2027b", Map.of(
+	// @formatter:off
+			"require-units", "true",
+			"defaults.batch.keep-order", "true",
+			"defaults.retry.pause-for-failing-keys", "true"));
+	// @formatter:on
+
 	/** The preset for new applications. */
-	public static final Preset LATEST = OF_2027;
+	public static final Preset LATEST = OF_2027B;
 
 	private static final Preset NONE = new Preset("none", Map.of());
 
-	private static final List<Preset> ALL = List.of(OF_2027, NONE);
+	private static final List<Preset> ALL = List.of(OF_2027B, OF_2027, NONE);
+
+	private Preset extendedTo(String laterName, Map<String, String> added) {
+		Map<String, String> all = new HashMap<>(this.rows);
+		all.putAll(added);
+		return new Preset(laterName, Map.copyOf(all));
+	}
 
 	/**
 	 * Finds a preset, and rejects an unknown name.
@@ -58,12 +73,15 @@ public record Preset(String name, Map<String, String> rows) {
 			return NONE;
 		}
 		return ALL.stream()
-			.filter((preset) -> preset.name.equals(name))
+			.filter((preset) -> preset.name.equalsIgnoreCase(name))
 			.findFirst()
 			.orElseThrow(() -> new QueueConfigurationException(
 					KeyOrigins.of("kafka-queue.preset", environment) + " is '" + name
 							+ "', but this version has no such preset.",
-					"Set it to " + ALL.stream().map(Preset::name).collect(Collectors.joining(" or ")) + "."));
+					"Set it to " + ALL.stream()
+						.map(Preset::name)
+						.collect(Collectors.joining(", "))
+						.replaceFirst(", (\\w+)$", " or $1") + "."));
 	}
 
 	/**

@@ -197,7 +197,8 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(),
 						values.retry().rule() == QueueProperties.RetryRule.QUEUE, values.dlq().enabled(),
-						definition.lettersOf() != null),
+						definition.lettersOf() != null,
+						values.isOrdered() && values.dlq().enabled() && values.retry().pauseForFailingKeys()),
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
 				definition.lettersOf() != null);
 	}
@@ -297,7 +298,8 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		if (definition.takesBatch() || (!isAnnotated && batch == null)) {
 			return;
 		}
-		String key = (batch != null && batch.size() == null && !isAnnotated) ? "batch.linger" : "batch.size";
+		String key = (batch == null || batch.size() != null || isAnnotated) ? "batch.size"
+				: (batch.linger() != null) ? "batch.linger" : "batch.keep-order";
 		lookup.find(key);
 		throw lookup.superfluous(key, definition.methodName() + " takes one record",
 				"Change the parameter to a List of payloads, Messages or ConsumerRecords, or remove the setting.");

@@ -330,7 +330,7 @@ final class SettingLookup {
 		try {
 			Object value = setting.parse(text);
 			if (!isOfLane()) {
-				LenientValueBinding.warnIfUnitIsMissing(describeAttribute(attribute), text, value);
+				new MissingUnits(this.environment).check(describeAttribute(attribute), text, value);
 			}
 			return value;
 		}
@@ -385,7 +385,7 @@ final class SettingLookup {
 		ConfigurationPropertyName name = !laneThatSets(key).isEmpty() ? lanePropertyName(key)
 				: isUnderId(key) ? queuePropertyName(key) : PREFIX.append("defaults").append(key);
 		ConfigurationProperty property = (isUnderId(key) || isFromDefaults(key)) ? propertyOf(name) : null;
-		if (property != null && LenientValueBinding
+		if (property != null && MissingUnits
 			.isBareNumber(this.environment.resolvePlaceholders(property.getValue().toString()).strip())) {
 			Stream.of(key, LANES + this.lane + "." + key)
 				.forEach((each) -> this.origins.computeIfPresent(each, (same, origin) -> origin.withoutUnit()));

@@ -13,9 +13,11 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.topics.OldCopies;
+import io.queuestarter.internal.control.topics.RepeatedMerges;
 import io.queuestarter.internal.control.topics.SidePlacement;
 import io.queuestarter.internal.control.topics.TopicCatalog;
 import io.queuestarter.internal.control.topics.TopicMonitor;
+import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueEvents;
@@ -45,6 +47,8 @@ public final class QueueControl implements QueueEvents {
 
 	private final TopicMonitor topicMonitor;
 
+	private final RepeatedMerges repeatedMerges;
+
 	private final RecurringTask readCommands;
 
 	private final RecurringTask surveyTopics;
@@ -55,6 +59,7 @@ public final class QueueControl implements QueueEvents {
 		this.queue = queue;
 		this.catalog = catalog;
 		this.idle = new IdleTracker(queue);
+		this.repeatedMerges = new RepeatedMerges(queue);
 		this.commands = new Commands(queue, this.idle::isLongIdle);
 		this.readCommands = new RecurringTask(this::refreshCommands, queue::isClosed);
 
@@ -110,6 +115,11 @@ public final class QueueControl implements QueueEvents {
 	}
 
 	@Override
+	public Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
+		return this.repeatedMerges.skip(reset);
+	}
+
+	@Override
 	public void firstRecordOf(String source) {
 		// With a topic pattern, the side and dead-letter topics of some sources are
 		// created only after their first record. The survey creates them.
@@ -150,6 +160,7 @@ public final class QueueControl implements QueueEvents {
 	}
 
 	private Duration survey() {
+		this.repeatedMerges.expire();
 		return this.topicMonitor.survey(() -> this.idle.skips("survey"), this.commands.isReadable());
 	}
 

@@ -32,6 +32,16 @@ function isOrdered(id) {
 }
 
 /**
+ * The checkbox for the option beforeWaiting, if the queue can use it. It is checked during a pause, for which a job would otherwise wait.
+ * @param {string} id
+ */
+async function beforeWaitingBox(id) {
+  /** @type {QueueDetail} */
+  const { settings, state, all } = await get(['queues', id]);
+  return !/^(none|false|off)$/i.test(settings['retry.side-topic'].value) && h('input', { id: 'before-waiting', type: 'checkbox', checked: state === 'PAUSED' || all.toGiveUp > 0 });
+}
+
+/**
  * The counts of a job. They never claim success, because a job also counts a record that goes on to a side topic.
  * @param {Job} job
  * @returns {Promise<Content>}
@@ -143,11 +153,20 @@ export const preview = (wanted, parent, ended) => act(async () => {
   const confirm = h('input', { id: 'confirm', required: true, value: isPicked ? planned.confirm ?? '' : '' });
   const ignore = h('input', { type: 'checkbox' });
   const rate = action === 'merge' && count > 1 && h('input', { id: 'rate', type: 'number', required: true, min: '0', max: '1000000', value: String(planned.rate) });
+  const beforeWaiting = action !== 'purge' && await isOrdered(id) && await beforeWaitingBox(id);
+  const isBeforeWaiting = () => beforeWaiting && beforeWaiting.checked;
+  const tryFirst = h('span', {}, rate && count > TRY_FIRST && ` The job tries ${TRY_FIRST} first, and pauses unless it sees one of them succeed.`);
+  const rateLabel = rate && h('label', {}, 'Letters a second; 0 for no limit', rate);
+  const followBox = () => [tryFirst, rateLabel].forEach((part) => part && (part.hidden = isBeforeWaiting()));
+  if (beforeWaiting) {
+    beforeWaiting.onchange = followBox;
+    followBox();
+  }
   const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go' }, `${name} ${number(count)}`);
   const start = async () => {
     button.disabled = true;
     const { job } = await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value.trim() }),
-      ...(ignore.checked && { ignoreListener: true }), ...(rate && { rate: String(rate.valueAsNumber), tryFirst: String(TRY_FIRST) }) })
+      ...(ignore.checked && { ignoreListener: true }), ...(isBeforeWaiting() ? { beforeWaiting: true } : rate && { rate: String(rate.valueAsNumber), tryFirst: String(TRY_FIRST) }) })
       .finally(() => button.disabled = false);
     follow(job, parent, atEnd).catch((error) => show(parent, h('p', { className: 'bad' }, `Job ${job.id} has started, but cannot be shown. ${explain(error)}`))).then(() => parent.isConnected && ended());
     return '';
@@ -156,16 +175,18 @@ export const preview = (wanted, parent, ended) => act(async () => {
     event.preventDefault();
     act(start);
   } },
+  planned.warning && h('p', { id: 'plan-warning', className: 'bad' }, planned.warning),
   h('p', {}, h('strong', {}, `${name} ${some(count, 'dead letter')}`), ` (${chosen}). `, effect.replace('{}', them),
     action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` The topic keeps ${them} until its retention ends.`),
-    rate && count > TRY_FIRST && ` The job tries ${TRY_FIRST} first, and pauses unless it sees one of them succeed.`),
+    tryFirst),
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
   unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them. The job waits for it, and fails if it stalls.`),
   unseenByListener > 0 && h('label', {}, 'Do not wait; the listener may never get them', ignore),
   notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
   [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
   h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),
-  rate && h('label', {}, 'Letters a second; 0 for no limit', rate), button, overrule, cancel));
+  beforeWaiting && h('label', {}, 'Store now, and run before the waiting records of their keys (beforeWaiting). If the queue is paused, resume it when the job has ended', beforeWaiting),
+  rateLabel, button, overrule, cancel));
   reason.focus();
   return '';
 });

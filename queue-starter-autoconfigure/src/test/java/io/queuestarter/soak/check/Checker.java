@@ -29,6 +29,9 @@ public final class Checker {
 	 */
 	private static final long LONGEST_WAIT_MILLIS = 160_000;
 
+	/** Time in which a thread that was frozen writes its line. */
+	private static final long THAW_MILLIS = 200;
+
 	private final History history;
 
 	private final RepeatCauses causes;
@@ -89,6 +92,7 @@ public final class Checker {
 				}
 			}
 			violations.addAll(disorderAmongRepeats(sequence));
+			violations.addAll(overwrittenRecords(sequence));
 		}
 		return new Check("Nothing is out of order",
 				count(sequences.stream().mapToInt(List::size).sum(), "ordered records"), violations);
@@ -113,6 +117,35 @@ public final class Checker {
 			}
 		}
 		return violations;
+	}
+
+	/**
+	 * A key goes back only by repeating all of its later records, so its newest record
+	 * runs last. No fault excuses a violation.
+	 */
+	private List<String> overwrittenRecords(List<Sent> sequence) {
+		List<String> violations = new ArrayList<>();
+		for (int index = 1; index < sequence.size(); index++) {
+			Sent later = sequence.get(index);
+			long lastStart = this.history.callsOf(later.id())
+				.stream()
+				.mapToLong(Call::start)
+				.max()
+				.orElse(Long.MAX_VALUE);
+			this.history.callsOf(sequence.get(index - 1).id())
+				.stream()
+				.filter((call) -> call.start() > lastStart && !hasBegunBeforeFreeze(call))
+				.forEach((call) -> violations.add(describe(later, "did not run again after " + call)));
+		}
+		return violations;
+	}
+
+	/** A process can freeze between the start of a call and the line that notes it. */
+	private boolean hasBegunBeforeFreeze(Call call) {
+		return this.history.faults()
+			.stream()
+			.anyMatch((fault) -> fault.kind() == FaultKind.FREEZE_INSTANCE && fault.target().equals(call.instance())
+					&& call.start() >= fault.start() && call.start() <= fault.end() + THAW_MILLIS);
 	}
 
 	private Check nothingIsStuck() {

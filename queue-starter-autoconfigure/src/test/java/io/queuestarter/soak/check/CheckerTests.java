@@ -134,6 +134,19 @@ class CheckerTests {
 		assertThat(brokenRules()).containsExactly(ORDER);
 	}
 
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void killExcusesARepeatOnlyWithAllLaterRecords(boolean repeatsLater) throws IOException {
+		write("faults.txt", FaultKind.KILL_INSTANCE, "a", 200, 300);
+		write("faults.txt", FaultKind.KILL_INSTANCE, "a", HOUR + 150, HOUR + 160);
+		call("b", "ordered", 0, 0, HOUR + 200, Result.SUCCEEDED);
+		if (repeatsLater) {
+			call("b", "ordered", 1, 0, HOUR + 300, Result.SUCCEEDED);
+		}
+
+		assertThat(brokenRules()).isEqualTo(repeatsLater ? List.of() : List.of(ORDER));
+	}
+
 	@Test
 	void recordThatWaitsForMinutesIsStuck() throws IOException {
 		send("unordered", 2, 0);

@@ -150,6 +150,38 @@ public final class LedgerRaces {
 	}
 
 	/**
+	 * A worker settles two records of a key in their order, in different words of bits. A
+	 * commit that lists only the second would let the first run last after a crash.
+	 */
+	@JCStressTest
+	@Outcome(id = "false, true", expect = Expect.FORBIDDEN, desc = "The second without the first")
+	@Outcome(id = { "false, false", "true, false", "true, true" }, expect = Expect.ACCEPTABLE, desc = "A prefix of the key")
+	@State
+	public static class CommitListsAPrefixOfEachKey {
+
+		private final PartitionLedger<Long> ledger = ledger(62, 3);
+
+		/** Settles the last record of the word, and then the first of the next one. */
+		@Actor
+		public void settle() {
+			this.ledger.settle(63);
+			this.ledger.settle(64);
+		}
+
+		/**
+		 * Collects the offsets for a commit.
+		 * @param result whether it lists the first record, and the second
+		 */
+		@Actor
+		public void commit(ZZ_Result result) {
+			OffsetRanges settled = this.ledger.settledAboveWatermark();
+			result.r1 = settled.contains(63);
+			result.r2 = settled.contains(64);
+		}
+
+	}
+
+	/**
 	 * Who sees a record settled finds its entry let go.
 	 */
 	@JCStressTest

@@ -155,7 +155,19 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/**
 		 * A job on dead letters makes no progress, and keeps other jobs from starting.
 		 */
-		JOB_STUCK;
+		JOB_STUCK,
+
+		/** An ordered queue has paused, because many keys have failed in a row. */
+		KEYS_FAILING,
+
+		/** The queue is ordered by key, but no record has a key. */
+		KEY_MISSING,
+
+		/**
+		 * After a reset of an ordered queue's offsets, merged dead letters run that may
+		 * be older than other records of their keys.
+		 */
+		MERGES_REPEATED;
 
 		/** Value of the meter tag {@code kind}. */
 		public String tag() {

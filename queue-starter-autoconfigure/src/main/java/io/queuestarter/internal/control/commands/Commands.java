@@ -210,6 +210,7 @@ public final class Commands {
 	}
 
 	private void applyStored() {
+		this.announcer.learn(this.store);
 		applyCommands(this.store.commands(), this.store.mayHidePause());
 		this.queue.findings()
 			.report("missing topics", missingTopics().stream().map((note) -> note.finding(this.queue)).toList());
@@ -236,7 +237,7 @@ public final class Commands {
 				applyStored();
 				markRequestAnswered(request);
 				this.store.repair();
-				this.announcer.exchange(this.store);
+				this.announcer.announceNew(this.store);
 			}
 			catch (QueueException ex) {
 				this.isReadable = false;

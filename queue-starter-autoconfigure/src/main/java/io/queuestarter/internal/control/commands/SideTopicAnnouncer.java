@@ -42,17 +42,28 @@ final class SideTopicAnnouncer {
 	}
 
 	/**
-	 * Starts reading the topics that other instances have announced, and announces those
-	 * that only this instance knows to hold records. Call it after the store was read.
-	 * Waits for the broker.
+	 * Starts reading the topics that other instances have announced. Call it before the
+	 * store's pauses are applied, because merged letters may have to run first when one
+	 * ends.
 	 */
-	void exchange(CommandStore store) {
+	void learn(CommandStore store) {
+		SideTopics side = this.topics.sideTopics();
+		this.topics.sources()
+			.stream()
+			.flatMap(side::allFor)
+			.filter(store.commits()::showsRecords)
+			.forEach(side::markForReading);
+	}
+
+	/**
+	 * Announces the topics that only this instance knows to hold records. Call it after
+	 * the store was read. Waits for the broker.
+	 */
+	void announceNew(CommandStore store) {
 		SideTopics side = this.topics.sideTopics();
 		for (String topic : this.topics.sources().stream().flatMap(side::allFor).toList()) {
-			if (store.commits().showsRecords(topic)) {
-				side.markForReading(topic);
-			}
-			else if (side.isRead(topic) && side.toRead().contains(topic) && this.announced.add(topic)) {
+			if (!store.commits().showsRecords(topic) && side.isRead(topic) && side.toRead().contains(topic)
+					&& this.announced.add(topic)) {
 				announce(store, topic);
 			}
 		}

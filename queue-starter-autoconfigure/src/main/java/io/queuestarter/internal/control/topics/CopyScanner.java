@@ -2,6 +2,7 @@ package io.queuestarter.internal.control.topics;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,8 @@ final class CopyScanner implements AutoCloseable {
 
 	private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
+	private static final Duration MIN_SCAN_TIME = Duration.ofSeconds(1);
+
 	private final LetterScanner scanner;
 
 	private final Deadline deadline;
@@ -44,6 +47,14 @@ final class CopyScanner implements AutoCloseable {
 	CopyScanner(KafkaCluster cluster, Duration limit) {
 		this.scanner = LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime);
 		this.deadline = new Deadline(limit, cluster.time()::nanoTime);
+	}
+
+	/**
+	 * The time for a scan on a consumer's thread. The consumer does not poll meanwhile,
+	 * and startup has checked that it may pause for this long.
+	 */
+	static Duration limitForConsumer(Queue queue) {
+		return Collections.max(List.of(queue.settings().properties().shutdown().drainTimeout(), MIN_SCAN_TIME));
 	}
 
 	/**
@@ -62,12 +73,12 @@ final class CopyScanner implements AutoCloseable {
 	 * Visits the copies of a group that are not settled according to its commits.
 	 * @return for each partition, the offset up to which it was read
 	 */
-	Map<TopicPartition, Long> read(TopicState topic, String group, Map<TopicPartition, OffsetAndMetadata> commits,
-			Consumer<ConsumerRecord<byte[], byte[]>> visitor) {
+	Map<TopicPartition, Long> read(List<TopicPartition> partitions, String group,
+			Map<TopicPartition, OffsetAndMetadata> commits, Consumer<ConsumerRecord<byte[], byte[]>> visitor) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		Map<TopicPartition, Long> ends = new HashMap<>();
 		Map<Integer, OffsetRanges> settled = new HashMap<>();
-		this.scanner.spans(topic.partitions(), REQUEST_TIMEOUT).forEach((partition, span) -> {
+		this.scanner.spans(partitions, REQUEST_TIMEOUT).forEach((partition, span) -> {
 			OffsetAndMetadata commit = commits.getOrDefault(partition, new OffsetAndMetadata(0));
 			starts.put(partition, Math.max(span.start(), commit.offset()));
 			ends.put(partition, span.end());

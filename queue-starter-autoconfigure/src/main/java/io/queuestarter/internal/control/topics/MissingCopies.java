@@ -200,7 +200,7 @@ final class MissingCopies {
 			Map<TopicPartition, OffsetAndMetadata> starts = this.searched.computeIfAbsent(note,
 					(key) -> new HashMap<>());
 			try (CopyScanner scanner = new CopyScanner(this.queue.cluster(), TIMEOUT)) {
-				Map<TopicPartition, Long> ends = scanner.read(topic, this.queue.group(), starts,
+				Map<TopicPartition, Long> ends = scanner.read(topic.partitions(), this.queue.group(), starts,
 						(copy) -> isFound.compareAndSet(false, copy.timestamp() < note.since().toEpochMilli()
 								&& Origin.ofCopy(copy).isFromOtherTopicThan(sourceId)));
 				if (!isFound.get()) {

@@ -1,9 +1,7 @@
 package io.queuestarter.internal.control.topics;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -63,8 +61,6 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
 public final class OldCopies {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(OldCopies.class);
-
-	private static final Duration MIN_SCAN_TIME = Duration.ofSeconds(1);
 
 	/**
 	 * A copy in the schedule topic counts as finished if it was due at least this long
@@ -145,11 +141,7 @@ public final class OldCopies {
 		// noted only if an earlier copy of its record is known.
 		topics.sort(Comparator.comparing((topic) -> !sideTopics.isScheduleTopic(topic.name())));
 		Map<String, OldCopies> bySource = new TreeMap<>();
-		// The consumer does not poll meanwhile, and startup has checked that it may pause
-		// for this long.
-		Duration limit = Collections
-			.max(List.of(queue.settings().properties().shutdown().drainTimeout(), MIN_SCAN_TIME));
-		try (CopyScanner scanner = new CopyScanner(queue.cluster(), limit)) {
+		try (CopyScanner scanner = new CopyScanner(queue.cluster(), CopyScanner.limitForConsumer(queue))) {
 			topics.forEach((topic) -> bySource
 				.computeIfAbsent(sideTopics.role(topic.name()).source(), (source) -> new OldCopies(queue))
 				.read(scanner, topic));
@@ -177,7 +169,9 @@ public final class OldCopies {
 		boolean isScheduleTopic = this.queue.topics().sideTopics().isScheduleTopic(topic.name());
 		long finishedUntil = isScheduleTopic ? Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS
 				: Math.min(this.nowMillis, lastRunMillis(topic));
-		scanner.read(topic, this.queue.group(), Map.of(), (record) -> note(record, isScheduleTopic, finishedUntil))
+		scanner
+			.read(topic.partitions(), this.queue.group(), Map.of(),
+					(record) -> note(record, isScheduleTopic, finishedUntil))
 			.forEach(this.ends::putIfAbsent);
 		this.isComplete &= scanner.isComplete();
 	}

@@ -304,7 +304,8 @@ final class StrandedCopies {
 		LongAdder count = new LongAdder();
 		try (CopyScanner scanner = new CopyScanner(cluster, SCAN_TIMEOUT)) {
 			if (topic.allows(AclOperation.READ)) {
-				scanner.read(topic, writer.group(), hasCommits ? cluster.groups().commits(writer.group()) : Map.of(),
+				scanner.read(topic.partitions(), writer.group(),
+						hasCommits ? cluster.groups().commits(writer.group()) : Map.of(),
 						(copy) -> count.add(test.test(copy) ? 1 : 0));
 			}
 			if (count.sum() == 0 && scanner.isComplete()) {

@@ -3,10 +3,9 @@ package io.queuestarter.internal.engine.admission;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
-import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
@@ -20,24 +19,16 @@ import io.queuestarter.setting.QueueProperties;
  */
 public final class ExpectedHeader {
 
-	/**
-	 * Records that must lack the header before it is reported, because a few may lack it
-	 * by chance.
-	 */
-	private static final int ENOUGH_RECORDS = 10;
-
 	private final String setting;
 
 	private final String name;
 
-	private final LongAdder misses = new LongAdder();
-
-	/** Volatile; set once. */
-	private volatile boolean isSeen;
+	private final ExpectedPart part;
 
 	private ExpectedHeader(String setting, String name) {
 		this.setting = setting;
 		this.name = name;
+		this.part = new ExpectedPart((record) -> LenientHeaders.last(record.headers(), name) != null);
 	}
 
 	/**
@@ -59,21 +50,13 @@ public final class ExpectedHeader {
 		return (name != null && !name.isEmpty()) ? Optional.of(new ExpectedHeader(setting, name)) : Optional.empty();
 	}
 
-	public void observe(Headers headers) {
-		if (this.isSeen) {
-			return;
-		}
-		if (LenientHeaders.last(headers, this.name) != null) {
-			this.isSeen = true;
-		}
-		else {
-			this.misses.increment();
-		}
+	public void observe(ConsumerRecord<?, ?> record) {
+		this.part.observe(record);
 	}
 
 	/** The text of a finding, if enough records have come and none had the header. */
 	public Optional<String> problem() {
-		return (this.isSeen || this.misses.sum() < ENOUGH_RECORDS) ? Optional.empty()
+		return !this.part.isMissing() ? Optional.empty()
 				: Optional.of("no record has had the header '" + Text.printable(this.name)
 						+ "', so all records count as one tenant or service. Correct " + this.setting
 						+ ", or let the producers set that header");

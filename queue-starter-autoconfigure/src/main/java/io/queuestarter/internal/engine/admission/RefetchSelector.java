@@ -121,6 +121,11 @@ final class RefetchSelector {
 
 	/** Drops the content of a record, and returns whether that was possible. */
 	boolean drop(Delivery delivery) {
+		if (delivery.goesBeforeWaiting()) {
+			// Records that it has passed could hold the memory that it needs to come
+			// back.
+			return false;
+		}
 		if (isFailedLetter(delivery) || isWaitingRetry(delivery)) {
 			delivery.forgetAttempt();
 		}

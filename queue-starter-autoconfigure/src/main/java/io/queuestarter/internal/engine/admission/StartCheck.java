@@ -12,6 +12,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
+import io.queuestarter.internal.engine.delivery.range.AwaitedLetters;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.StartCondition;
 import io.queuestarter.internal.engine.outage.Circuit;
@@ -67,7 +68,7 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 			fetch(delivery);
 			return null;
 		}
-		if (waitsAfterAssignment(delivery, record)
+		if (waitsForLetters(delivery) || waitsAfterAssignment(delivery, record)
 				|| (this.maxAge != null && this.maxAge.endIfTooOld(delivery, record))) {
 			return null;
 		}
@@ -75,6 +76,15 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 		boolean starts = this.parkedRecords.admitOrPark(delivery, circuit)
 				&& this.parkedRecords.inOutage().admitOrPark(delivery, circuit.pauseOf(delivery.tenantOrNull()));
 		return starts ? circuit : null;
+	}
+
+	/**
+	 * Whether a merged letter of the record's key may be on its way, and must go first.
+	 */
+	private boolean waitsForLetters(Delivery delivery) {
+		AwaitedLetters letters = delivery.range().ranges().awaitedLetters();
+		return letters != null && this.order != null && this.order.keyOf(delivery) != null
+				&& !letters.admitOrPark(delivery, this.parkedRecords::dispatch);
 	}
 
 	/**
@@ -103,6 +113,19 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 			this.parkedRecords.parkWhilePaused(delivery, partition);
 		}
 		return isPaused;
+	}
+
+	/**
+	 * In an ordered queue, no call begins once the session may have ended, because a new
+	 * owner may have run later records of its key.
+	 */
+	@Override
+	public boolean mayCall(Delivery delivery) {
+		if (this.order == null) {
+			return true;
+		}
+		this.freezeDetector.hold();
+		return !delivery.range().ranges().isCutOff();
 	}
 
 	/**

@@ -38,6 +38,7 @@ import io.queuestarter.internal.engine.consumer.rebalance.PartitionRevoker;
 import io.queuestarter.internal.engine.consumer.rebalance.PartitionStarter;
 import io.queuestarter.internal.engine.consumer.rebalance.PausedPartitions;
 import io.queuestarter.internal.engine.consumer.rebalance.RebalanceHandler;
+import io.queuestarter.internal.engine.consumer.rebalance.SideCatchUp;
 import io.queuestarter.internal.engine.consumer.rebalance.SidePartitions;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
@@ -110,6 +111,8 @@ public final class QueueConsumer {
 	private final PartitionViews views;
 
 	private final Positions positions;
+
+	private final SideCatchUp sideCatchUp;
 
 	private final PartitionStarter starter;
 
@@ -184,8 +187,9 @@ public final class QueueConsumer {
 		this.retentionLoss = new RetentionLoss(queue.id(), combined::consumerOf, this.positions, this.flowControl,
 				intake.counts(), time.nanoTime());
 		this.crashSearch = new CrashSearch(queue.crashHost());
+		this.sideCatchUp = new SideCatchUp(queue, consumer, intake, time.nanoTime());
 		this.starter = new PartitionStarter(queue, consumer, time, intake, this.recreatedTopics, this.crashSearch,
-				reset);
+				this.sideCatchUp, reset);
 		LastCommit lastCommit = new LastCommit(queue.id(), consumer, time, this.committer.schedule()::isInFlight);
 		this.revoker = new PartitionRevoker(queue, lastCommit, time, signal, this.recreatedTopics, this.crashSearch);
 		this.pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, this.starter,
@@ -431,6 +435,7 @@ public final class QueueConsumer {
 	 */
 	private void admitPendingRecords(long now) {
 		this.crashSearch.advanceIfDue(now);
+		this.sideCatchUp.proceed(now);
 		this.flowControl.measureReadAheadIfDue(this.positions, now);
 		admit();
 	}

@@ -67,6 +67,9 @@ public final class Delivery extends DeliveryHistory {
 	/** Volatile; whether a write to another topic was ever begun. */
 	private volatile boolean mayHaveCopy;
 
+	/** Volatile; set shortly after the state says that the record is settled. */
+	private volatile boolean isSettledInLedger;
+
 	/** Cancels the current wait or copy; removed by the thread that runs it. */
 	private volatile @Nullable Runnable releaseAction;
 
@@ -254,6 +257,10 @@ public final class Delivery extends DeliveryHistory {
 		boolean first = changeState(open, DeliveryState.SETTLED);
 		if (first) {
 			settled();
+			// The worker may have released the slot before the ledger was updated.
+			if (open.isSlotClaimed()) {
+				unblockKey();
+			}
 		}
 		return first;
 	}
@@ -289,6 +296,7 @@ public final class Delivery extends DeliveryHistory {
 	private void settled() {
 		this.attempt = null;
 		range().settled(this);
+		this.isSettledInLedger = true;
 		ended();
 	}
 
@@ -404,6 +412,15 @@ public final class Delivery extends DeliveryHistory {
 	public boolean isEnded() {
 		Object current = this.state;
 		return current == DeliveryState.SETTLED || current == DeliveryState.COPIED || current == DeliveryState.RELEASED;
+	}
+
+	/**
+	 * Whether the record has ended, and its ledger has been told if it is settled. The
+	 * next record of its key must not start earlier, or a commit could list that one
+	 * alone.
+	 */
+	boolean isEndedInLedger() {
+		return this.isSettledInLedger || this.state == DeliveryState.RELEASED;
 	}
 
 	/** Whether a copy of the record may exist, even if its write seems to have failed. */

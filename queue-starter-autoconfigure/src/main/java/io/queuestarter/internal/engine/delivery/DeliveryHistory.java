@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
@@ -23,6 +24,9 @@ public abstract class DeliveryHistory extends PolledRecord {
 
 	/** Volatile; whether the filter and interceptors have accepted the record once. */
 	private volatile boolean hasPassedFilters;
+
+	/** Volatile; the oldest attempt that may be waiting for their answer. */
+	private volatile @Nullable Attempt inFilters;
 
 	/**
 	 * Volatile; whether the record has also passed the filter and interceptors of an
@@ -134,6 +138,20 @@ public abstract class DeliveryHistory extends PolledRecord {
 	/** Notes that the filter and interceptors have accepted the record. */
 	public void markPassedFilters() {
 		this.hasPassedFilters = true;
+		this.inFilters = null;
+	}
+
+	/** Notes that an attempt passes the record to the filter and interceptors. */
+	public void enterFilters(Attempt attempt) {
+		if (!this.hasPassedFilters && !isInFiltersBeside(attempt)) {
+			this.inFilters = attempt;
+		}
+	}
+
+	/** Whether an earlier attempt, which has ended, still waits for their answer. */
+	public boolean isInFiltersBeside(Attempt attempt) {
+		Attempt earlier = this.inFilters;
+		return earlier != null && earlier != attempt && !earlier.hasLeft();
 	}
 
 	/**

@@ -6,6 +6,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.dispatch.TaskOrder;
 
 /**
@@ -45,7 +46,19 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 	 */
 	@Override
 	public boolean isFinished(Delivery delivery) {
-		return delivery.isEnded() || delivery.awaitsResult();
+		return delivery.isEndedInLedger() || delivery.awaitsResult();
+	}
+
+	@Override
+	public boolean mayOvertake(Delivery delivery) {
+		return delivery.goesBeforeWaiting();
+	}
+
+	/** The offset in the source partition. */
+	@Override
+	public long positionOf(Delivery delivery) {
+		Origin original = delivery.copiedFrom();
+		return (original != null) ? original.offset() : delivery.offset();
 	}
 
 	/**

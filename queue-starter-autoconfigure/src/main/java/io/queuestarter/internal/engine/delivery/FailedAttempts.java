@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.delivery;
 
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,9 @@ public final class FailedAttempts {
 	private volatile @Nullable String decision;
 
 	private long firstNanos;
+
+	/** Time of the first call of {@link #nanosSinceFirstFault}, or null. */
+	private @Nullable Long firstFaultNanos;
 
 	private int faults;
 
@@ -99,6 +103,16 @@ public final class FailedAttempts {
 	public void count(boolean isOutage) {
 		this.outages += isOutage ? 1 : 0;
 		this.faults += isOutage ? 0 : 1;
+	}
+
+	/**
+	 * Notes an ordinary exception, and returns the time since the first.
+	 * @param nowNanos the time on a clock that keeps running in an outage pause
+	 */
+	public long nanosSinceFirstFault(long nowNanos) {
+		long first = Objects.requireNonNullElse(this.firstFaultNanos, nowNanos);
+		this.firstFaultNanos = first;
+		return nowNanos - first;
 	}
 
 	public int faults() {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.headers.BeforeWaiting;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -52,6 +53,8 @@ public abstract class PolledRecord {
 
 	private final HeaderHistory history;
 
+	private final boolean goesBeforeWaiting;
+
 	/** Computed on first use; threads that race compute equal values. */
 	private @Nullable Object orderKey;
 
@@ -80,6 +83,7 @@ public abstract class PolledRecord {
 		this.source = (this.copiedFrom != null) ? new TopicPartition(range.role().source(), this.copiedFrom.partition())
 				: range.partition();
 		this.history = range.role().history(record);
+		this.goesBeforeWaiting = this.history.merges() > 0 && BeforeWaiting.isOn(record);
 		this.context = context;
 		this.admittedNanos = admittedNanos;
 		this.offset = record.offset();
@@ -235,6 +239,13 @@ public abstract class PolledRecord {
 	/** Earlier attempts and merges of the record. */
 	public HeaderHistory history() {
 		return this.history;
+	}
+
+	/**
+	 * Whether it is a merged dead letter that runs before the waiting records of its key.
+	 */
+	public boolean goesBeforeWaiting() {
+		return this.goesBeforeWaiting;
 	}
 
 	/** When the record was polled, in {@link TimeSource#nanoTime()}. */

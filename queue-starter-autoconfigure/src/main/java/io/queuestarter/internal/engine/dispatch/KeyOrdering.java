@@ -2,8 +2,12 @@ package io.queuestarter.internal.engine.dispatch;
 
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
@@ -17,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * With batches, followers may join the owner's batch as <em>companions</em>. For example,
  * tasks 1, 2 and 3 of a key run in one batch while task 4 waits. If the batch fails, 1, 2
  * and 3 run again one after the other, and only then does 4 start.
+ * <p>
+ * An <em>overtaker</em> takes the key from an owner with a later position, as soon as no
+ * task of the key has a slot. That owner becomes its first companion, and so runs next.
  * <p>
  * A key is stored only while one of its tasks is unfinished. The {@link Dispatcher}'s
  * lock guards all state.
@@ -55,12 +62,13 @@ final class KeyOrdering<T> {
 		}
 		KeyState<T> keyState = this.keyStates.get(key);
 		if (keyState == null) {
-			this.keyStates.put(key, new KeyState<>(task));
+			this.keyStates.put(key, new KeyState<>(task, queue));
 			return true;
 		}
 		// A retried task still owns its key. It waits only while companions from its
 		// failed batch have slots.
 		if (keyState.task == task && keyState.companionSlots == 0) {
+			keyState.lastQueue = queue;
 			return true;
 		}
 		Companion<T> companion = keyState.companion(task);
@@ -70,10 +78,16 @@ final class KeyOrdering<T> {
 		else if (companion != null) {
 			companion.queue = queue;
 		}
+		else if (this.order.mayOvertake(task)) {
+			keyState.overtakers(this.order).add(new Follower<>(queue, task));
+		}
 		else {
 			keyState.followers().add(new Follower<>(queue, task));
 		}
 		countWaiting(queue);
+		if (keyState.overtakers != null) {
+			queueNext(keyState);
+		}
 		return false;
 	}
 
@@ -97,7 +111,8 @@ final class KeyOrdering<T> {
 	 */
 	@Nullable Follower<T> join(T task, Predicate<T> mayStart) {
 		KeyState<T> keyState = stateOf(task);
-		if (keyState == null || keyState.followers == null || !keyState.isAboutToRun()) {
+		if (keyState == null || keyState.followers == null || !keyState.isAboutToRun()
+				|| nextOvertaker(keyState) != null) {
 			return null;
 		}
 		Follower<T> next = keyState.followers.peek();
@@ -129,7 +144,7 @@ final class KeyOrdering<T> {
 		if (keyState != null) {
 			keyState.slots--;
 			keyState.companionSlots -= (keyState.task != task) ? 1 : 0;
-			enqueue(passKeyOn(keyState));
+			queueNext(keyState);
 		}
 	}
 
@@ -138,14 +153,53 @@ final class KeyOrdering<T> {
 		KeyState<T> keyState = stateOf(task);
 		// Companions wait for the owner, not the other way round.
 		if (keyState != null && keyState.task == task) {
-			enqueue(passKeyOn(keyState));
+			queueNext(keyState);
 		}
 	}
 
-	private void enqueue(@Nullable Follower<T> next) {
+	/** Queues the task of a key that may run now, unless it is queued already. */
+	private void queueNext(KeyState<T> keyState) {
+		Follower<T> next = passKeyOn(keyState);
+		Follower<T> overtaker = (keyState.slots == 0) ? nextOvertaker(keyState) : null;
+		if (overtaker != null && this.order.positionOf(overtaker.task()) < this.order.positionOf(keyState.task)) {
+			makeOwnerCompanion(keyState, (next != null) ? next.queue() : withdrawOwner(keyState));
+			next = poll(keyState.overtakers);
+			keyState.task = overtaker.task();
+		}
 		if (next != null) {
+			keyState.lastQueue = next.queue();
 			this.waitingTasks.add(next.queue(), next.task());
 		}
+	}
+
+	/**
+	 * The overtaker with the earliest position, or null. Forgets those of closed queues.
+	 */
+	private @Nullable Follower<T> nextOvertaker(KeyState<T> keyState) {
+		Queue<Follower<T>> overtakers = keyState.overtakers;
+		while (overtakers != null && !overtakers.isEmpty() && overtakers.element().queue().closed) {
+			overtakers.remove();
+		}
+		return (overtakers != null) ? overtakers.peek() : null;
+	}
+
+	/**
+	 * Takes the owner out of its task queue, and returns that queue. Returns null if the
+	 * owner waits elsewhere, for example for its retry.
+	 */
+	private @Nullable TaskQueue<T> withdrawOwner(KeyState<T> keyState) {
+		AtomicBoolean isFound = new AtomicBoolean();
+		this.waitingTasks.drop(keyState.lastQueue, (task) -> task == keyState.task && !isFound.getAndSet(true));
+		return isFound.get() ? keyState.lastQueue : null;
+	}
+
+	private void makeOwnerCompanion(KeyState<T> keyState, @Nullable TaskQueue<T> submittedTo) {
+		Companion<T> former = new Companion<>(keyState.task);
+		former.queue = submittedTo;
+		if (submittedTo != null) {
+			countWaiting(submittedTo);
+		}
+		keyState.companions().addFirst(former);
 	}
 
 	/**
@@ -159,7 +213,7 @@ final class KeyOrdering<T> {
 
 	/**
 	 * Passes the key on if its owner is finished: to the next unfinished companion, or
-	 * else to the next follower. Tasks of closed queues are skipped.
+	 * else to the next follower or overtaker. Tasks of closed queues are skipped.
 	 * @return the task to queue now, which may be the owner for its retry; or null
 	 */
 	private @Nullable Follower<T> passKeyOn(KeyState<T> keyState) {
@@ -183,10 +237,8 @@ final class KeyOrdering<T> {
 		if (!isFinished) {
 			return retry;
 		}
-		Follower<T> next = poll(keyState);
-		while (next != null && next.queue().closed) {
-			next = poll(keyState);
-		}
+		Follower<T> next = poll(keyState.followers);
+		next = (next != null) ? next : poll(keyState.overtakers);
 		if (next == null) {
 			this.keyStates.remove(this.order.keyOf(keyState.task));
 			return null;
@@ -207,8 +259,15 @@ final class KeyOrdering<T> {
 		return queue.closed ? null : new Follower<>(queue, task);
 	}
 
-	private @Nullable Follower<T> poll(KeyState<T> keyState) {
-		Follower<T> next = (keyState.followers != null) ? keyState.followers.poll() : null;
+	/** Takes the first task whose queue is not closed, or returns null. */
+	private @Nullable Follower<T> poll(@Nullable Queue<Follower<T>> tasks) {
+		if (tasks == null) {
+			return null;
+		}
+		Follower<T> next = tasks.poll();
+		while (next != null && next.queue().closed) {
+			next = tasks.poll();
+		}
 		if (next != null) {
 			uncountWaiting(next.queue());
 		}
@@ -283,8 +342,24 @@ final class KeyOrdering<T> {
 
 		private @Nullable ArrayDeque<Follower<T>> followers;
 
-		KeyState(T task) {
+		/** The overtakers, the earliest position first. */
+		private @Nullable Queue<Follower<T>> overtakers;
+
+		/** The task queue that the owner has entered last. */
+		private TaskQueue<T> lastQueue;
+
+		KeyState(T task, TaskQueue<T> queue) {
 			this.task = task;
+			this.lastQueue = queue;
+		}
+
+		Queue<Follower<T>> overtakers(TaskOrder<T> order) {
+			Queue<Follower<T>> present = this.overtakers;
+			if (present == null) {
+				present = new PriorityQueue<>(Comparator.comparingLong((each) -> order.positionOf(each.task())));
+				this.overtakers = present;
+			}
+			return present;
 		}
 
 		/**

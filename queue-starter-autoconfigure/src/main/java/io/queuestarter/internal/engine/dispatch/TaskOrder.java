@@ -20,4 +20,17 @@ public interface TaskOrder<T> {
 	 */
 	boolean isFinished(T task);
 
+	/**
+	 * Whether a task goes before the tasks of its key that were submitted earlier, but
+	 * have a later {@link #positionOf position} and do not run.
+	 */
+	default boolean mayOvertake(T task) {
+		return false;
+	}
+
+	/** Where a task belongs among those of its key. */
+	default long positionOf(T task) {
+		return 0;
+	}
+
 }

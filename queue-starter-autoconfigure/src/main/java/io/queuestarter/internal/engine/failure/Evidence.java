@@ -18,13 +18,30 @@ import io.queuestarter.internal.engine.outage.Scope;
  * none has succeeded; zero if the queue cannot pause
  * @param hangingKeys number of keys of an ordered queue whose records have timed out
  * since the last success; zero if the queue cannot pause
+ * @param keys what is known about failing keys, or {@code null} unless the queue pauses
+ * for them and the exception is an ordinary one
  */
-public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor,
-		int hangingKeys) {
+public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor, int hangingKeys,
+		@Nullable Keys keys) {
+
+	/** Creates the evidence of a queue that does not pause for failing keys. */
+	public Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor, int hangingKeys) {
+		this(state, scope, timeoutCause, downFor, hangingKeys, null);
+	}
 
 	/** The evidence for a record that a busy service or resource has refused. */
 	public static Evidence busyFor(Scope scope) {
 		return new Evidence(State.WELL, scope, null, Duration.ZERO, 0);
+	}
+
+	/**
+	 * The ordinary exceptions of an ordered queue. Both times include outage pauses.
+	 *
+	 * @param manyFailingFor time for which at least ten keys have failed without a
+	 * success, or {@code null} if they are fewer, or the queue cannot pause
+	 * @param recordFailingFor time since the record's first such exception
+	 */
+	public record Keys(@Nullable Duration manyFailingFor, Duration recordFailingFor) {
 	}
 
 	/** The health of a service. If several states apply, the first counts. */

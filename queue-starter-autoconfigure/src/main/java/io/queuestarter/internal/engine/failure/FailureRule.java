@@ -63,10 +63,13 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		if (finalReason != null) {
 			return giveUp(count, lowersLimit, finalReason, hasDeadLetterTopic);
 		}
+		if (evidence.state() == State.PAUSED && evidence.keys() != null && isOverdue(evidence.keys())) {
+			return giveUp(count, lowersLimit, "retry.give-up-after has passed", hasDeadLetterTopic);
+		}
 		if (!areRetriesExhausted(count, history)) {
 			return new Decision(Action.RETRY, count, lowersLimit, reasonToRetry(count, evidence.state()));
 		}
-		if (doAllFail(evidence)) {
+		if (doAllFail(evidence) || (evidence.keys() != null && isHandlerBroken(evidence.keys()))) {
 			return new Decision(Action.PAUSE, count, lowersLimit, "not dead-lettered: the other records fail, too");
 		}
 		return giveUp(count, lowersLimit,
@@ -130,6 +133,21 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	private boolean doAllFail(Evidence evidence) {
 		return evidence.hangingKeys() >= HANGING_KEYS
 				|| (!this.giveUpAfter.isZero() && evidence.downFor().compareTo(this.giveUpAfter.dividedBy(2)) >= 0);
+	}
+
+	/**
+	 * Whether a dead letter would probably leave a gap in a key whose record is good.
+	 * Many keys have failed, and none has succeeded for at least half of this record's
+	 * retries. For a shorter time, quick failures may just have overtaken the successes.
+	 */
+	private boolean isHandlerBroken(Evidence.Keys keys) {
+		Duration many = keys.manyFailingFor();
+		return many != null && many.compareTo(keys.recordFailingFor().dividedBy(2)) >= 0 && !isOverdue(keys);
+	}
+
+	/** The records may be bad after all, so such a pause holds none of them for ever. */
+	private boolean isOverdue(Evidence.Keys keys) {
+		return keys.recordFailingFor().compareTo(this.giveUpAfter) >= 0;
 	}
 
 }

@@ -38,7 +38,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-	private final InvocableHandlerMethod delegate;
+	private final CheckedInvocation invocation;
 
 	private final ResultKind kind;
 
@@ -53,7 +53,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind,
 			@Nullable SendTransactionLimiter transactions, @Nullable TypedRecords records) {
 		super(delegate.getBean(), delegate.getMethod());
-		this.delegate = delegate;
+		this.invocation = new CheckedInvocation(delegate);
 		this.kind = kind;
 		this.records = records;
 		this.transactions = transactions;
@@ -109,7 +109,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	private @Nullable Object invoke(HandlerCall call, Message<?> message, @Nullable Object[] providedArgs)
 			throws Exception {
 		try {
-			Object result = this.delegate.invoke(message, providedArgs);
+			Object result = this.invocation.invoke(message, providedArgs, call::requireOpen);
 			call.called();
 			return result;
 		}
@@ -128,9 +128,9 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	/**
 	 * Whether an exception was thrown while the arguments were resolved. The stack trace
 	 * decides, because the handler itself may throw the same types. The frames are read
-	 * from the innermost out to this class. The last frames of Spring's handler method
-	 * must be {@code getMethodArgumentValues} and {@code invoke}. An exception of the
-	 * handler passes through {@code doInvoke} instead.
+	 * from the innermost out to this class. The last frame of Spring's handler method,
+	 * apart from {@code invoke}, must be {@code getMethodArgumentValues}. An exception of
+	 * the handler passes through {@code doInvoke} instead.
 	 */
 	private static boolean isArgumentFailure(Exception error) {
 		boolean arguments = false;

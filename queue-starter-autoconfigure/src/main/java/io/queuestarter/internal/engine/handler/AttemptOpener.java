@@ -50,6 +50,7 @@ public record AttemptOpener(AttemptResultListener resultListener, TimeSource tim
 					? delivery.start(this.resultListener, slot, this.time, this.timeout.get(), circuit) : null;
 			if (attempt != null) {
 				attempt.setMaxTimeout(this.maxTimeout);
+				attempt.setCallCondition(this.startCondition);
 				if (isFirst) {
 					report(attempt);
 				}

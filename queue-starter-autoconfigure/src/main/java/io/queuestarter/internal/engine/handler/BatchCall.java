@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.handler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -13,6 +14,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
@@ -42,6 +44,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	private final AttemptResultListener resultListener;
 
 	private final PoolUser lane;
+
+	private final BatchOrder order;
 
 	private final ReentrantLock lock = new ReentrantLock();
 
@@ -73,7 +77,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
 
-	BatchCall(List<Attempt> attempts, AttemptResultListener resultListener, PoolUser lane) {
+	BatchCall(List<Attempt> attempts, AttemptResultListener resultListener, PoolUser lane, BatchOrder order) {
+		this.order = order;
 		this.lane = lane;
 		this.attempts = attempts;
 		this.passedToHandler = attempts;
@@ -119,6 +124,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		List<Attempt> decoded = new ArrayList<>(this.attempts.size());
 		for (Attempt attempt : this.attempts) {
 			if (startCondition.isHeldBack(attempt.delivery(), leftOut)) {
+				leftOut.add(attempt.delivery());
 				this.resultListener.notReached(attempt);
 				continue;
 			}
@@ -138,6 +144,16 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	@Override
 	public List<Attempt> attempts() {
 		return this.passedToHandler;
+	}
+
+	@Override
+	public void requireOpen() {
+		List<Attempt> records = this.passedToHandler;
+		if (!records.stream().allMatch(Attempt::mayBeCalled)) {
+			this.passedToHandler = List.of();
+			records.forEach(Attempt::postpone);
+			throw new AttemptEndedException();
+		}
 	}
 
 	@Override
@@ -244,8 +260,19 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	private void handled(List<Attempt> records) {
-		AfterCommit.run(() -> OpenSends.after(this.sends, () -> records.forEach(this.resultListener::handled)),
-				this::rolledBack);
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> settle(records)), this::rolledBack);
+	}
+
+	private void settle(List<Attempt> records) {
+		Set<Attempt> followers = this.order.followersOfFailures(records, (index) -> false);
+		for (Attempt attempt : records) {
+			if (followers.contains(attempt) && !attempt.isCutOff()) {
+				this.resultListener.notReached(attempt);
+			}
+			else {
+				this.resultListener.handled(attempt);
+			}
+		}
 	}
 
 	/**
@@ -284,22 +311,31 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	 * Gives each record its result. A record that the exception names has failed, and if
 	 * it names none, the batch has failed as a whole. Any other record is processed if
 	 * the handler has reached it and nothing was rolled back. Otherwise it runs again,
-	 * and this attempt is not counted.
+	 * and this attempt is not counted. The {@link BatchOrder} can demand the same for the
+	 * later records of a failed key.
 	 */
 	@Override
 	public void failed(Throwable error) {
 		List<Attempt> records = this.passedToHandler;
 		BatchFailures failures = BatchFailures.of(error, records);
+		Set<Attempt> followers = (failures.named().isEmpty() || Failures.isOutOfMemory(error)) ? Set.of()
+				: this.order.followersOfFailures(records, failures.named()::containsKey);
+		List<Attempt> failed = new ArrayList<>();
 		for (int index = 0; index < records.size(); index++) {
 			Attempt attempt = records.get(index);
 			Throwable own = failures.named().get(index);
-			if (own != null) {
+			if (followers.contains(attempt)) {
+				this.resultListener.notReached(attempt);
+			}
+			else if (own != null) {
+				failed.add(attempt);
 				this.resultListener.failed(attempt, own);
 			}
 			else if (failures.named().isEmpty()) {
 				this.resultListener.failedTogether(attempt, error);
 			}
 			else if (index < failures.reached() && !this.undone) {
+				this.order.warnIfOvertaking(attempt, failed);
 				this.resultListener.handled(attempt);
 			}
 			else {

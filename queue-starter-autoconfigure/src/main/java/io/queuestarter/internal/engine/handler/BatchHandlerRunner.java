@@ -37,6 +37,9 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 	/** Set before the runner is bound to its lane. */
 	private Diagnosis diagnosis = Diagnosis.NONE;
 
+	/** Set before the runner is bound to its lane. */
+	private BatchOrder order = BatchOrder.NONE;
+
 	/**
 	 * Creates a runner.
 	 * @param listener calls the handler method
@@ -54,6 +57,10 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 
 	public void setDiagnosis(Diagnosis diagnosis) {
 		this.diagnosis = diagnosis;
+	}
+
+	public void setOrder(BatchOrder order) {
+		this.order = order;
 	}
 
 	/** Runs a batch, and returns the tasks whose slots the caller must release. */
@@ -83,7 +90,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 				this.opener.resultListener().slotUnused(taken.slot());
 			}
 		}
-		BatchCall call = new BatchCall(attempts, this.opener.resultListener(), this.environment.lane());
+		BatchCall call = new BatchCall(attempts, this.opener.resultListener(), this.environment.lane(), this.order);
 		call(call, attempts);
 		for (int index = 0; index < attempts.size(); index++) {
 			Attempt attempt = attempts.get(index);
@@ -112,6 +119,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 			restoreThread = this.environment.begin(attempts);
 			call.enter();
 			List<ConsumerRecord<Object, Object>> records = call.decode(this.decoder, this.opener.startCondition());
+			call.requireOpen();
 			if (!records.isEmpty()) {
 				this.listener.onMessage(records, call, this.consumer);
 			}

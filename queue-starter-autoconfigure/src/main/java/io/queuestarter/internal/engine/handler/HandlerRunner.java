@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.handler;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 
 import io.queuestarter.delivery.RolledBackException;
@@ -59,7 +60,9 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 		try {
 			scope = this.environment.begin(attempt);
 			attempt.enter();
-			this.listener.onMessage(attempt.decodedAs(this.decoder.decode(attempt)), attempt, this.consumer);
+			ConsumerRecord<Object, Object> record = attempt.decodedAs(this.decoder.decode(attempt));
+			attempt.requireOpen();
+			this.listener.onMessage(record, attempt, this.consumer);
 			if (attempt.isRolledBack()) {
 				this.opener.resultListener().failed(attempt, new RolledBackException());
 			}

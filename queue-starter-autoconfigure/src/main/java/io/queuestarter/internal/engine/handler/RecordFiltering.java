@@ -6,6 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -21,6 +23,7 @@ import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -40,6 +43,8 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 public record RecordFiltering(@Nullable Interception interceptors, RecordInterception factoryInterceptor,
 		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> protectedHeaders) {
 
+	private static final long WAIT_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
 	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
 	/** Wraps a handler of single records, so that interceptors and filter run first. */
@@ -49,7 +54,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
 			ConsumerRecord<Object, Object> kept = intercept(record, attempt);
 			if (kept == null) {
-				attempt.filtered();
+				drop(attempt);
 				return;
 			}
 			@SuppressWarnings("unchecked")
@@ -64,10 +69,11 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		ConsumerRecord<Object, Object> kept = this.factoryInterceptor.intercept(record, consumer);
 		if (!attempt.delivery().hasPassedFilters()
 				&& (kept == null || (this.filter != null && this.filter.filter(kept)))) {
-			attempt.filtered();
+			drop(attempt);
 		}
 		else {
 			attempt.delivery().markPassedFilters();
+			attempt.requireOpen();
 			handler.onMessage(Objects.requireNonNullElse(kept, record), attempt, consumer);
 		}
 	}
@@ -82,6 +88,24 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 				handler.onMessage(kept, acknowledgment, consumer);
 			}
 		};
+	}
+
+	/**
+	 * Settles a dropped record. But an attempt that has timed out may still wait for the
+	 * filter, and will not call the handler. If a filter for duplicates has noted the
+	 * record in that attempt, it drops this one. So the earlier answer decides.
+	 */
+	private static void drop(Attempt attempt) {
+		Delivery delivery = attempt.delivery();
+		while (delivery.isInFiltersBeside(attempt) && !attempt.isDecided()) {
+			LockSupport.parkNanos(WAIT_STEP_NANOS);
+		}
+		if (delivery.hasPassedFilters()) {
+			attempt.postpone();
+		}
+		else {
+			attempt.filtered();
+		}
 	}
 
 	private boolean isEmpty() {
@@ -111,9 +135,10 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 			}
 			else {
 				call.omit(attempt);
-				attempt.filtered();
+				drop(attempt);
 			}
 		}
+		call.requireOpen();
 		return new ArrayList<>(accepted.values());
 	}
 
@@ -139,6 +164,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	}
 
 	private @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record, Attempt attempt) {
+		attempt.delivery().enterFilters(attempt);
 		if (this.interceptors == null) {
 			return record;
 		}

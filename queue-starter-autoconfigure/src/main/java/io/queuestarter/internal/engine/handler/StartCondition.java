@@ -6,6 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.CallCondition;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
@@ -14,7 +15,7 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * record was queued. <em>Thread-safe.</em>
  */
 @FunctionalInterface
-public interface StartCondition {
+public interface StartCondition extends CallCondition {
 
 	/**
 	 * Lets a record start, or makes it wait. May call user code.

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
@@ -73,6 +74,9 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 			// The application's list may be immutable.
 			manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
 			manager.addListener(this);
+			if (bean instanceof PlatformTransactionManager blocking) {
+				manager.addListener(new LateBeginGuard(blocking));
+			}
 			hasTransactionManager = true;
 		}
 		return bean;

@@ -379,9 +379,19 @@ public final class PartitionLedger<E> {
 	void collectSettled(OffsetRanges.Builder ranges) {
 		long end = this.tail;
 		long from = watermark();
-		for (long first = segmentStart(this.head); first < end; first += Segment.SIZE) {
+		// Workers settle records meanwhile, those of a key from the lowest up. So the
+		// bits
+		// are read from the highest down: if a record is seen as settled, so are the
+		// earlier records of its key.
+		for (long first = segmentStart(end - 1); first >= segmentStart(this.head); first -= Segment.SIZE) {
 			if (!removeIfSettled(first)) {
-				from = segmentOf(first).collectSettled(ranges, from, (int) Math.max(this.head - first, 0),
+				segmentOf(first).takeSnapshot();
+			}
+		}
+		for (long first = segmentStart(this.head); first < end; first += Segment.SIZE) {
+			Segment<E> segment = this.ring.get(first);
+			if (segment != null) {
+				from = segment.collectSettled(ranges, from, (int) Math.max(this.head - first, 0),
 						(int) Math.min(end - first, Segment.SIZE));
 			}
 		}

@@ -23,6 +23,9 @@ final class Segment<E> {
 
 	final AtomicLongArray bits = new AtomicLongArray(SIZE / Long.SIZE);
 
+	/** The bits as of the last {@link #takeSnapshot()}. Consumer thread only. */
+	private final long[] snapshot = new long[SIZE / Long.SIZE];
+
 	static int index(long sequence) {
 		return (int) sequence & (SIZE - 1);
 	}
@@ -60,9 +63,16 @@ final class Segment<E> {
 		}
 	}
 
+	/** Reads the bits, the highest word first. */
+	void takeSnapshot() {
+		for (int word = this.snapshot.length - 1; word >= 0; word--) {
+			this.snapshot[word] = this.bits.get(word);
+		}
+	}
+
 	/**
-	 * Adds the settled offsets before each unsettled record to a builder. Offsets without
-	 * a record count as settled.
+	 * Adds the settled offsets before each unsettled record of the snapshot to a builder.
+	 * Offsets without a record count as settled.
 	 * @param from offset at which the first settled range may start
 	 * @param begin first index to examine
 	 * @param end index after the last to examine
@@ -72,7 +82,7 @@ final class Segment<E> {
 	long collectSettled(OffsetRanges.Builder ranges, long from, int begin, int end) {
 		long first = from;
 		for (int word = begin / Long.SIZE; word * Long.SIZE < end; word++) {
-			long unsettledBits = ~this.bits.get(word) & (-1L << Math.max(begin - word * Long.SIZE, 0));
+			long unsettledBits = ~this.snapshot[word] & (-1L << Math.max(begin - word * Long.SIZE, 0));
 			for (; unsettledBits != 0; unsettledBits &= unsettledBits - 1) {
 				int index = word * Long.SIZE + Long.numberOfTrailingZeros(unsettledBits);
 				if (index >= end) {

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.outage;
 
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -37,6 +38,8 @@ public final class Circuit {
 	private final BooleanSupplier pausesTenants;
 
 	private final PartialOutage partialOutage;
+
+	private final FailingKeys failingKeys = new FailingKeys();
 
 	Circuit(CircuitBreaker breaker, @Nullable String key, PauseContext context, BooleanSupplier pausesTenants) {
 		this.key = key;
@@ -78,6 +81,8 @@ public final class Circuit {
 	/** Reports a successful attempt. */
 	public void succeeded(@Nullable String tenant, long startedNanos, long nowNanos) {
 
+		this.failingKeys.succeeded();
+		this.context.failingKeys().succeeded();
 		this.ofAll.succeeded(startedNanos, nowNanos);
 		OutagePause own = this.ofTenants.find(tenant);
 		if (own != null) {
@@ -101,6 +106,34 @@ public final class Circuit {
 				own.failed(call, traffic, List::of);
 			}
 		}
+	}
+
+	/** Whether keys that fail in a row start a pause. */
+	public boolean pausesForKeys() {
+		return this.context.settings().pausesForKeys();
+	}
+
+	/** Reports the key of a record that has failed with an ordinary exception. */
+	public void keyFailed(Object orderKey, long nowNanos) {
+		this.failingKeys.failed(orderKey, laneNanos(nowNanos));
+		this.context.failingKeys().failed(orderKey, laneNanos(nowNanos));
+	}
+
+	/**
+	 * For how long keys have failed without a success, in this circuit or in the whole
+	 * lane; null unless there are many.
+	 */
+	public @Nullable Duration keysFailingFor(long nowNanos) {
+		long now = laneNanos(nowNanos);
+		long nanos = Math.max(this.failingKeys.failingNanos(now), this.context.failingKeys().failingNanos(now));
+		return (nanos >= 0) ? Duration.ofNanos(nanos) : null;
+	}
+
+	/**
+	 * A clock that stops while an operator pauses the lane, but not in an outage pause.
+	 */
+	public long laneNanos(long nowNanos) {
+		return this.context.laneTime().get().at(nowNanos);
 	}
 
 	private List<String> tenantsThatMayBeHealthy(Traffic traffic) {

@@ -104,7 +104,7 @@ public final class Circuits {
 		this.laneTime = new Stopwatch(false, time.nanoTime(), 0);
 		this.keyFaultLogLimit = new LogLimit(time::nanoTime);
 		this.context = new PauseContext(settings, time, new LogLimit(time::nanoTime), new LogLimit(time::nanoTime),
-				this::changed, () -> this.laneTime, new AtomicInteger());
+				this::changed, () -> this.laneTime, new AtomicInteger(), new FailingKeys());
 		this.common = create(null);
 	}
 
@@ -270,6 +270,13 @@ public final class Circuits {
 	 */
 	public Stream<FailedInARow> failedInARow() {
 		return all().flatMap((circuit) -> Stream.ofNullable(circuit.pauseOfAll().failedInARow()));
+	}
+
+	/** The state of each circuit that is paused after many keys have failed in a row. */
+	public Stream<CircuitState> pausedByFailingKeys() {
+		return all().filter((circuit) -> circuit.keysFailingFor(this.time.nanoTime()) != null)
+			.map(Circuit::state)
+			.filter(CircuitState::paused);
 	}
 
 	private Stream<Circuit> all() {

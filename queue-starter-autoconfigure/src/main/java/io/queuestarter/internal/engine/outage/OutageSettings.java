@@ -12,20 +12,23 @@ import org.jspecify.annotations.Nullable;
  * @param readsLetters whether the queue runs a dead-letter listener. Its failing records
  * are retried without end, so a pause holds back only retries. Otherwise those records
  * would keep all later letters waiting.
+ * @param pausesForKeys whether ten keys that fail in a row start a pause instead of a
+ * dead letter
  */
 public record OutageSettings(String name, @Nullable String keyHeader, boolean pauses, boolean writesLetters,
-		boolean readsLetters) {
+		boolean readsLetters, boolean pausesForKeys) {
 
 	/**
 	 * Creates the settings of an ordinary queue, with outage pauses and a dead-letter
 	 * topic.
 	 */
 	public OutageSettings(String name, @Nullable String keyHeader) {
-		this(name, keyHeader, true, true, false);
+		this(name, keyHeader, true, true, false, false);
 	}
 
 	public OutageSettings with(String newName, boolean newPauses) {
-		return new OutageSettings(newName, this.keyHeader, newPauses, this.writesLetters, this.readsLetters);
+		return new OutageSettings(newName, this.keyHeader, newPauses, this.writesLetters, this.readsLetters,
+				this.pausesForKeys);
 	}
 
 }

@@ -16,8 +16,9 @@ import io.queuestarter.internal.base.log.LogLimit;
  * @param faultsInARow records that have failed without an outage since the lane's last
  * success. A broken handler fails for all circuit keys, none of which may have enough
  * records for a pause.
+ * @param failingKeys the keys that have failed since that success
  */
 record PauseContext(OutageSettings settings, TimeSource time, LogLimit pauseLogLimit, LogLimit faultLogLimit,
-		Consumer<Boolean> onChange, Supplier<Stopwatch> laneTime, AtomicInteger faultsInARow) {
+		Consumer<Boolean> onChange, Supplier<Stopwatch> laneTime, AtomicInteger faultsInARow, FailingKeys failingKeys) {
 
 }

@@ -36,6 +36,7 @@ import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
+import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.consumer.host.SessionPolicy;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
@@ -425,6 +426,21 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public List<SkippedCopies> copiesToSkip(Set<String> sources) {
 		return this.events.get().copiesToSkip(sources);
+	}
+
+	@Override
+	public Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
+		return this.events.get().skipMergedCopies(reset);
+	}
+
+	@Override
+	public boolean isOrdered() {
+		return this.settings.properties().isOrdered();
+	}
+
+	@Override
+	public int endedPauses() {
+		return this.pauses.endedPauses();
 	}
 
 	@Override

@@ -31,6 +31,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
+import io.queuestarter.internal.engine.handler.BatchOrder;
 import io.queuestarter.internal.engine.handler.LateBoundRunner;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
@@ -281,6 +282,13 @@ public final class LaneEngine {
 	/** Name of the lane. */
 	public String lane() {
 		return this.lane;
+	}
+
+	/** Creates the rule for the order within its batches. */
+	public BatchOrder newBatchOrder() {
+		QueueProperties values = this.settings.properties();
+		return new BatchOrder(DeliveryOrder.of(values.ordering()),
+				values.batch() != null && values.batch().keepOrder());
 	}
 
 	/** Lets the inbox decide whether a record that is too old was processed before. */

@@ -40,6 +40,8 @@ public final class PausesAndLimits {
 
 	private final AtomicInteger request = new AtomicInteger();
 
+	private final AtomicInteger endedPauses = new AtomicInteger();
+
 	/**
 	 * Volatile; set before the directives are applied, so that a partition that is
 	 * assigned meanwhile sees its pause.
@@ -103,7 +105,15 @@ public final class PausesAndLimits {
 				|| this.cutOff.isPaused(target);
 	}
 
+	/** A number that rises before a pause by an operator ends. */
+	int endedPauses() {
+		return this.endedPauses.get();
+	}
+
 	synchronized void applyDirectives(Directives next) {
+		if (!next.paused().containsAll(this.directives.paused())) {
+			this.endedPauses.incrementAndGet();
+		}
 		this.directives = next;
 		apply();
 		this.answeredRequest = next.request();

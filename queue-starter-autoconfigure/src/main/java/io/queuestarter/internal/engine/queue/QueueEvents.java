@@ -8,12 +8,13 @@ import java.util.Set;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 
 /**
  * Callbacks from the engine of a queue to the control layer, which checks its topics and
  * reads its commands in the background. <em>Called on any thread; must not block</em>,
- * except {@link #copiesToSkip}.
+ * except {@link #copiesToSkip} and {@link #skipMergedCopies}.
  */
 public interface QueueEvents {
 
@@ -40,6 +41,16 @@ public interface QueueEvents {
 	 */
 	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
 		return List.of();
+	}
+
+	/**
+	 * A consumer of an ordered queue calls this before it starts partitions whose offsets
+	 * were reset or lost. The control layer skips the merged copies whose originals run
+	 * again. Waits for the broker.
+	 * @return the commits that it has stored for that
+	 */
+	default Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
+		return Map.of();
 	}
 
 	/**

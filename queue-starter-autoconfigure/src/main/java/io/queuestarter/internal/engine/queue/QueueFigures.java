@@ -226,6 +226,11 @@ public final class QueueFigures {
 		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().partialOutages()).toList();
 	}
 
+	/** The circuit breakers that are paused after many keys have failed in a row. */
+	public List<CircuitState> pausedByFailingKeys() {
+		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().pausedByFailingKeys()).toList();
+	}
+
 	/** The records that have failed since the last success of each circuit breaker. */
 	public List<FailedInARow> failedInARow() {
 		return this.lanes.engines().stream().flatMap((engine) -> engine.circuits().failedInARow()).toList();

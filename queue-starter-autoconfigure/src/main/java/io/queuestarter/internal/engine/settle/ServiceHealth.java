@@ -121,6 +121,10 @@ final class ServiceHealth {
 		if (failure.kind() == Kind.UNREADABLE) {
 			circuit.partialOutage().notCalled(attempt.delivery().tenantOrNull());
 		}
+		if (countsForKeys(attempt, failure)) {
+			Delivery delivery = attempt.delivery();
+			circuit.keyFailed(Objects.requireNonNullElse(delivery.orderKey(), delivery.source()), nowNanos);
+		}
 		if (failure.kind() == Kind.TIMEOUT) {
 			noteInTimeoutShares(attempt, nowNanos);
 		}
@@ -153,11 +157,25 @@ final class ServiceHealth {
 				? failures.downNanos(circuit.workingNanos(null, nowNanos)) : 0;
 		int hangingKeys = (isTimeout && mayPauseAll(attempt) && this.dispatcher.waitingForKey() > 0)
 				? failures.unanswered() : 0;
+		Evidence.Keys keys = countsForKeys(attempt, failure) ? keysOf(attempt, nowNanos) : null;
 		// The pause is read last, because another record may start a pause meanwhile,
 		// which clears the counts above.
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,
 				nowNanos);
-		return new Evidence(state, noted.scope(), noted.timeoutCause(), Duration.ofNanos(downNanos), hangingKeys);
+		return new Evidence(state, noted.scope(), noted.timeoutCause(), Duration.ofNanos(downNanos), hangingKeys, keys);
+	}
+
+	/**
+	 * Outages and timeouts have detectors of their own, and other kinds blame the record.
+	 */
+	private static boolean countsForKeys(Attempt attempt, AttemptFailure failure) {
+		return failure.kind() == Kind.OTHER && attempt.circuit().pausesForKeys();
+	}
+
+	private static Evidence.Keys keysOf(Attempt attempt, long nowNanos) {
+		Circuit circuit = attempt.circuit();
+		return new Evidence.Keys(mayPauseAll(attempt) ? circuit.keysFailingFor(nowNanos) : null, Duration
+			.ofNanos(attempt.delivery().failedAttempts().nanosSinceFirstFault(circuit.laneNanos(nowNanos))));
 	}
 
 	/**

@@ -18,6 +18,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.delivery.attempt.RequestState;
@@ -172,7 +173,7 @@ public final class Settler implements AttemptResultListener {
 		}
 		Throwable cause = Failures.unwrap(error);
 		boolean first = applyFailure(attempt, cause);
-		if (!first && !attempt.isCutOff()) {
+		if (!first && !attempt.isCutOff() && !(cause instanceof AttemptEndedException)) {
 			// Only the class name is logged, because the exception's toString() is user
 			// code and may throw.
 			this.lateFailureLogLimit.warn(LOGGER,

@@ -115,7 +115,7 @@ public final class SideTopics {
 	}
 
 	/** Number of partitions of a source's side topic, or 0 if it cannot be used. */
-	int partitions(String source) {
+	public int partitions(String source) {
 		return (areConfigured() && !this.denied.contains(nameFor(source)))
 				? this.sidePartitionCounts.getOrDefault(source, 0) : 0;
 	}

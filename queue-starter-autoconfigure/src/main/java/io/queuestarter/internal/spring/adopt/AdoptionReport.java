@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -40,6 +41,22 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		return String.format(Locale.ROOT,
 				"Its consumers join the group '%s', but its commands, reports and dead letters use '%s'. Set the group in the annotation or a ContainerCustomizer.",
 				actual, known);
+	}
+
+	/** Warns if the application relies on an order that its listener does not keep. */
+	Optional<String> orderWarning() {
+		return !isOrderOfCallsOnly() ? Optional.empty() : Optional.of("ordering is " + ordering()
+				+ ", but the listener can finish its work after it has returned, and the next call does not wait for that. "
+				+ "So an older record can finish after a newer one. Wait for the result in the method, as with block() or join(), "
+				+ "or change the annotation to @QueueListener, which waits for it.");
+	}
+
+	private boolean isOrderOfCallsOnly() {
+		return isChanged("ordering") && settings().isOrdered() && this.plain.mayFinishLater();
+	}
+
+	private String ordering() {
+		return settings().ordering().name().toLowerCase(Locale.ROOT);
 	}
 
 	private QueueProperties settings() {
@@ -84,7 +101,7 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 				+ (this.plain.topics().isEmpty() ? settings().dlq().topic() : String.join(" or ", topics));
 		add(parts, isChanged("group"), "the group is '" + this.queue.group() + "'");
 		add(parts, settings().ordering() != Ordering.PARTITION,
-				"ordering is " + settings().ordering().name().toLowerCase(Locale.ROOT));
+				"ordering is " + ordering() + (isOrderOfCallsOnly() ? ", but only for the start of calls" : ""));
 		add(parts, isChanged("dispatch.max-in-flight"),
 				"up to " + settings().dispatch().maxInFlight() + " records run at once");
 		add(parts, this.rule == null, "the error handler is not called, and a record that keeps failing " + end);
@@ -110,6 +127,9 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 
 	private String nextStep() {
 		String prefix = prefixOf(this.plain.id());
+		if (this.plain.mayFinishLater() && settings().isOrdered() && !isChanged("dispatch.max-in-flight")) {
+			return "if the records of a key must finish in order, change the annotation to @QueueListener with 'ordering = \"key\"', which waits for asynchronous results";
+		}
 		if (!isChanged("dispatch.max-in-flight")) {
 			return "if different keys may run at the same time, set "
 					+ (isChanged("ordering") ? "" : "'ordering: key' and ") + "'dispatch.max-in-flight' under " + prefix

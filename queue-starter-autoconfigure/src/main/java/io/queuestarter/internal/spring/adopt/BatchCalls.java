@@ -126,9 +126,9 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		else {
 			batch.markPassed(seen);
 		}
-		Throwable swallowed = new WatchedCall(batch::markPassed, batch::attemptsOf).run(() -> this.running.run(
-				batch.call(),
-				() -> observe(batch.call().attempts(), () -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
+		Throwable swallowed = new WatchedCall(batch.call(), batch::markPassed, batch::attemptsOf)
+			.run(() -> this.running.run(batch.call(), () -> observe(batch.call().attempts(),
+					() -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
 		// The listener has failed, but an errorHandler or advice has caught the
 		// exception.
 		if (swallowed != null) {

@@ -183,18 +183,17 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 
 	/**
 	 * Wraps the listener's method and {@code errorHandler}, so that the queue sees
-	 * asynchronous results and swallowed failures. The wrappers change nothing for a
-	 * listener that stays plain.
+	 * asynchronous results and swallowed failures, and can withhold a call. The wrappers
+	 * change nothing for a listener that stays plain.
 	 */
 	private void installWrappers(Registration listener) {
-		if (listener.isAsync()) {
-			MessageHandlerMethodFactory methods = this.context.getBean(KafkaListenerAnnotationBeanPostProcessor.class)
-				.getMessageHandlerMethodFactory();
-			listener.methodEndpoint()
-				.setMessageHandlerMethodFactory(
-						(bean, method) -> new AsyncResultMethod(methods.createInvocableHandlerMethod(bean, method),
-								listener.declaresAsync() && listener.hasSendTo()));
-		}
+		MessageHandlerMethodFactory methods = this.context.getBean(KafkaListenerAnnotationBeanPostProcessor.class)
+			.getMessageHandlerMethodFactory();
+		listener.methodEndpoint().setMessageHandlerMethodFactory((bean, method) -> {
+			CheckedMethod checked = new CheckedMethod(methods.createInvocableHandlerMethod(bean, method));
+			return listener.isAsync() ? new AsyncResultMethod(checked, listener.declaresAsync() && listener.hasSendTo())
+					: checked;
+		});
 		WatchedAdapter.watchErrorHandler(listener.methodEndpoint());
 	}
 

@@ -118,6 +118,11 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		return properties().getAckMode() == AckMode.MANUAL || properties().getAckMode() == AckMode.MANUAL_IMMEDIATE;
 	}
 
+	/** Whether its work may go on after its method has returned. */
+	boolean mayFinishLater() {
+		return acknowledgesEach() || this.registration.hasAsyncAnnotation();
+	}
+
 	/** Whether an acknowledgement covers its own record alone. */
 	boolean acknowledgesEach() {
 		return properties().isAsyncAcks() || this.registration.isAsync();

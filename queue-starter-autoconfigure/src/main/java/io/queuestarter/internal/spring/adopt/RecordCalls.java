@@ -178,7 +178,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		ManualAcknowledgment manual = this.isManual
 				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
 		try {
-			WatchedCall call = new WatchedCall((records) -> noteFilterResult(attempt, !records.isEmpty()),
+			WatchedCall call = new WatchedCall(attempt, (records) -> noteFilterResult(attempt, !records.isEmpty()),
 					(same) -> attempt.attempts());
 			attempt.notes().swallowed(call.run(() -> this.adapter.onMessage(kept, manual, consumer)));
 		}

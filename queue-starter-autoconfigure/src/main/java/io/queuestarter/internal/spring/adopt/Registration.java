@@ -24,6 +24,7 @@ import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
 import org.springframework.kafka.listener.adapter.AdapterUtils;
 import org.springframework.kafka.retrytopic.RetryTopicConfiguration;
 import org.springframework.messaging.handler.annotation.SendTo;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
@@ -120,6 +121,11 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 		return methods().stream()
 			.anyMatch((method) -> AdapterUtils.isAsyncReply(method.getReturnType())
 					|| KotlinDetector.isSuspendingFunction(method));
+	}
+
+	boolean hasAsyncAnnotation() {
+		return Stream.<AnnotatedElement>concat(Stream.of(type()), methods().stream())
+			.anyMatch((element) -> AnnotatedElementUtils.hasAnnotation(element, Async.class));
 	}
 
 	String methodName() {

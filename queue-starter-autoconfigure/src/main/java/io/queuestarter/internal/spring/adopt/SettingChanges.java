@@ -105,6 +105,7 @@ final class SettingChanges {
 		if (this.logged.add(this.report)) {
 			LOGGER.info("{}", this.report);
 		}
+		new AdoptionReport(this.plain, this.queue, this.handler.rule()).orderWarning().ifPresent(this::warn);
 		ContainerSettings.texts(ContainerSettings.Treatment.WARNING, this.plain).forEach(this::warn);
 		this.plain.factoryProperties().warnings().forEach(this::warn);
 		UnknownSettings.OF_TABLE.warnings().forEach(this::warn);

@@ -28,6 +28,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.messaging.Message;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 
 /**
  * Spring Kafka's adapter of a {@code @KafkaListener} that runs as a queue, with a wrapper
@@ -154,6 +155,9 @@ record WatchedAdapter(Object listener, boolean hasFilter) {
 		@Override
 		public @Nullable Object handleError(Message<?> message, ListenerExecutionFailedException error,
 				@Nullable Consumer<?, ?> consumer, @Nullable Acknowledgment acknowledgment) {
+			if (error.getCause() instanceof AttemptEndedException) {
+				throw error;
+			}
 			WatchedCall.current().ifPresent((call) -> call.failed(error));
 			return this.delegate.handleError(message, error, consumer, acknowledgment);
 		}

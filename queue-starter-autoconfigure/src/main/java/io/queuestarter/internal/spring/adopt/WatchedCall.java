@@ -9,6 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
 /**
  * Collects what happens inside one call of Spring Kafka's listener adapter, which does
@@ -24,6 +25,9 @@ final class WatchedCall {
 
 	private final Function<ConsumerRecord<?, ?>, List<Attempt>> attempts;
 
+	/** Null for one record of a batch, whose other records may have run already. */
+	private final @Nullable HandlerCall call;
+
 	private @Nullable Throwable failure;
 
 	/**
@@ -31,8 +35,9 @@ final class WatchedCall {
 	 * @param passed gets the records that have passed the filter
 	 * @param attempts finds the attempts for a record
 	 */
-	WatchedCall(Consumer<List<ConsumerRecord<Object, Object>>> passed,
+	WatchedCall(@Nullable HandlerCall call, Consumer<List<ConsumerRecord<Object, Object>>> passed,
 			Function<ConsumerRecord<?, ?>, List<Attempt>> attempts) {
+		this.call = call;
 		this.passed = passed;
 		this.attempts = attempts;
 	}
@@ -60,10 +65,16 @@ final class WatchedCall {
 
 	/**
 	 * Runs the listener for one record of a batch, on any thread, and notes its failure
-	 * for that record. If the record runs several times, the last run counts.
+	 * for that record. If the record runs several times, the last run counts. A record
+	 * whose attempt has ended is left out, without an exception that a recoverer would
+	 * get.
 	 */
 	void runFor(ConsumerRecord<?, ?> record, Runnable code) {
-		WatchedCall part = new WatchedCall(this.passed, this.attempts);
+		List<Attempt> own = this.attempts.apply(record);
+		if (!own.isEmpty() && own.stream().allMatch(Attempt::isCutOff)) {
+			return;
+		}
+		WatchedCall part = new WatchedCall(null, this.passed, this.attempts);
 		try {
 			part.run(code);
 		}
@@ -72,9 +83,16 @@ final class WatchedCall {
 			throw ex;
 		}
 		finally {
-			for (Attempt attempt : this.attempts.apply(record)) {
+			for (Attempt attempt : own) {
 				attempt.notes().swallowed(part.failure);
 			}
+		}
+	}
+
+	/** See {@link HandlerCall#requireOpen()}. */
+	void requireOpen() {
+		if (this.call != null) {
+			this.call.requireOpen();
 		}
 	}
 

@@ -189,6 +189,7 @@ final class QueueBinding implements AutoCloseable {
 					handler.callsInterceptors() ? filtered : TracingAgent.trace(filtered), consumer, engine.opener(),
 					environment);
 			runner.setDiagnosis(diagnosis);
+			runner.setOrder(engine.newBatchOrder());
 			engine.runners().bind((batch) -> runner.run(handler.arrange(batch)));
 		}
 		else {

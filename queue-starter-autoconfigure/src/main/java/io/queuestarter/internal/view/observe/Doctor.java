@@ -84,6 +84,7 @@ public final class Doctor {
 	public void checkClockAndHeaders(Queue queue) {
 		ClockCheck.report(queue);
 		CrashCheck.reportHeapLimit(queue);
+		OrderCheck.reportMissingKeys(queue);
 		queue.findings()
 			.report("headers",
 					queue.lanes()
@@ -226,6 +227,7 @@ public final class Doctor {
 		findings.addAll(this.loadFindings.getOrDefault(queue.id(), List.of()));
 		findings.addAll(StuckHandlerCheck.findings(queue));
 		findings.addAll(SlowRecordCheck.findings(queue));
+		findings.addAll(OrderCheck.failingKeys(queue));
 		String isolation = (queue.settings().properties().sharingHeader() != null) ? "dispatch.tenant-max-in-flight"
 				: "circuit-breaker.key-header";
 		queue.figures()

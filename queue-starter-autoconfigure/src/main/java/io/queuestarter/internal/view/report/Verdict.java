@@ -70,9 +70,9 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
 		StallVerdicts stalls = new StallVerdicts(group);
 		Optional<Verdict> state = Stream
-			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), stalls.causes(),
-					findings(all, Finding.Kind.PARTIAL_OUTAGE::equals, Level.BAD), stalls.stuckPartition(),
-					unreported(group, all), paused(pauses),
+			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), failingKeys(all), outage(all, load),
+					stalls.causes(), findings(all, Finding.Kind.PARTIAL_OUTAGE::equals, Level.BAD),
+					stalls.stuckPartition(), unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
 					backlog(all, load))
@@ -124,6 +124,24 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 				default -> sentence(((finding.topic() != null) ? "For " + finding.topic() + ", " : "")
 						+ finding.text().split("\n|\\. ", 2)[0]);
 			}, null));
+	}
+
+	/**
+	 * The queue only guesses that the handler is broken, so the verdict offers both
+	 * cures.
+	 */
+	private static Stream<Verdict> failingKeys(List<Status> all) {
+		return all.stream()
+			.filter((status) -> status.findings()
+				.stream()
+				.anyMatch((finding) -> finding.kind() == Finding.Kind.KEYS_FAILING))
+			.limit(1)
+			.map((status) -> new Verdict(Level.BAD, "Ten or more keys have failed in a row"
+					+ Optional.ofNullable(status.recent().outageCause())
+						.map((cause) -> " with " + ClassUtils.getShortName(cause))
+						.orElse("")
+					+ ", so their records are paused. If the handler is broken, fix it. If the records are bad, "
+					+ "dead-letter them now (action give-up), or wait for retry.give-up-after.", null));
 	}
 
 	/**

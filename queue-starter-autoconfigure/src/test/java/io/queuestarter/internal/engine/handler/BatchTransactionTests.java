@@ -45,7 +45,7 @@ class BatchTransactionTests {
 		Manager manager = new Manager();
 		new TransactionGuard().postProcessAfterInitialization(manager, "manager");
 		TransactionTemplate transactions = new TransactionTemplate(manager);
-		BatchCall call = new BatchCall(attempts, this.answers, (size) -> 0);
+		BatchCall call = new BatchCall(attempts, this.answers, (size) -> 0, BatchOrder.NONE);
 		call.enter();
 		try {
 			transactions.executeWithoutResult((look) -> {

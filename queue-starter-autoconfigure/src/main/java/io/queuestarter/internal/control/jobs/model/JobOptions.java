@@ -9,8 +9,10 @@ package io.queuestarter.internal.control.jobs.model;
  * {@link MergeRules#maxMerges()}
  * @param tryFirst number of letters that a merge runs first. It pauses unless one of them
  * succeeds. 0 for no such check
+ * @param beforeWaiting whether an ordered queue stores the letters even while it is
+ * paused, and runs them before the waiting records of their keys
  */
-public record JobOptions(boolean ignoresListener, boolean ignoresMaxMerges, int tryFirst) {
+public record JobOptions(boolean ignoresListener, boolean ignoresMaxMerges, int tryFirst, boolean beforeWaiting) {
 
 	/** The name of {@link #ignoresListener()} in requests and audit events. */
 	public static final String IGNORE_LISTENER = "ignoreListener";
@@ -21,6 +23,9 @@ public record JobOptions(boolean ignoresListener, boolean ignoresMaxMerges, int 
 	/** The name of {@link #tryFirst()} in requests. */
 	public static final String TRY_FIRST = "tryFirst";
 
-	static final JobOptions NONE = new JobOptions(false, false, 0);
+	/** The name of {@link #beforeWaiting()} in requests and audit events. */
+	public static final String BEFORE_WAITING = "beforeWaiting";
+
+	static final JobOptions NONE = new JobOptions(false, false, 0, false);
 
 }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.BeforeWaiting;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -49,6 +50,13 @@ public final class Redelivery implements AutoCloseable {
 
 	private final Queue queue;
 
+	private final boolean isBeforeWaiting;
+
+	/**
+	 * The memory for letters. That of a paused queue may be full until the pause ends.
+	 */
+	private final ByteBudget bytes;
+
 	/**
 	 * For {@code priority.max-delta}, all letters count as waiting since the job started,
 	 * because the job reads only a few letters ahead.
@@ -65,8 +73,15 @@ public final class Redelivery implements AutoCloseable {
 
 	private final Map<TopicRole, Map<TopicPartition, PartitionRange>> ranges = new HashMap<>();
 
-	public Redelivery(Queue queue) {
+	/**
+	 * Begins to feed a queue.
+	 * @param isBeforeWaiting whether the letters are stored even during a pause, and run
+	 * before the waiting records of their keys
+	 */
+	public Redelivery(Queue queue, boolean isBeforeWaiting) {
 		this.queue = queue;
+		this.isBeforeWaiting = isBeforeWaiting;
+		this.bytes = isBeforeWaiting ? new ByteBudget(queue.bytes().limit(), NO_OP) : queue.bytes();
 		this.startedNanos = queue.time().nanoTime();
 	}
 
@@ -74,7 +89,8 @@ public final class Redelivery implements AutoCloseable {
 	@Nullable String obstacle() {
 		QueueState state = this.queue.state();
 		boolean paused = this.queue.figures().isPausedByOutage();
-		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused) {
+		boolean mayStore = this.isBeforeWaiting && state == QueueState.PAUSED;
+		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused && !mayStore) {
 			return "queue is " + state;
 		}
 		if (this.queue.awaitsApplication()) {
@@ -83,12 +99,12 @@ public final class Redelivery implements AutoCloseable {
 		if (!this.queue.pausesAndLimits().areKnown()) {
 			return "commands of operators are not read yet";
 		}
-		if (paused && ranges().anyMatch((range) -> range.outstanding() > 0)) {
+		if (paused && !mayStore && ranges().anyMatch((range) -> range.outstanding() > 0)) {
 			// In an outage pause, one dead letter at a time is tried. If it succeeds,
 			// the pause ends.
 			return "queue is PAUSED because record after record failed";
 		}
-		return this.queue.bytes().isSpent() ? "buffer.max-size is reached" : null;
+		return this.bytes.isSpent() ? "buffer.max-size is reached" : null;
 	}
 
 	/**
@@ -104,7 +120,7 @@ public final class Redelivery implements AutoCloseable {
 				}
 			}
 		}
-		return !this.queue.bytes().isSpent() && ranges().allMatch(Redelivery::hasCapacity);
+		return !this.bytes.isSpent() && ranges().allMatch(Redelivery::hasCapacity);
 	}
 
 	/**
@@ -145,7 +161,7 @@ public final class Redelivery implements AutoCloseable {
 		if (!context.isServed()) {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}
-		Delivery delivery = range.admit(letter, context, this.startedNanos);
+		Delivery delivery = range.admit(BeforeWaiting.set(letter, this.isBeforeWaiting), context, this.startedNanos);
 		if (this.queue.admission().admits(delivery)) {
 			gather(delivery);
 		}
@@ -180,7 +196,7 @@ public final class Redelivery implements AutoCloseable {
 					.map((engine) -> engine.dispatcher().openForReruns(rank))
 					.toList());
 		return new PartitionRange(partition, TopicRole.merge(source), new Progress(offset, AckedSet.EMPTY, -1), WINDOW,
-				this.codec, new PartitionTasks(lanes, List.of(), List.of()), this.queue.bytes(),
+				this.codec, new PartitionTasks(lanes, List.of(), List.of()), this.bytes,
 				new ByteBudget(Long.MAX_VALUE, NO_OP), NO_OP);
 	}
 

@@ -16,6 +16,7 @@ import org.springframework.core.NestedExceptionUtils;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.browse.ListenerProgress;
@@ -208,6 +209,11 @@ public final class JobRun implements Runnable {
 			}
 			loop.finish();
 		}
+		if (this.job.request().options().beforeWaiting()) {
+			// Other instances must know of the side topic's first records before the
+			// operator resumes.
+			QueueControl.of(this.queue).commands().refresh();
+		}
 		warnOfUnseen(listener.ignored());
 		return selector.deletable(feed.positions());
 	}
@@ -251,8 +257,10 @@ public final class JobRun implements Runnable {
 			return new ResolveOnlyMover();
 		}
 		return (request.target().kind() == JobTarget.Kind.HANDLER)
-				? new HandlerMover(new Redelivery(this.queue), request.edit(), this.job.time()) : new TopicMover(
-						this.cluster.newJobProducers(), request.target(), request.edit(), batch(), this.queue.time());
+				? new HandlerMover(new Redelivery(this.queue, request.options().beforeWaiting()), request.edit(),
+						this.job.time())
+				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), batch(),
+						this.queue.time());
 	}
 
 	/**

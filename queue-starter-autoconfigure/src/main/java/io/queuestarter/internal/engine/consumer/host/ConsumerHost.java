@@ -28,8 +28,8 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * The default methods switch their feature off, so that tests can run a consumer without
  * a whole queue.
  * <p>
- * <em>Thread-safe; never blocks</em>, except {@link #copiesToSkip} and
- * {@link #waitBehindWorkers}.
+ * <em>Thread-safe; never blocks</em>, except {@link #copiesToSkip},
+ * {@link #skipMergedCopies} and {@link #waitBehindWorkers}.
  */
 public interface ConsumerHost {
 
@@ -88,6 +88,16 @@ public interface ConsumerHost {
 	default void holdsRecords() {
 	}
 
+	/** Whether records wait for earlier ones of their key or partition. */
+	default boolean isOrdered() {
+		return false;
+	}
+
+	/** A number that rises whenever a pause by an operator ends. */
+	default int endedPauses() {
+		return 0;
+	}
+
 	/**
 	 * Whether a revoked partition may be handed over while its calls continue here. If
 	 * not, the consumer waits for the calls. That is necessary with ordering, an adopted
@@ -113,6 +123,15 @@ public interface ConsumerHost {
 	 */
 	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
 		return List.of();
+	}
+
+	/**
+	 * Skips the merged copies whose originals run again, in an ordered queue. Waits for
+	 * the broker.
+	 * @return the commits that it has stored for that
+	 */
+	default Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
+		return Map.of();
 	}
 
 	/**

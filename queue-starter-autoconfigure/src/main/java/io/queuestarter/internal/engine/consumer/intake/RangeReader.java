@@ -145,6 +145,11 @@ public final class RangeReader {
 		return this.pending;
 	}
 
+	/** Whether the next record has to wait for memory or for room in the window. */
+	public boolean lacksRoom() {
+		return this.range.window().isFull() || isOverBytes();
+	}
+
 	/** Whether the next record has to wait for memory. */
 	boolean isOverBytes() {
 		ConsumerRecord<byte[], byte[]> next = this.pending.next();
@@ -255,7 +260,7 @@ public final class RangeReader {
 		int otherZone = 0;
 		List<Delivery> admitted = new ArrayList<>(Math.min(maxRecords, this.pending.size()));
 		while (admitted.size() < Math.min(maxRecords, this.allowed) && !this.isHeld && !this.pending.isEmpty()
-				&& !this.range.window().isFull() && !isOverBytes() && nanosUntilDue(time) == 0) {
+				&& !lacksRoom() && nanosUntilDue(time) == 0) {
 			ConsumerRecord<byte[], byte[]> record = this.pending.first();
 			if (this.range.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());

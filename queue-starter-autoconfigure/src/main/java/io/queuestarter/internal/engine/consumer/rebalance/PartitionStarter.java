@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.consumer.rebalance;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
+import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
@@ -66,6 +68,8 @@ public final class PartitionStarter {
 
 	private final CrashSearch crashSearch;
 
+	private final SideCatchUp sideCatchUp;
+
 	private final OffsetReset reset;
 
 	private final StoredProgress stored;
@@ -80,7 +84,9 @@ public final class PartitionStarter {
 	private long askedNanos;
 
 	public PartitionStarter(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
-			RecreatedTopicDetector recreatedTopics, CrashSearch crashSearch, OffsetReset reset) {
+			RecreatedTopicDetector recreatedTopics, CrashSearch crashSearch, SideCatchUp sideCatchUp,
+			OffsetReset reset) {
+		this.sideCatchUp = sideCatchUp;
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
@@ -144,16 +150,18 @@ public final class PartitionStarter {
 	}
 
 	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
-		Map<TopicPartition, OffsetAndMetadata> committed = readCommits(partitions);
+		Map<TopicPartition, OffsetAndMetadata> found = readCommits(partitions);
+		Map<TopicPartition, OffsetAndMetadata> committed = (found != null)
+				? requestOrPause(partitions, () -> skipMergedCopies(partitions, found)) : null;
 		Map<TopicPartition, Progress> progress = (committed != null)
 				? requestOrPause(partitions, () -> this.stored.read(committed, leaderTimeout)) : null;
 		Map<TopicPartition, Long> possiblyRun = (progress != null)
 				? requestOrPause(partitions, () -> this.stored.possiblyRunEnds(progress, leaderTimeout)) : null;
-		if (committed == null || progress == null || possiblyRun == null) {
+		if (found == null || committed == null || progress == null || possiblyRun == null) {
 			return false;
 		}
 		forget(partitions);
-		this.queue.startsFrom(partitions, committed);
+		this.queue.startsFrom(partitions, found);
 		Set<TopicPartition> fromBeginning = this.recreatedTopics.assigned(partitions, committed,
 				this.queue.memory()::wasLost);
 		long restored = 0;
@@ -175,6 +183,30 @@ public final class PartitionStarter {
 				.toList(), fromBeginning);
 		}
 		return true;
+	}
+
+	/**
+	 * After a reset, the merged copies of an ordered queue would run after the newer
+	 * records of their keys. Returns the commits, with those that skip such copies.
+	 */
+	private Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(Collection<TopicPartition> partitions,
+			Map<TopicPartition, OffsetAndMetadata> found) {
+		if (!this.queue.isOrdered()) {
+			return found;
+		}
+		// Without a commit, a source that starts at its end runs no original again.
+		List<TopicPartition> sources = partitions.stream()
+			.filter((partition) -> this.queue.sideTopics().role(partition.topic()).allowsSkipping())
+			.filter((partition) -> (found.get(partition) != null) ? ResetPartitions.isOfTool(found.get(partition))
+					: !this.reset.isLatest())
+			.toList();
+		if (sources.isEmpty()) {
+			return found;
+		}
+		Map<TopicPartition, OffsetAndMetadata> all = new HashMap<>(found);
+		all.putAll(this.queue.skipMergedCopies(
+				new ResetPartitions(sources, found, this.consumer, (side) -> this.intake.partition(side) != null)));
+		return all;
 	}
 
 	/**
@@ -282,6 +314,7 @@ public final class PartitionStarter {
 		}
 		this.crashSearch.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
 				this.time.nanoTime());
+		this.sideCatchUp.started(owned);
 		owned.ranges().all().forEach((range) -> range.queues().pause(this.queue.isPaused(partition)));
 		if (!owned.reader().isPositioned()) {
 			pause(partition);

@@ -90,7 +90,15 @@ public final class PausedPartitions {
 	public void cutOff(Set<TopicPartition> partitions) {
 		if (!partitions.equals(this.cutOff)) {
 			this.cutOff = OrderedCopy.of(partitions);
+			// Calls are refused only while records cannot start, or they would start
+			// again and again.
+			this.intake.partitions()
+				.stream()
+				.filter((partition) -> !partitions.contains(partition.id()))
+				.forEach((partition) -> partition.ranges().setCutOff(false));
 			this.queue.cutOff(this, this.cutOff);
+			this.intake.partitions()
+				.forEach((partition) -> partition.ranges().setCutOff(partitions.contains(partition.id())));
 		}
 	}
 

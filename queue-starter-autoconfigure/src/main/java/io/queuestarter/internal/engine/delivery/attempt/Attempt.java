@@ -46,7 +46,6 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private final Circuit circuit;
 
 	/** 1 once the slot was released. */
-	@SuppressWarnings("unused") // Read by its updater
 	private volatile int freed;
 
 	/**
@@ -60,6 +59,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	/** Worker thread only. */
 	private boolean rolledBack;
+
+	/** Worker thread only. */
+	private CallCondition callCondition = CallCondition.NONE;
 
 	/** Volatile; set before any other thread can report a failure. */
 	private volatile boolean called;
@@ -142,6 +144,11 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 */
 	public boolean claimSlot() {
 		return FREED.compareAndSet(this, 0, 1);
+	}
+
+	/** Whether the slot was released, or is about to be. */
+	public boolean isSlotClaimed() {
+		return this.freed == 1;
 	}
 
 	@Override
@@ -289,6 +296,24 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public List<Attempt> attempts() {
 		return List.of(this);
+	}
+
+	@Override
+	public void requireOpen() {
+		if (!mayBeCalled()) {
+			postpone();
+			throw new AttemptEndedException();
+		}
+	}
+
+	/** Whether its handler may still be called. Worker thread only. */
+	public boolean mayBeCalled() {
+		return this.callCondition.mayCall(delivery()) && !isDecided();
+	}
+
+	/** Worker thread only, before the handler is called. */
+	public void setCallCondition(CallCondition condition) {
+		this.callCondition = condition;
 	}
 
 	@Override

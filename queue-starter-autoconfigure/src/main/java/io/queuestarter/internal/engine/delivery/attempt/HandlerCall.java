@@ -42,6 +42,16 @@ public interface HandlerCall {
 	boolean hasEndedWithoutSuccess();
 
 	/**
+	 * Keeps the handler from being called for an attempt that has ended, because later
+	 * records of its key may have run meanwhile. Call it after each step that can wait,
+	 * such as deserializing. An attempt that its {@link CallCondition} refuses is
+	 * postponed. If only some attempts of a batch have ended, the other records run in a
+	 * later call, and lose no attempt. Worker thread only.
+	 * @throws AttemptEndedException if an attempt has ended
+	 */
+	void requireOpen();
+
+	/**
 	 * Confirms that the arguments were converted and the handler was called. That
 	 * distinguishes a record that cannot be converted from a handler that throws the same
 	 * type of exception.

@@ -65,6 +65,12 @@ public final class PartitionRanges {
 	 */
 	private volatile @Nullable AwaitedCalls awaitedCalls;
 
+	/**
+	 * Volatile; set before the first record; null unless this is an ordered source
+	 * partition.
+	 */
+	private volatile @Nullable AwaitedLetters awaitedLetters;
+
 	/** Volatile; set before the first record. */
 	private volatile long possiblyRunEnd;
 
@@ -72,6 +78,9 @@ public final class PartitionRanges {
 
 	/** Volatile; set once. */
 	private volatile boolean isRevoked;
+
+	/** Volatile; written by the consumer thread. */
+	private volatile boolean isCutOff;
 
 	private PartitionStamp stamp = PartitionStamp.NONE;
 
@@ -133,6 +142,15 @@ public final class PartitionRanges {
 		this.awaitedCalls = calls;
 	}
 
+	/** The wait for merged letters that go first, or null. Thread-safe. */
+	public @Nullable AwaitedLetters awaitedLetters() {
+		return this.awaitedLetters;
+	}
+
+	public void setAwaitedLetters(AwaitedLetters letters) {
+		this.awaitedLetters = letters;
+	}
+
 	/**
 	 * The end of the log at the assignment, if the last owner may have crashed; otherwise
 	 * 0. That owner may have run any record before it. Thread-safe.
@@ -165,6 +183,15 @@ public final class PartitionRanges {
 	/** Whether the partition goes, or has gone, to another owner. Thread-safe. */
 	public boolean isRevoked() {
 		return this.isRevoked;
+	}
+
+	/** Whether its consumer has lost contact with the group. Thread-safe. */
+	public boolean isCutOff() {
+		return this.isCutOff;
+	}
+
+	public void setCutOff(boolean isCutOff) {
+		this.isCutOff = isCutOff;
 	}
 
 	/** Advances the watermarks, and removes the ranges that are finished. */

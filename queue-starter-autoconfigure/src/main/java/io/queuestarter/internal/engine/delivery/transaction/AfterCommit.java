@@ -117,6 +117,11 @@ public final class AfterCommit {
 		return innermost;
 	}
 
+	/** Whether this thread has exactly one open transaction. */
+	public static boolean isInOneTransaction() {
+		return innermost() != null && OPEN.get().size() == 1;
+	}
+
 	/** Notes that a transaction of this thread begins its commit. */
 	public static void committing(TransactionExecution transaction) {
 		OpenTransaction innermost = innermost();

@@ -24,7 +24,11 @@ public final class Merge {
 	private final Map<Delivery, ConsumerRecord<byte[], byte[]>> open = new LinkedHashMap<>();
 
 	public Merge(Queue queue, List<ConsumerRecord<byte[], byte[]>> letters) {
-		this.redelivery = new Redelivery(queue);
+		this(queue, letters, false);
+	}
+
+	public Merge(Queue queue, List<ConsumerRecord<byte[], byte[]>> letters, boolean isBeforeWaiting) {
+		this.redelivery = new Redelivery(queue, isBeforeWaiting);
 		this.letters = new ArrayDeque<>(letters);
 	}
 

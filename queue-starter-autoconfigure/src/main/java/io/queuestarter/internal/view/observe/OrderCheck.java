@@ -1,0 +1,39 @@
+package io.queuestarter.internal.view.observe;
+
+import java.util.List;
+import java.util.Objects;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/** The findings about the keys of an ordered queue. */
+final class OrderCheck {
+
+	private OrderCheck() {
+	}
+
+	static void reportMissingKeys(Queue queue) {
+		queue.findings()
+			.report("keys", queue.lanes().lacksKeys() ? List.of(Finding.of(Kind.KEY_MISSING, null, queue.time().now(),
+					"ordering is key, but no record has had a key, so all run in any order. Let the producers set a key, or set ordering to partition or unordered"))
+					: List.of());
+	}
+
+	/** Without a record that waits, there is nothing to decide. */
+	static List<Finding> failingKeys(Queue queue) {
+		return queue.figures()
+			.pausedByFailingKeys()
+			.stream()
+			.limit(1)
+			.filter((circuit) -> queue.deadLetterPaused(true) > 0)
+			.map((circuit) -> Finding.of(Kind.KEYS_FAILING, null,
+					Objects.requireNonNullElseGet(circuit.since(), queue.time()::now),
+					"ten or more keys have failed in a row, so their records are paused instead of dead-lettered. "
+							+ "If the handler is broken, fix it; the first success ends the pause. "
+							+ "If the records are bad, dead-letter them now on the page, or with endpoint queuedlq, action give-up. "
+							+ "Otherwise that happens after retry.give-up-after"))
+			.toList();
+	}
+
+}

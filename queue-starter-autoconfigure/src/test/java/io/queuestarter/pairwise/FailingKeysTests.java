@@ -1,0 +1,154 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.internal.view.report.Verdict;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * An ordered queue pauses if many keys fail in a row, so that a bad release leaves no
+ * gaps.
+ */
+@ExtendWith(Quiet.class)
+class FailingKeysTests {
+
+	private World world;
+
+	/** Calls that began before the release succeed after its first failures. */
+	@ParameterizedTest
+	@CsvSource({ "2027b,1,plain,0", "2027b,2,plain,0", "2027b,1,batches,0", "2027b,1,circuit keys,0",
+			"2027,1,plain,150" })
+	void badReleaseWritesNoLetter(String preset, int instances, String feature, int letters) {
+		Setup setup = new Setup().with("preset", preset).with("ordering", "key").on(instances, 2);
+		start(switch (feature) {
+			case "batches" -> setup.withBatches(20);
+			case "circuit keys" -> setup.with("circuit-breaker.key-header", "tenant");
+			default -> setup;
+		});
+		List<Trip> trips = this.world.send(500, (trip, number) -> {
+			trip.key = "account-" + number % 50;
+			trip.tenant = "provider-" + number % 10;
+			trip.isPoison = number >= 2;
+			trip.millis = (number < 2) ? 500 : 0;
+		});
+
+		this.world.run(45_000);
+		trips.forEach((trip) -> trip.isPoison = false);
+		this.world.finish(60_000);
+
+		assertThat(letters()).isEqualTo(letters);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 12, 250 })
+	void badRecordsBecomeLettersAfterGiveUpAfter(int accounts) {
+		start(ordered().with("retry.give-up-after", "2m"));
+		// The rule against idle slots knows no pause without an outage.
+		this.world.isWatched = false;
+		List<Trip> trips = this.world.send(2 * accounts, (trip, number) -> {
+			trip.key = "account-" + number % accounts;
+			trip.isPoison = number < accounts;
+		});
+
+		this.world.run(115_000);
+		assertThat(letters()).isZero();
+		this.world.finish(60_000 + 1_000L * accounts);
+
+		assertThat(trips).allMatch((trip) -> (trip.letter != null) == trip.isPoison);
+	}
+
+	@Test
+	void verdictOffersToGiveUpAtOnce() {
+		start(ordered().withReports());
+		sendBad(12, 12);
+
+		this.world.run(20_000);
+		Verdict verdict = this.world.instances.get(0).summary().verdict();
+
+		assertThat(verdict.level()).isEqualTo(Verdict.Level.BAD);
+		assertThat(verdict.text()).contains("Ten or more keys have failed in a row with IllegalStateException",
+				"give-up");
+		assertThat(this.world.instances.get(0).queue.deadLetterPaused(false)).isEqualTo(12);
+	}
+
+	@Test
+	void operatorsPauseDoesNotCountTowardsGiveUpAfter() {
+		start(ordered().with("retry.give-up-after", "1m"));
+		sendBad(12, 12);
+		this.world.run(20_000);
+
+		this.world.operator.pause("");
+		this.world.run(120_000);
+		this.world.operator.resume("");
+		this.world.run(30_000);
+
+		assertThat(letters()).isZero();
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "9,9", "12,1" })
+	void fewKeysAreDeadLetteredAsUsual(int records, int keys) {
+		start(ordered());
+		sendBad(records, keys);
+
+		this.world.finish(16_000L * records / keys);
+
+		assertThat(letters()).isEqualTo(records);
+	}
+
+	@Test
+	void badRecordsBesideRareSuccessesAreDeadLetteredAsUsual() {
+		start(ordered());
+		sendBad(100, 100);
+
+		for (int second = 0; second < 16; second += 2) {
+			this.world.send(1, (trip, number) -> trip.key = "healthy");
+			this.world.run(2_000);
+			assertThat(this.world.instances.get(0).queue.figures().isPausedByOutage()).isFalse();
+		}
+
+		assertThat(letters()).isEqualTo(100);
+	}
+
+	@Test
+	void recordsThatAreRefusedAtOnceDoNotCount() {
+		start(ordered());
+		this.world.send(30, (trip, number) -> {
+			trip.key = "refused-" + number;
+			trip.isUnreadable = true;
+		});
+		sendBad(1, 1);
+
+		this.world.finish(17_000);
+
+		assertThat(letters()).isEqualTo(31);
+	}
+
+	private static Setup ordered() {
+		return new Setup().withPreset().with("ordering", "key");
+	}
+
+	private void start(Setup setup) {
+		this.world = setup.start();
+		this.world.run(2_000);
+	}
+
+	private void sendBad(int records, int keys) {
+		this.world.send(records, (trip, number) -> {
+			trip.key = "account-" + number % keys;
+			trip.isPoison = true;
+		});
+	}
+
+	private long letters() {
+		return this.world.trips.stream().filter((trip) -> trip.letter != null).count();
+	}
+
+}
