@@ -247,8 +247,9 @@ class OutcomeTests {
 		start(new Setup().with("ordering", ordering));
 		List<Trip> scheduled = this.world.send(10, (trip, number) -> trip.due = Math.max(delay, 300_000));
 		List<Trip> failed = this.world.send(40, (trip, number) -> {
-			trip.retryAfter = delay;
-			trip.retries = 1 + number % 2;
+			trip.key = "k" + number;
+trip.retryAfter = delay;
+trip.retries = 1 + number % 2;
 		});
 		this.world.run(30_000);
 		assertThat(retries()).hasSize(40);
