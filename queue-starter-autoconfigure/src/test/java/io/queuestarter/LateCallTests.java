@@ -52,9 +52,9 @@ class LateCallTests {
 		Broker.send(topic, "row", "2");
 		QueueApp.Builder builder = QueueApp.of(Rows.class, Steps.class)
 			.with("topic", topic)
-			.with("kafka-queue.adopt", "adopted")
+			.with("kafka-queue.adopt", "adopted,adopted-once")
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest");
-		Stream.concat(QUEUES.stream(), Stream.of("duplicates"))
+		Stream.concat(QUEUES.stream(), Stream.of("duplicates", "adopted-once"))
 			.forEach((queue) -> builder.with("kafka-queue.listeners." + queue + ".ordering", "key")
 				.with("kafka-queue.listeners." + queue + ".timeout", "2s")
 				.with("kafka-queue.listeners." + queue + ".dispatch.max-in-flight", 4)
@@ -63,12 +63,16 @@ class LateCallTests {
 		try (QueueApp app = builder.with("kafka-queue.listeners.duplicates.retry.max-attempts", 100).start()) {
 			QueueApp.eventually().until(() -> QUEUES.stream().allMatch((queue) -> callsOf(queue).contains("2")));
 			QueueApp.eventually().until(() -> app.queue("duplicates").outcomes().timedOutCount() > 1);
+			QueueApp.eventually().until(() -> callsOf("adopted-once").contains("2"));
 			HOLD.release();
 
 			QueueApp.eventually().until(() -> callsOf("duplicates").contains("2"));
 			QueueApp.eventually()
 				.until(() -> CALLS.keySet().stream().allMatch((queue) -> app.queue(queue).figures().leaked() == 0));
-			assertThat(HAVE_HUNG).hasSize(5);
+			assertThat(HAVE_HUNG).hasSize(6);
+			// Its filter has dropped the retry, so only the late call keeps version 1
+			// from being lost.
+			assertThat(CALLS.remove("adopted-once")).containsExactly("2", "1");
 			assertThat(CALLS).allSatisfy((queue, calls) -> assertThat(calls).as(queue).containsExactly("1", "2"));
 		}
 	}
@@ -84,6 +88,11 @@ class LateCallTests {
 	}
 
 	record Topic(String name) {
+
+	}
+
+	record RowKey(String name) {
+
 	}
 
 	static class Rows {
@@ -109,9 +118,15 @@ class LateCallTests {
 			callsOf("connection").add(version);
 		}
 
-		@KafkaListener(id = "adopted", topics = "${topic}", groupId = "${topic}-adopted", filter = "adoptedFilter")
-		void adopted(String version) {
+		@KafkaListener(id = "adopted", topics = "${topic}", groupId = "${topic}-adopted")
+		void adopted(String version, @Header(KafkaHeaders.RECEIVED_KEY) RowKey key) {
 			callsOf("adopted").add(version);
+		}
+
+		@KafkaListener(id = "adopted-once", topics = "${topic}", groupId = "${topic}-adopted-once",
+				filter = "adoptedDuplicates")
+		void adoptedOnce(String version) {
+			callsOf("adopted-once").add(version);
 		}
 
 	}
@@ -141,10 +156,13 @@ class LateCallTests {
 		}
 
 		@Bean
-		RecordFilterStrategy<Object, Object> adoptedFilter() {
-			return (record) -> {
-				hangOnce("adopted");
-				return false;
+		Converter<String, RowKey> keys() {
+			return new Converter<>() {
+				@Override
+				public RowKey convert(String name) {
+					hangOnce("adopted");
+					return new RowKey(name);
+				}
 			};
 		}
 
@@ -153,10 +171,19 @@ class LateCallTests {
 		 */
 		@Bean
 		RecordFilterStrategy<Object, Object> duplicates() {
+			return duplicates("duplicates");
+		}
+
+		@Bean
+		RecordFilterStrategy<Object, Object> adoptedDuplicates() {
+			return duplicates("adopted-once");
+		}
+
+		private static RecordFilterStrategy<Object, Object> duplicates(String step) {
 			Set<Long> seen = ConcurrentHashMap.newKeySet();
 			return (record) -> {
 				boolean isDuplicate = !seen.add(record.offset());
-				hangOnce("duplicates");
+				hangOnce(step);
 				return isDuplicate;
 			};
 		}

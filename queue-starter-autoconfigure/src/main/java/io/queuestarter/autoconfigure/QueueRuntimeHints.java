@@ -11,6 +11,7 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.actuate.PartitionRecords;
 import io.queuestarter.actuate.QueueSearchEndpoint;
@@ -50,7 +51,8 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 					TypeReference.of("io.queuestarter.internal.engine.consumer.ProxiedConsumer"));
 		Stream
 			.of(ContextInterceptor.class, CommitRelay.class, CustomConsumerFactory.ProbingDeserializer.class,
-					PushHandler.class, Consumer.class, Producer.class, RecordMessageConverter.class)
+					PushHandler.class, Consumer.class, Producer.class, RecordMessageConverter.class,
+					InvocableHandlerMethod.class)
 			.forEach((type) -> hints.reflection()
 				.registerType(type, MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS, MemberCategory.INVOKE_DECLARED_METHODS));
 		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class,

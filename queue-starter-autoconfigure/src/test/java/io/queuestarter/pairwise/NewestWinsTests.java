@@ -16,6 +16,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.view.report.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -130,8 +133,27 @@ class NewestWinsTests {
 		assertThat(this.world.started).filteredOn(merged::contains).containsExactlyInAnyOrderElementsOf(merged);
 		assertThat(findings()).filteredOn((finding) -> finding.kind() == Finding.Kind.MERGES_REPEATED)
 			.singleElement()
-			.matches((finding) -> finding.text().startsWith("5 merged dead letters run"));
+			.matches((finding) -> finding.text().startsWith("up to 5 merged dead letters run"));
 		assertThat(this.world.instances.get(0).summary().verdict().level()).isNotEqualTo(Verdict.Level.GOOD);
+	}
+
+	@Test
+	void skippingACopyKeepsTheFinishedCopiesAboveIt() {
+		start(ordered());
+		mergeFirstVersions();
+		this.world.isWatched = false;
+
+		this.world.faults.expectEachCopyAgain((trip) -> true);
+		this.world.faults.restart(OffsetReset.BY_CLIENT, () -> {
+			OffsetRanges allButTheFirst = OffsetRanges.EMPTY.missing(1, ROWS);
+			this.world.kafka.commits.put(new TopicPartition(World.TOPIC, 0), new OffsetAndMetadata(0));
+			this.world.kafka.commits.put(new TopicPartition(World.SIDE, 0),
+					new OffsetAndMetadata(0, new AckedSetCodec().encode(0, new AckedSet(allButTheFirst, 0)).text()));
+		});
+		this.world.started.clear();
+		this.world.run(20_000);
+
+		assertThat(this.world.started).containsExactlyInAnyOrderElementsOf(this.world.trips);
 	}
 
 	@Test

@@ -248,8 +248,8 @@ class OutcomeTests {
 		List<Trip> scheduled = this.world.send(10, (trip, number) -> trip.due = Math.max(delay, 300_000));
 		List<Trip> failed = this.world.send(40, (trip, number) -> {
 			trip.key = "k" + number;
-trip.retryAfter = delay;
-trip.retries = 1 + number % 2;
+			trip.retryAfter = delay;
+			trip.retries = 1 + number % 2;
 		});
 		this.world.run(30_000);
 		assertThat(retries()).hasSize(40);

@@ -62,6 +62,8 @@ final class MergedCopySearch {
 	/** For each side partition, the group's copies that would run, merged or not. */
 	private final Map<TopicPartition, OffsetRanges.Builder> unsettled = new HashMap<>();
 
+	private final Map<TopicPartition, OffsetAndMetadata> sideCommits = new HashMap<>();
+
 	/** The highest leader epoch of each source partition that was read. */
 	private final Map<TopicPartition, Integer> epochs = new HashMap<>();
 
@@ -146,8 +148,11 @@ final class MergedCopySearch {
 			.distinct()
 			.toList();
 		try (CopyScanner scanner = new CopyScanner(this.queue.cluster(), this.deadline.remaining().dividedBy(2))) {
-			scanner.read(partitions, this.queue.group(), this.queue.cluster().groups().commits(this.queue.group()),
-					(copy) -> noteInSide(copy, source));
+			Map<TopicPartition, OffsetAndMetadata> commits = this.queue.cluster().groups().commits(this.queue.group());
+			scanner.read(partitions, this.queue.group(), commits, (copy) -> noteInSide(copy, source));
+			partitions.stream()
+				.filter(commits::containsKey)
+				.forEach((side) -> this.sideCommits.put(side, commits.get(side)));
 			this.isComplete &= scanner.isComplete();
 		}
 	}
@@ -197,7 +202,8 @@ final class MergedCopySearch {
 	/**
 	 * Whether the original gets to the handler if it is read again. Unlike its copy, it
 	 * is subject to {@code max-age}. And an inbox skips a record from an outbox once the
-	 * dead-letter listener has seen it.
+	 * dead-letter listener has seen it. An adopted listener may also seek past the
+	 * original.
 	 */
 	private boolean reachesHandler(ConsumerRecord<byte[], byte[]> copy, Origin original) {
 		long ageMillis = this.queue.time().brokerNow().toEpochMilli() - original.timestamp();
@@ -205,7 +211,8 @@ final class MergedCopySearch {
 			.stream()
 			.map((lane) -> lane.settings().properties().maxAge())
 			.anyMatch((maxAge) -> !maxAge.isZero() && ageMillis > maxAge.toMillis() / 2);
-		return !mayExpire && !(this.queue.settings().inbox() != null && IdentityRule.isFromOutbox(copy));
+		return !mayExpire && !this.queue.maySeek()
+				&& !(this.queue.settings().inbox() != null && IdentityRule.isFromOutbox(copy));
 	}
 
 	private List<MergedCopy> confirm(LetterScanner scanner, Map<TopicPartition, LogSpan> reruns) {
@@ -233,7 +240,8 @@ final class MergedCopySearch {
 		}
 		else {
 			OffsetRanges open = this.unsettled.getOrDefault(partition, offsets).build();
-			settled = OffsetRanges.union(List.of(settled, open.missing(open.first(0), open.end())));
+			settled = OffsetRanges
+				.union(List.of(settled, open.missing(open.first(0), open.end()), settledIn(partition)));
 			first = settled.nextMissing(open.first(0));
 		}
 		String metadata = new AckedSetCodec().encode(first, new AckedSet(settled.between(first, Long.MAX_VALUE), first))
@@ -243,6 +251,14 @@ final class MergedCopySearch {
 			.filter((copy) -> copy.offset() < first || stored.contains(copy.offset()))
 			.count();
 		return new OffsetAndMetadata(first, Optional.ofNullable(this.epochs.get(partition)), metadata);
+	}
+
+	/** The offsets that the present commit of a side partition lists as settled. */
+	private OffsetRanges settledIn(TopicPartition side) {
+		return Optional.ofNullable(this.sideCommits.get(side))
+			.flatMap((commit) -> AckedSetCodec.decode(commit.offset(), commit.metadata()))
+			.map(AckedSet::settled)
+			.orElse(OffsetRanges.EMPTY);
 	}
 
 	/** Number of merged copies that would run without the commits. */

@@ -31,6 +31,7 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.copies.WriterLabel;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -279,6 +280,11 @@ final class StrandedCopies {
 			this.suspects.add(writer);
 			count(writer, true, (copy) -> {
 				Origin origin = Origin.ofCopy(copy);
+				if (this.queue.settings().properties().isOrdered()
+						&& HeaderHistory.number(copy, HeaderHistory.MERGES) > 0) {
+					// RepeatedMerges reports these.
+					return false;
+				}
 				// Commits also look like resets on a mirror, or without leader epochs.
 				return copy.leaderEpoch().isPresent() && !origin.isFromOtherTopicThan(sourceId) && origin
 					.offset() < known.getOrDefault(new TopicPartition(origin.topic(), origin.partition()), 0L);

@@ -63,7 +63,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		if (finalReason != null) {
 			return giveUp(count, lowersLimit, finalReason, hasDeadLetterTopic);
 		}
-		if (evidence.state() == State.PAUSED && evidence.keys() != null && isOverdue(evidence.keys())) {
+		if (evidence.state() == State.PAUSED && evidence.keys() != null && !this.giveUpAfter.isZero()
+				&& isOverdue(evidence.keys())) {
 			return giveUp(count, lowersLimit, "retry.give-up-after has passed", hasDeadLetterTopic);
 		}
 		if (!areRetriesExhausted(count, history)) {

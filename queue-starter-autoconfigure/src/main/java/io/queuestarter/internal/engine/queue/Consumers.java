@@ -408,6 +408,10 @@ final class Consumers implements ConsumerHost {
 		this.lanes.engines().forEach(LaneEngine::markBusy);
 	}
 
+	boolean maySeek() {
+		return this.settings.adopted() != null && this.hasRebalanceListener;
+	}
+
 	void setHasRebalanceListener(boolean hasOne) {
 		this.hasRebalanceListener = hasOne;
 	}

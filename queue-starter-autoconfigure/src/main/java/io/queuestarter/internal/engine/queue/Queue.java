@@ -275,6 +275,11 @@ public final class Queue {
 		return this.consumers.handovers();
 	}
 
+	/** Whether the application's rebalance listener can move the queue's position. */
+	public boolean maySeek() {
+		return this.consumers.maySeek();
+	}
+
 	/**
 	 * Sets whether the application listens for rebalances, before the container starts.
 	 */

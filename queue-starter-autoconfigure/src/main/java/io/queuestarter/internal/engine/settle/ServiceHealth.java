@@ -157,7 +157,9 @@ final class ServiceHealth {
 				? failures.downNanos(circuit.workingNanos(null, nowNanos)) : 0;
 		int hangingKeys = (isTimeout && mayPauseAll(attempt) && this.dispatcher.waitingForKey() > 0)
 				? failures.unanswered() : 0;
-		Evidence.Keys keys = countsForKeys(attempt, failure) ? keysOf(attempt, nowNanos) : null;
+		// The pause of one tenant has its own rule for giving up.
+		Evidence.Keys keys = (countsForKeys(attempt, failure) && attempt.outagePause() == circuit.pauseOfAll())
+				? keysOf(attempt, nowNanos) : null;
 		// The pause is read last, because another record may start a pause meanwhile,
 		// which clears the counts above.
 		State state = withPause(attempt, (ofLane == State.WELL && hangsForSome) ? State.HANGS_FOR_SOME : ofLane,

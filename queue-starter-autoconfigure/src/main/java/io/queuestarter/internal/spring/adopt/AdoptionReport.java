@@ -47,8 +47,8 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 	Optional<String> orderWarning() {
 		return !isOrderOfCallsOnly() ? Optional.empty() : Optional.of("ordering is " + ordering()
 				+ ", but the listener can finish its work after it has returned, and the next call does not wait for that. "
-				+ "So an older record can finish after a newer one. Wait for the result in the method, as with block() or join(), "
-				+ "or change the annotation to @QueueListener, which waits for it.");
+				+ "So an older record can finish after a newer one. Let the method finish its work and return void, without @Async. "
+				+ "Or change the annotation to @QueueListener, which waits for a future or Mono.");
 	}
 
 	private boolean isOrderOfCallsOnly() {

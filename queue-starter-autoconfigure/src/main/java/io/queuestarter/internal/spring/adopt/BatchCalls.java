@@ -49,6 +49,9 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 
 	private final boolean hasFilter;
 
+	/** Whether a filter or an interceptor of the application can drop records. */
+	private final boolean mayDrop;
+
 	private final boolean isManual;
 
 	BatchCalls(AdoptedHandler handler, LaneEngine lane, HandlerEnvironment environment) {
@@ -61,6 +64,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		this.lane = lane;
 		this.adapter = (BatchMessageListener<Object, Object>) watched.listener();
 		this.hasFilter = watched.hasFilter();
+		this.mayDrop = this.hasFilter || plain.interceptor() != null;
 		this.guard = new CallGuard(plain, lane);
 		this.interceptor = Objects.requireNonNullElse(
 				TracingAgent.aroundBatches((BatchInterceptor<Object, Object>) plain.interceptor()),
@@ -126,7 +130,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		else {
 			batch.markPassed(seen);
 		}
-		Throwable swallowed = new WatchedCall(batch.call(), batch::markPassed, batch::attemptsOf)
+		Throwable swallowed = new WatchedCall(this.mayDrop ? null : batch.call(), batch::markPassed, batch::attemptsOf)
 			.run(() -> this.running.run(batch.call(), () -> observe(batch.call().attempts(),
 					() -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
 		// The listener has failed, but an errorHandler or advice has caught the

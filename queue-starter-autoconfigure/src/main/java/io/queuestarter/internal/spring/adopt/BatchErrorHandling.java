@@ -19,6 +19,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.support.Acknowledgment;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.internal.engine.queue.LaneEngine;
@@ -62,7 +63,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 				return;
 			}
 			catch (RuntimeException ex) {
-				if (isCutOff(batch)) {
+				if (isCutOff(batch) || Failures.chain(ex).stream().anyMatch(AttemptEndedException.class::isInstance)) {
 					wait.postponeRecords();
 					return;
 				}

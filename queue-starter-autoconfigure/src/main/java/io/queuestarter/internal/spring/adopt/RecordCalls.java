@@ -177,9 +177,10 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		}
 		ManualAcknowledgment manual = this.isManual
 				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
+		boolean mayDrop = this.hasFilter || this.plain.interceptor() != null;
 		try {
-			WatchedCall call = new WatchedCall(attempt, (records) -> noteFilterResult(attempt, !records.isEmpty()),
-					(same) -> attempt.attempts());
+			WatchedCall call = new WatchedCall(mayDrop ? null : attempt,
+					(records) -> noteFilterResult(attempt, !records.isEmpty()), (same) -> attempt.attempts());
 			attempt.notes().swallowed(call.run(() -> this.adapter.onMessage(kept, manual, consumer)));
 		}
 		catch (Exception ex) {

@@ -9,6 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
 /**
@@ -25,8 +26,15 @@ final class WatchedCall {
 
 	private final Function<ConsumerRecord<?, ?>, List<Attempt>> attempts;
 
-	/** Null for one record of a batch, whose other records may have run already. */
+	/**
+	 * Null if the listener must be called even after its attempt has ended. That applies
+	 * to one record of a batch, whose other records may have run already. It also applies
+	 * after the application's filter or interceptor, which may take the next attempt for
+	 * a duplicate.
+	 */
 	private final @Nullable HandlerCall call;
+
+	private @Nullable AttemptEndedException refusal;
 
 	private @Nullable Throwable failure;
 
@@ -56,6 +64,10 @@ final class WatchedCall {
 		CURRENT.set(this);
 		try {
 			code.run();
+			// An advice may have caught it, and the inbox would then store the ids.
+			if (this.refusal != null) {
+				throw this.refusal;
+			}
 			return this.failure;
 		}
 		finally {
@@ -65,13 +77,14 @@ final class WatchedCall {
 
 	/**
 	 * Runs the listener for one record of a batch, on any thread, and notes its failure
-	 * for that record. If the record runs several times, the last run counts. A record
-	 * whose attempt has ended is left out, without an exception that a recoverer would
-	 * get.
+	 * for that record. If the record runs several times, the last run counts. Once all
+	 * attempts of the call have ended, the record is left out, without an exception that
+	 * a recoverer would get. Until then it runs, because the inbox stores the ids of the
+	 * whole batch.
 	 */
 	void runFor(ConsumerRecord<?, ?> record, Runnable code) {
 		List<Attempt> own = this.attempts.apply(record);
-		if (!own.isEmpty() && own.stream().allMatch(Attempt::isCutOff)) {
+		if (this.call != null && this.call.attempts().stream().allMatch(Attempt::isCutOff)) {
 			return;
 		}
 		WatchedCall part = new WatchedCall(null, this.passed, this.attempts);
@@ -91,8 +104,17 @@ final class WatchedCall {
 
 	/** See {@link HandlerCall#requireOpen()}. */
 	void requireOpen() {
-		if (this.call != null) {
-			this.call.requireOpen();
+		if (this.refusal != null) {
+			throw this.refusal;
+		}
+		try {
+			if (this.call != null) {
+				this.call.requireOpen();
+			}
+		}
+		catch (AttemptEndedException ex) {
+			this.refusal = ex;
+			throw ex;
 		}
 	}
 
