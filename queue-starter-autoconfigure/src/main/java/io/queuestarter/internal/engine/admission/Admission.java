@@ -21,14 +21,13 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole.Kind;
 import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 import io.queuestarter.internal.engine.journal.RecordEvent;
-import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.setting.QueueProperties;
 
 /**
  * Decides whether a record that was just polled or merged runs, waits, moves to another
  * topic or is skipped. The first rule that applies decides; if none does, the record
  * waits for a slot. {@link StartCheck} checks the record again when it has a slot, and
- * {@link PartitionUnblocker} when its partition's window or memory is nearly full.
+ * {@code PartitionUnblocker} when its partition's window or memory is nearly full.
  * <em>Thread-safe; never blocks.</em>
  */
 public final class Admission {
@@ -148,14 +147,9 @@ public final class Admission {
 			.deadLetter(delivery);
 	}
 
-	/**
-	 * Creates the unblocker of one consumer.
-	 * @param moveLogLimit limits the log lines about moved records
-	 */
-	public PartitionUnblocker unblocker(Refetcher refetcher, LogLimit moveLogLimit, long nowNanos) {
-		return new PartitionUnblocker(this.lanes, this.admissionSettings.settings().isOrdered(),
-				this.admissionSettings.readsLetters(), refetcher, moveLogLimit,
-				new QueuedSurplus(this.lanes, this.surplusRule, this.copyWriter, nowNanos), nowNanos);
+	/** The rule that moves the records of large tenants and slow lanes. */
+	public SurplusRule surplusRule() {
+		return this.surplusRule;
 	}
 
 	/**

@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
  * The result of an admission rule for a polled record that must not run now: it is
  * skipped, kept, parked until a time, or moved to another topic.
  */
-sealed interface AdmissionDecision {
+public sealed interface AdmissionDecision {
 
 	/** Carries the decision out for a record in state {@code QUEUED}. */
 	void apply(Delivery delivery, ParkedRecords parkedRecords, CopyWriter copyWriter);

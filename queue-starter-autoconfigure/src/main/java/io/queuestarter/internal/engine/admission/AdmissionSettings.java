@@ -18,9 +18,8 @@ import io.queuestarter.setting.QueueProperties;
  * @param defaultLane index of the default lane, or -1 if this instance does not serve it
  * @param followsSchedules whether records of a source topic wait for the due time in
  * their header
- * @param readsLetters whether the queue runs a dead-letter listener
  * @param maySeek whether the application can seek, in order to run records again
  */
 public record AdmissionSettings(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
-		NeighbourRule neighbours, int defaultLane, boolean followsSchedules, boolean readsLetters, boolean maySeek) {
+		NeighbourRule neighbours, int defaultLane, boolean followsSchedules, boolean maySeek) {
 }

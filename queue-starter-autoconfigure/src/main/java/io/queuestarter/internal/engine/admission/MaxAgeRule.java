@@ -18,6 +18,8 @@ import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.RecordAge;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.settle.Outcomes;
@@ -35,7 +37,7 @@ import io.queuestarter.setting.QueueProperties;
  * a duplicate, whatever its age. Without one, the journal notes that it may have run.
  * <em>Thread-safe; never blocks.</em>
  */
-public final class MaxAgeRule {
+public final class MaxAgeRule implements RecordHolder {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(MaxAgeRule.class);
 
@@ -111,14 +113,16 @@ public final class MaxAgeRule {
 		return new AdmissionDecision.Expire(rule);
 	}
 
-	/** Ends a record that has a slot if it is too old, and returns whether it is. */
-	boolean endIfTooOld(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
-		boolean isTooOld = isTooOld(delivery, record);
+	/** Ends a record that has a slot if it is too old, or lets it wait for the inbox. */
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
+		boolean isTooOld = isTooOld(delivery, request.record());
 		if (isTooOld) {
 			expire(delivery);
 			this.parkedRecords.inOutage().replaceTrial(delivery);
 		}
-		return isTooOld;
+		return !isTooOld;
 	}
 
 	private boolean isTooOld(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {

@@ -19,7 +19,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * in the last 30 seconds. That lane must also be over four times as quick, or have at
  * least 2% of the default lane's traffic. <em>Thread-safe.</em>
  */
-final class SlowLanes {
+public final class SlowLanes {
 
 	/** A lane without a record for this time is idle. */
 	private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -48,7 +48,7 @@ final class SlowLanes {
 		}
 	}
 
-	boolean delaysOthers(int lane) {
+	public boolean delaysOthers(int lane) {
 		return this.lanes.get(lane).assessment.delaysOthers();
 	}
 
@@ -56,14 +56,14 @@ final class SlowLanes {
 	 * Whether a record should move to the side topic, because its lane delays other
 	 * lanes. Call it on the thread of its consumer.
 	 */
-	boolean isSurplus(Delivery delivery, long nowNanos) {
+	public boolean isSurplus(Delivery delivery, long nowNanos) {
 		State lane = this.lanes.get(delivery.context().index());
 		Assessment assessment = lane.assessment;
 		return this.policy.isSurplus(lane, assessment, delivery,
 				assessment.delaysOthers() && delivery.range().window().isSoonFull(), false, nowNanos);
 	}
 
-	void compareIfDue(long nowNanos) {
+	public void compareIfDue(long nowNanos) {
 		if (this.lanes.size() > 1 && nowNanos - this.lastComparisonNanos >= SurplusPolicy.COMPARE_NANOS) {
 			compare(nowNanos);
 		}

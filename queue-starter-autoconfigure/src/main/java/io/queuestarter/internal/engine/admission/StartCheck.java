@@ -3,16 +3,14 @@ package io.queuestarter.internal.engine.admission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
-import io.queuestarter.internal.engine.delivery.range.AwaitedLetters;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.StartCondition;
 import io.queuestarter.internal.engine.outage.Circuit;
@@ -25,17 +23,22 @@ import io.queuestarter.internal.engine.waiting.ParkedRecords;
  * that was dropped from memory, its age, the limit of a busy service or an open circuit
  * breaker. A record that must wait is parked without a slot, and does not count towards
  * the rate limit. <em>Thread-safe.</em>
- *
- * @param circuits circuit breakers of the lane
- * @param parkedRecords holds the records that must wait
- * @param order tells which records have the same key, or {@code null} in an unordered
- * queue
- * @param freezeDetector delays starts after the JVM was frozen
- * @param maxAge ends records that are too old, or {@code null} without {@code max-age}
  */
-public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
-		@Nullable DeliveryOrder order, FreezeDetector freezeDetector,
-		@Nullable MaxAgeRule maxAge) implements StartCondition {
+public final class StartCheck implements StartCondition {
+
+	private final Dispatcher<Delivery> dispatcher;
+
+	private final Circuits circuits;
+
+	private final @Nullable DeliveryOrder order;
+
+	private final FreezeDetector freezeDetector;
+
+	private final ParkedRecords parkedRecords;
+
+	private final Consumer<Delivery> dispatch;
+
+	private final @Nullable MaxAgeRule maxAge;
 
 	/** Creates the check of a lane without {@code max-age}. */
 	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
@@ -43,58 +46,52 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 		this(dispatcher, circuits, parkedRecords, order, freezeDetector, null);
 	}
 
+	/**
+	 * Creates the check of a lane.
+	 * @param order tells which records have the same key, or {@code null} in an unordered
+	 * queue
+	 * @param freezeDetector delays starts after the JVM was frozen
+	 * @param maxAge ends records that are too old, or {@code null} without
+	 * {@code max-age}
+	 */
+	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
+			@Nullable DeliveryOrder order, FreezeDetector freezeDetector, @Nullable MaxAgeRule maxAge) {
+		this.dispatcher = dispatcher;
+		this.circuits = circuits;
+		this.order = order;
+		this.freezeDetector = freezeDetector;
+		this.parkedRecords = parkedRecords;
+		this.dispatch = parkedRecords::dispatch;
+		this.maxAge = maxAge;
+	}
+
 	@Override
 	public @Nullable Circuit admit(Delivery delivery) {
 		this.freezeDetector.hold();
-		Circuit circuit = check(delivery);
-		if (circuit == null) {
-			this.dispatcher.refund(delivery);
+		StartRequest request = new StartRequest(delivery, this.circuits, this.order, this.dispatch);
+		if (delivery.state() == DeliveryState.QUEUED && !delivery.range().ranges().isRevoked() && isAdmitted(request)) {
+			return request.circuit();
 		}
-		return circuit;
+		this.dispatcher.refund(delivery);
+		return null;
 	}
 
 	/**
-	 * Returns the circuit that counts the attempt, or null if the record must not start.
+	 * Asks the holders in turn. A paused record is not fetched again, and all later
+	 * holders may need the content.
 	 */
-	private @Nullable Circuit check(Delivery delivery) {
-		if (delivery.state() != DeliveryState.QUEUED || delivery.range().ranges().isRevoked()) {
-			return null;
+	private boolean isAdmitted(StartRequest request) {
+		if (!this.parkedRecords.paused().admitOrPark(request)) {
+			return false;
 		}
-		if (parkIfPaused(delivery, delivery.source()) || parkIfPaused(delivery, delivery.range().partition())) {
-			return null;
+		if (!request.hasRecord()) {
+			fetch(request.delivery());
+			return false;
 		}
-		ConsumerRecord<byte[], byte[]> record = delivery.record();
-		if (record == null) {
-			fetch(delivery);
-			return null;
-		}
-		if (waitsForLetters(delivery) || waitsAfterAssignment(delivery, record)
-				|| (this.maxAge != null && this.maxAge.endIfTooOld(delivery, record))) {
-			return null;
-		}
-		Circuit circuit = this.circuits.of(record);
-		boolean starts = this.parkedRecords.admitOrPark(delivery, circuit)
-				&& this.parkedRecords.inOutage().admitOrPark(delivery, circuit.pauseOf(delivery.tenantOrNull()));
-		return starts ? circuit : null;
-	}
-
-	/**
-	 * Whether a merged letter of the record's key may be on its way, and must go first.
-	 */
-	private boolean waitsForLetters(Delivery delivery) {
-		AwaitedLetters letters = delivery.range().ranges().awaitedLetters();
-		return letters != null && this.order != null && this.order.keyOf(delivery) != null
-				&& !letters.admitOrPark(delivery, this.parkedRecords::dispatch);
-	}
-
-	/**
-	 * Whether the record must wait because the former owner of its partition may still
-	 * run it, or may have crashed because of it.
-	 */
-	private boolean waitsAfterAssignment(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
-		AwaitedCalls awaited = delivery.range().ranges().awaitedCalls();
-		return (awaited != null && !awaited.admitOrPark(delivery, record, this.parkedRecords::dispatch))
-				|| !delivery.range().suspects().admitOrPark(delivery, this.parkedRecords::dispatch);
+		return request.delivery().range().ranges().admitOrPark(request)
+				&& (this.maxAge == null || this.maxAge.admitOrPark(request))
+				&& this.parkedRecords.callerLimits().admitOrPark(request)
+				&& this.parkedRecords.inOutage().admitOrPark(request);
 	}
 
 	/**
@@ -105,14 +102,6 @@ public record StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, Par
 		List<Delivery> dropped = new ArrayList<>(List.of(delivery));
 		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && dropped.add(other));
 		dropped.forEach(Delivery::requestRefetch);
-	}
-
-	private boolean parkIfPaused(Delivery delivery, TopicPartition partition) {
-		boolean isPaused = this.parkedRecords.isPaused(partition);
-		if (isPaused) {
-			this.parkedRecords.parkWhilePaused(delivery, partition);
-		}
-		return isPaused;
 	}
 
 	/**

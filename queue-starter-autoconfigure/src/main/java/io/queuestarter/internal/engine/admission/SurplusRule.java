@@ -20,7 +20,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * @param isOrdered whether the queue is ordered, so that nothing may move
  * @param isFailing whether writes to a topic fail
  */
-record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isFailing) implements Rule {
+public record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isFailing) implements Rule {
 
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
@@ -40,8 +40,8 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 	 * queue. A gap of {@code fresh-first} is left alone, because new records are read
 	 * beside it anyway.
 	 */
-	boolean appliesTo(PartitionRange range) {
-		return !this.isOrdered && !range.isGap() && !PartitionUnblocker.isMoved(range);
+	public boolean appliesTo(PartitionRange range) {
+		return !this.isOrdered && !range.isGap() && range.role().allowsSkipping();
 	}
 
 	/**
@@ -49,7 +49,7 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 	 * @param isAdmitted whether the record has passed this rule before, and waits for a
 	 * slot
 	 */
-	@Nullable AdmissionDecision decide(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
+	public @Nullable AdmissionDecision decide(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
 		TenantSurplus tenantSurplus = lane.tenantSurplus();
 		// In a lane with tenants, the quick tenants must not move with the slow tenants.
 		boolean isSurplus = (tenantSurplus != null)

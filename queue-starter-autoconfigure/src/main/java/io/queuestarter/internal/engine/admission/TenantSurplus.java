@@ -83,7 +83,7 @@ public final class TenantSurplus {
 		delivery.onEnd(() -> this.unfinished.computeIfPresent(tenant, (key, count) -> (count > 1) ? count - 1 : null));
 	}
 
-	boolean isBufferCrowded() {
+	public boolean isBufferCrowded() {
 		return this.dispatcher.buffered() >= this.crowdedThreshold;
 	}
 

@@ -14,7 +14,6 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
@@ -45,6 +44,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionViews;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
+import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**

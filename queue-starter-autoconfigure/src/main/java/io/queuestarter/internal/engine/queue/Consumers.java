@@ -28,7 +28,6 @@ import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.PollBudget;
@@ -54,6 +53,7 @@ import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -182,8 +182,7 @@ final class Consumers implements ConsumerHost {
 		IntakeLimits limits = this.settings.limits().within(this.lanes.heapShare());
 		Refetcher refetcher = new Refetcher(readers, limits.bytes(), limits.partitionBytes(), limits.share().dropped(),
 				this.lanes.intakeCounts()::lost, this.time);
-		PartitionUnblocker unblocker = this.lanes.admission()
-			.unblocker(refetcher, this.moveLogLimit, this.time.nanoTime());
+		PartitionUnblocker unblocker = this.lanes.newUnblocker(refetcher, this.moveLogLimit, this.time.nanoTime());
 		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(unblocker), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
 		intake.markCopiesWith(sideTopics()::copyMarkOf);

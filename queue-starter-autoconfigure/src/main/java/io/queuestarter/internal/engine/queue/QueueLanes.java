@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.Ordering;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.AdmissionSettings;
 import io.queuestarter.internal.engine.admission.ExpectedHeader;
 import io.queuestarter.internal.engine.admission.ExpectedPart;
+import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
-import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.intake.HeapShare;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
@@ -35,9 +36,12 @@ import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.room.PartitionUnblocker;
+import io.queuestarter.internal.engine.room.QueuedSurplus;
 import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.outage.CircuitState;
@@ -109,7 +113,7 @@ public final class QueueLanes {
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
 				new AdmissionSettings(group, settings.properties(), routes(settings, sideTopics),
 						this.rates::hasNoShare, neighbours, defaultLane, settings.followsSchedules(),
-						settings.readsLetters(), settings.adopted() != null),
+						settings.adopted() != null),
 				copyWriter, time);
 		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), copyWriter.journal());
 	}
@@ -132,6 +136,17 @@ public final class QueueLanes {
 	/** Engines in index order. */
 	List<LaneEngine> engines() {
 		return this.engines;
+	}
+
+	/**
+	 * Creates the unblocker of a new consumer.
+	 * @param moveLogLimit limits the log lines about moved records
+	 */
+	PartitionUnblocker newUnblocker(Refetcher refetcher, LogLimit moveLogLimit, long nowNanos) {
+		List<Lane> lanes = this.engines.stream().map(LaneEngine::parts).toList();
+		return new PartitionUnblocker(lanes, this.settings.properties().isOrdered(), this.settings.readsLetters(),
+				refetcher, moveLogLimit,
+				new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter, nowNanos), nowNanos);
 	}
 
 	/** Creates the sorter by which a new consumer submits its records to the lanes. */

@@ -13,6 +13,8 @@ import java.util.function.Consumer;
 import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -32,7 +34,7 @@ import io.queuestarter.internal.engine.outage.OutagePause;
  * a tenant within a key, a {@link SlotGroup} parks the records above the limit.
  * <em>Thread-safe.</em>
  */
-public final class CallerLimits {
+public final class CallerLimits implements RecordHolder {
 
 	/**
 	 * After so many refusals in a row, a caller runs only one record a second, as a
@@ -46,6 +48,12 @@ public final class CallerLimits {
 	private final BriefLock lock = new BriefLock();
 
 	private final Dispatcher<Delivery> dispatcher;
+
+	/**
+	 * Decides if no limit applies here. A record waits in one group only, or two records
+	 * could each hold the slot that the other needs.
+	 */
+	private final RecordHolder otherwise;
 
 	private final Consumer<Delivery> dispatch;
 
@@ -61,7 +69,8 @@ public final class CallerLimits {
 	 */
 	private final Map<Integer, TaskQueue<Delivery>> admittedQueues = new ConcurrentHashMap<>();
 
-	CallerLimits(Dispatcher<Delivery> dispatcher, Consumer<Delivery> dispatch) {
+	CallerLimits(Dispatcher<Delivery> dispatcher, RecordHolder otherwise, Consumer<Delivery> dispatch) {
+		this.otherwise = otherwise;
 		this.dispatcher = dispatcher;
 		this.dispatch = dispatch;
 	}
@@ -78,16 +87,17 @@ public final class CallerLimits {
 	 * Returns whether a queued record may start; otherwise it is parked. No limit applies
 	 * in an outage pause, or during the search for a record that crashes the process,
 	 * because both choose their records themselves.
-	 * @param otherwise decides if no limit applies here. A record waits in one group
-	 * only, or two records could each hold the slot that the other needs.
 	 */
-	boolean tryAdmit(Delivery delivery, Circuit circuit, RetrySlots otherwise) {
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
+		Circuit circuit = request.circuit();
 		if (this.limits.isEmpty() || circuit.pauseOf(delivery.tenantOrNull()).isPaused()
 				|| delivery.range().suspects().exist()) {
-			return otherwise.tryAdmit(delivery, circuit);
+			return this.otherwise.admitOrPark(request);
 		}
 		return this.lock.get(() -> applyGroupLimit(delivery, circuit))
-			.orElseGet(() -> otherwise.tryAdmit(delivery, circuit));
+			.orElseGet(() -> this.otherwise.admitOrPark(request));
 	}
 
 	/**
@@ -249,7 +259,8 @@ public final class CallerLimits {
 		}
 	}
 
-	int waiting() {
+	@Override
+	public int waitingForRetry() {
 		return this.oldestFirst.stream().mapToInt((limit) -> limit.group.waiting()).sum();
 	}
 

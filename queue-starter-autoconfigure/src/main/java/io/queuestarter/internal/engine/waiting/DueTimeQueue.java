@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
@@ -31,7 +32,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  *
  * Records are woken under this object's lock, which is taken before the dispatcher's.
  */
-final class DueTimeQueue {
+final class DueTimeQueue implements RecordHolder {
 
 	private static final Comparator<Entry> ORDER = Comparator.comparingLong(Entry::dueMillis)
 		.thenComparingLong(Entry::sourceOffset)
@@ -183,7 +184,8 @@ final class DueTimeQueue {
 	 * Number of records that wait for a retry delay or for their zone, and not for a
 	 * scheduled time.
 	 */
-	synchronized int unscheduled() {
+	@Override
+	public synchronized int waitingForRetry() {
 		return this.unscheduled;
 	}
 

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.outage.OutagePause;
 
@@ -21,7 +23,7 @@ import io.queuestarter.internal.engine.outage.OutagePause;
  * single records as <em>trials</em>, to find out whether the service is back.
  * <em>Thread-safe.</em>
  */
-public final class OutageRecords {
+public final class OutageRecords implements RecordHolder {
 
 	/**
 	 * The side topic may not be read beyond so many paused records, if memory is small.
@@ -45,8 +47,10 @@ public final class OutageRecords {
 		this.dispatch = dispatch;
 	}
 
-	/** Returns whether a record that has a slot may start. Otherwise it is parked. */
-	public boolean admitOrPark(Delivery delivery, OutagePause pause) {
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
+		OutagePause pause = request.circuit().pauseOf(delivery.tenantOrNull());
 		if (!pause.isPaused() || (pause.permitsFirstAttempts() && !delivery.isBegun())
 				|| pause.tryFirstTrialOf(delivery.tenantOrNull())
 				|| (mayBeTrial(delivery, pause) && pause.tryAcquire())) {
@@ -195,7 +199,8 @@ public final class OutageRecords {
 				&& this.held.values().stream().mapToLong(TrialOrder::untriedSoFar).sum() >= LARGE_BACKLOG;
 	}
 
-	int waiting() {
+	@Override
+	public int waitingForRetry() {
 		return this.held.values().stream().mapToInt(TrialOrder::size).sum();
 	}
 

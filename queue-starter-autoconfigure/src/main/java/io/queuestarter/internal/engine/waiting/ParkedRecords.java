@@ -1,28 +1,19 @@
 package io.queuestarter.internal.engine.waiting;
 
 import java.time.Duration;
-import java.util.Deque;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
-import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
  * Holds the records of one lane that are <em>parked</em>: they wait in memory, and use
@@ -33,11 +24,9 @@ import io.queuestarter.internal.engine.outage.Circuit;
  */
 public final class ParkedRecords {
 
-	private final ScheduledExecutorService timer;
-
 	private final TaskQueue<Delivery> retryQueue;
 
-	private final AtomicInteger inRetryDelay = new AtomicInteger();
+	private final RetryDelays retryDelays;
 
 	private final DueTimeQueue dueTimes;
 
@@ -55,21 +44,21 @@ public final class ParkedRecords {
 
 	private final OutageRecords inOutage;
 
-	/** Records that wait because an operator has paused their partition. */
-	private final Map<TopicPartition, Deque<Delivery>> pausedByOperator = new ConcurrentHashMap<>();
+	private final PausedRecords paused = new PausedRecords();
 
-	/** Volatile; names of the partitions that operators have paused. */
-	private volatile Set<String> pausedPartitions = Set.of();
+	private final List<RecordHolder> holders;
 
 	public ParkedRecords(ScheduledExecutorService timer, Dispatcher<Delivery> dispatcher, TimeSource time) {
-		this.timer = timer;
+		this.retryDelays = new RetryDelays(timer, this::dispatch);
 		this.retryQueue = dispatcher.openForRetries();
 		this.dueTimes = new DueTimeQueue(timer, time, time::now, this::dispatch);
 		this.retryTimes = new DueTimeQueue(timer, time, time::brokerNow, this::dispatch);
 		this.time = time;
 		this.inOutage = new OutageRecords(dispatcher::limit, this::dispatch);
 		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch);
-		this.callerLimits = new CallerLimits(dispatcher, this::dispatch);
+		this.callerLimits = new CallerLimits(dispatcher, this.retrySlots, this::dispatch);
+		this.holders = List.of(this.retryDelays, this.dueTimes, this.retryTimes, this.retrySlots, this.callerLimits,
+				this.inOutage, this.paused);
 	}
 
 	/** The limits of the tenants and circuit keys that are refused. */
@@ -77,13 +66,9 @@ public final class ParkedRecords {
 		return this.callerLimits;
 	}
 
-	/**
-	 * Returns whether a queued record may start. It is parked instead if its tenant or
-	 * circuit key has reached the limit of a busy service, or if it has timed out before
-	 * and such retries have used up their slots.
-	 */
-	public boolean admitOrPark(Delivery delivery, Circuit circuit) {
-		return this.callerLimits.tryAdmit(delivery, circuit, this.retrySlots);
+	/** The records whose partition an operator has paused. */
+	public RecordHolder paused() {
+		return this.paused;
 	}
 
 	/**
@@ -112,7 +97,7 @@ public final class ParkedRecords {
 	 * @param names their names, such as {@code trips-0}
 	 */
 	public void pause(Set<String> names) {
-		this.pausedPartitions = names;
+		this.paused.pause(names);
 	}
 
 	/**
@@ -120,15 +105,7 @@ public final class ParkedRecords {
 	 * even if it has moved to another topic.
 	 */
 	public boolean isPaused(TopicPartition partition) {
-		Set<String> names = this.pausedPartitions;
-		return !names.isEmpty() && names.contains(partition.toString());
-	}
-
-	/** Parks a queued record while a partition is paused. */
-	public void parkWhilePaused(Delivery delivery, TopicPartition partition) {
-		if (delivery.park(DeliveryState.QUEUED, WaitReason.PAUSE, Delivery.NOT_KNOWN)) {
-			this.pausedByOperator.computeIfAbsent(partition, (key) -> new ConcurrentLinkedDeque<>()).add(delivery);
-		}
+		return this.paused.isPaused(partition);
 	}
 
 	/**
@@ -136,20 +113,7 @@ public final class ParkedRecords {
 	 * released or moved before.
 	 */
 	public void schedule(Delivery delivery, Duration delay) {
-		Wait wait = new Wait(delivery);
-		// Must precede the timer, which may start the next retry delay.
-		delivery.onRelease(wait::cancel);
-		try {
-			wait.timer = this.timer.schedule(wait, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
-		}
-		catch (RejectedExecutionException ex) {
-			// The application is closing, so the record runs again after the restart.
-			delivery.release();
-		}
-		// The record may have left its retry delay before the timer was set.
-		if (delivery.state() != DeliveryState.WAITING) {
-			wait.cancel();
-		}
+		this.retryDelays.schedule(delivery, delay);
 	}
 
 	/** The records that wait for the end of an outage pause. */
@@ -164,12 +128,7 @@ public final class ParkedRecords {
 	public void dispatchReady() {
 		wakeDue();
 		this.retrySlots.dispatchReady();
-		this.pausedByOperator.forEach((partition, records) -> {
-			records.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING);
-			while (!isPaused(partition) && !records.isEmpty()) {
-				dispatch(records.remove());
-			}
-		});
+		this.paused.dispatchReady(this::dispatch);
 		this.inOutage.dispatchReady();
 	}
 
@@ -195,46 +154,7 @@ public final class ParkedRecords {
 
 	/** Number of parked records, without those that wait for their scheduled time. */
 	public int waiting() {
-		return this.inRetryDelay.get() + this.dueTimes.unscheduled() + this.retryTimes.unscheduled()
-				+ this.retrySlots.waiting() + this.callerLimits.waiting() + this.inOutage.waiting()
-				+ this.pausedByOperator.values().stream().mapToInt(Deque::size).sum();
-	}
-
-	/** One retry delay. Ends once, by the timer or by a cancellation. */
-	private final class Wait implements Runnable {
-
-		private final Delivery delivery;
-
-		private final AtomicBoolean over = new AtomicBoolean();
-
-		/** Volatile; written by the scheduling thread. */
-		private volatile @Nullable Future<?> timer;
-
-		Wait(Delivery delivery) {
-			this.delivery = delivery;
-			ParkedRecords.this.inRetryDelay.incrementAndGet();
-		}
-
-		private void end() {
-			if (!this.over.getAndSet(true)) {
-				ParkedRecords.this.inRetryDelay.decrementAndGet();
-			}
-		}
-
-		void cancel() {
-			end();
-			Future<?> current = this.timer;
-			if (current != null) {
-				current.cancel(false);
-			}
-		}
-
-		@Override
-		public void run() {
-			end();
-			dispatch(this.delivery);
-		}
-
+		return this.holders.stream().mapToInt(RecordHolder::waitingForRetry).sum();
 	}
 
 }

@@ -6,6 +6,8 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.outage.Circuit;
 
@@ -15,7 +17,7 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * succeed. Each such retry may hold its slot until the timeout, so these retries would
  * otherwise take all slots. <em>Thread-safe.</em>
  */
-final class RetrySlots {
+final class RetrySlots implements RecordHolder {
 
 	private static final int ONE_IN = 4;
 
@@ -34,7 +36,10 @@ final class RetrySlots {
 	}
 
 	/** Returns whether a record that has a slot may start. Otherwise it is parked. */
-	boolean tryAdmit(Delivery delivery, Circuit circuit) {
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
+		Circuit circuit = request.circuit();
 		// A copy from the side topic does not show how it has failed, so it is assumed
 		// to have timed out.
 		boolean mayHang = delivery.hasFailed() ? delivery.failedAttempts().hasTimedOut()
@@ -62,7 +67,8 @@ final class RetrySlots {
 		(hasEnded ? this.group.removeWaiting() : this.group.admitNext(maxSlots())).forEach(this.dispatch);
 	}
 
-	int waiting() {
+	@Override
+	public int waitingForRetry() {
 		return this.group.waiting();
 	}
 

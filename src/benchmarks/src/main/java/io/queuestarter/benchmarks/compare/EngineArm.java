@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
@@ -31,6 +30,7 @@ import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;

@@ -19,6 +19,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
@@ -32,7 +34,7 @@ import io.queuestarter.internal.engine.ledger.HandoverMark;
  * record that is listed as settled is settled here without a call. All other records run,
  * so a lost notice can repeat a record, but never lose one. <em>Thread-safe.</em>
  */
-public final class AwaitedCalls {
+public final class AwaitedCalls implements RecordHolder {
 
 	/** After this time without a notice, a former owner counts as dead. */
 	public static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -113,15 +115,13 @@ public final class AwaitedCalls {
 		this.beforeRepeat.put(delivery.offset(), action);
 	}
 
-	/**
-	 * Returns whether a queued record may start. If not, the record is parked or settled.
-	 * @param dispatch queues the record again after its wait
-	 */
-	public boolean admitOrPark(Delivery delivery, ConsumerRecord<?, ?> record, Consumer<Delivery> dispatch) {
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
 		if (delivery.offset() > this.mark.lastOffset()) {
 			return true;
 		}
-		String name = HandoverNotice.nameOf(this.topicId, record);
+		String name = HandoverNotice.nameOf(this.topicId, request.record());
 		synchronized (this) {
 			if (!isListed(name)) {
 				Optional.ofNullable(this.beforeRepeat.remove(delivery.offset())).ifPresent(Runnable::run);
@@ -129,7 +129,7 @@ public final class AwaitedCalls {
 			}
 			if (!this.settled.contains(name)) {
 				if (delivery.park(DeliveryState.QUEUED, WaitReason.HANDOVER, Delivery.NOT_KNOWN)) {
-					this.parked.put(delivery, new Parked(name, dispatch));
+					this.parked.put(delivery, new Parked(name, request.dispatch()));
 				}
 				return false;
 			}

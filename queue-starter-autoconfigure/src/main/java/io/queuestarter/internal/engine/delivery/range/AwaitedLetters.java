@@ -8,6 +8,8 @@ import java.util.function.IntSupplier;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
@@ -15,7 +17,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * each pause, until its side partition has been read. Dead letters may have been merged
  * there that must run before these records. <em>Thread-safe.</em>
  */
-public final class AwaitedLetters {
+public final class AwaitedLetters implements RecordHolder {
 
 	private final IntSupplier endedPauses;
 
@@ -38,14 +40,13 @@ public final class AwaitedLetters {
 		this.readsSideTopic = readsSideTopic;
 	}
 
-	/**
-	 * Returns whether a queued record that has a slot may start, and parks it otherwise.
-	 * @param dispatch queues the record again after its wait
-	 */
-	public boolean admitOrPark(Delivery delivery, Consumer<Delivery> dispatch) {
-		if (!isWaiting()) {
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
+		if (!isWaiting() || !request.isOrdered()) {
 			return true;
 		}
+		Consumer<Delivery> dispatch = request.dispatch();
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN)) {
 			this.parked.add(() -> {
 				if (delivery.waitedFor(WaitReason.KEY)) {

@@ -17,6 +17,8 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -43,7 +45,7 @@ import io.queuestarter.internal.engine.ledger.PartitionStamp;
  * run lengths: the last range may use three quarters of it at most, and so may all other
  * ranges together.
  */
-public final class PartitionRanges {
+public final class PartitionRanges implements RecordHolder {
 
 	private static final double MAX_METADATA_SHARE = 0.75;
 
@@ -131,6 +133,19 @@ public final class PartitionRanges {
 	/** Records that may have crashed the last owner. Thread-safe. */
 	public Suspects suspects() {
 		return this.suspects;
+	}
+
+	/**
+	 * Returns whether the holders of this partition let a record start. Thread-safe.
+	 */
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		return admits(this.awaitedLetters, request) && admits(this.awaitedCalls, request)
+				&& admits(this.suspects, request);
+	}
+
+	private static boolean admits(@Nullable RecordHolder holder, StartRequest request) {
+		return holder == null || holder.admitOrPark(request);
 	}
 
 	/** The handler calls that continue on former owners, or null. Thread-safe. */

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.ledger.OwnerMark;
 
@@ -25,7 +27,7 @@ import io.queuestarter.internal.engine.ledger.OwnerMark;
  * Workers call {@link #admitOrPark}. All else is <em>consumer thread only</em>, except
  * where a method says otherwise.
  */
-public final class Suspects {
+public final class Suspects implements RecordHolder {
 
 	private final Queue<Parked> parked = new ConcurrentLinkedQueue<>();
 
@@ -43,13 +45,9 @@ public final class Suspects {
 		this.mark = mark;
 	}
 
-	/**
-	 * Returns whether a queued record that has a slot may start, and parks it otherwise.
-	 * Thread-safe.
-	 * @param dispatch queues the record again after its wait; it must not let a retry
-	 * join a batch
-	 */
-	public boolean admitOrPark(Delivery delivery, Consumer<Delivery> dispatch) {
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
 		if (!isSuspect(delivery) || this.chosen.compareAndSet(delivery, null)) {
 			if (!this.hasStarted) {
 				this.hasStarted = true;
@@ -57,7 +55,7 @@ public final class Suspects {
 			return true;
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.SUSPECT, Delivery.NOT_KNOWN)) {
-			Parked suspect = new Parked(delivery, dispatch);
+			Parked suspect = new Parked(delivery, request.dispatch());
 			this.parked.add(suspect);
 			// The consumer thread may have just removed the record from the suspects.
 			if (!isSuspect(delivery)) {

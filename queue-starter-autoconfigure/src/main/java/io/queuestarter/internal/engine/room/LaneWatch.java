@@ -1,4 +1,6 @@
-package io.queuestarter.internal.engine.admission;
+package io.queuestarter.internal.engine.room;
+
+import io.queuestarter.internal.engine.admission.Lane;
 
 /**
  * Detects that a lane makes no progress. The {@link PartitionUnblocker} then moves its

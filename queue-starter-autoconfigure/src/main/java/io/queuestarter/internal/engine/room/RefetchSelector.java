@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.admission;
+package io.queuestarter.internal.engine.room;
 
 import java.util.HashMap;
 import java.util.List;
@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
+import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;

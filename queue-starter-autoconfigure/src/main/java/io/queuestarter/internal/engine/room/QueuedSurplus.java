@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.admission;
+package io.queuestarter.internal.engine.room;
 
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -8,6 +8,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
+import io.queuestarter.internal.engine.admission.AdmissionDecision;
+import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.admission.SurplusRule;
 import io.queuestarter.internal.engine.copies.CopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -21,7 +24,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * can fill a partition before it is known whose calls are slow. So this class applies the
  * rule again. <em>Consumer thread only.</em>
  */
-final class QueuedSurplus {
+public final class QueuedSurplus {
 
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -33,7 +36,7 @@ final class QueuedSurplus {
 
 	private long lastCheckNanos;
 
-	QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter, long nowNanos) {
+	public QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copyWriter, long nowNanos) {
 		this.lanes = lanes;
 		this.rule = rule;
 		this.copyWriter = copyWriter;

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.admission;
+package io.queuestarter.internal.engine.room;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -10,6 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -71,7 +72,8 @@ public final class PartitionUnblocker {
 		this(lanes, isOrdered, false, refetcher, moveLogLimit, null, nowNanos);
 	}
 
-	PartitionUnblocker(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher,
+	/** Creates the unblocker of one consumer. */
+	public PartitionUnblocker(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher,
 			LogLimit moveLogLimit, @Nullable QueuedSurplus surplus, long nowNanos) {
 		this.surplus = surplus;
 		this.lanes = lanes.stream().map((lane) -> new LaneWatch(lane, nowNanos)).toList();

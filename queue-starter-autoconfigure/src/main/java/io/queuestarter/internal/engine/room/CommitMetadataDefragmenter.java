@@ -1,8 +1,9 @@
-package io.queuestarter.internal.engine.admission;
+package io.queuestarter.internal.engine.room;
 
 import java.util.ArrayList;
 import java.util.List;
 
+import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
