@@ -137,7 +137,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param grace Time that a cancelled handler has to return. After that, its slot is
 	 * released.
 	 * @param tenantHeader Header that names the tenant of a record. Tenants share the
-	 * slots fairly, and the surplus of a large or slow one waits in the side topic.
+	 * slots fairly, and without ordering, the surplus of a large or slow one waits in the
+	 * side topic.
 	 * @param tenantMaxInFlight Maximum number of records of one tenant processed at the
 	 * same time, for each instance and lane. Needs 'tenant-header' or
 	 * 'circuit-breaker.key-header'.
@@ -354,9 +355,13 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param capacity Maximum number of records tracked per partition, from the lowest
 	 * unsettled one on. By default, only the size of the commit metadata limits it.
 	 * @param commitInterval Time between two commits.
+	 * @param deferKeys Whether the records of a failing or busy key wait in their topic
+	 * when they would stop the other keys of their partition. Needs 'ordering: key'.
+	 * Upgrade all instances first.
 	 */
 	public record Ledger(@Setting(min = "1") Integer capacity,
-			@Setting(builtIn = "500ms", min = "10ms", max = "1m") Duration commitInterval) {
+			@Setting(builtIn = "500ms", min = "10ms", max = "1m") Duration commitInterval,
+			@Setting(builtIn = "false") Boolean deferKeys) {
 
 	}
 

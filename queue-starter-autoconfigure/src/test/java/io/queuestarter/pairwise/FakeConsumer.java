@@ -161,7 +161,7 @@ final class FakeConsumer implements InvocationHandler {
 			case "currentLag" ->
 				OptionalLong.of(this.kafka.log((TopicPartition) first).size() - position((TopicPartition) first));
 			case "committed" -> each((Collection<TopicPartition>) first, this.kafka.commits::get);
-			case "beginningOffsets" -> each((Collection<TopicPartition>) first, (partition) -> 0L);
+			case "beginningOffsets" -> each((Collection<TopicPartition>) first, this::logStart);
 			case "offsetsForTimes" -> offsetsForTimes((Map<TopicPartition, Long>) first);
 			case "endOffsets" ->
 				each((Collection<TopicPartition>) first, (partition) -> (long) this.kafka.log(partition).size());
@@ -355,6 +355,10 @@ final class FakeConsumer implements InvocationHandler {
 		}
 	}
 
+	private long logStart(TopicPartition partition) {
+		return this.kafka.log(partition).stream().takeWhile(this.kafka.removed::contains).count();
+	}
+
 	private Map<MetricName, Metric> metrics() {
 		Map<MetricName, Metric> metrics = new HashMap<>(Map.of(HEARTBEATS, new Heartbeats()));
 		if (!this.kafka.removed.isEmpty()) {
@@ -362,7 +366,7 @@ final class FakeConsumer implements InvocationHandler {
 				MetricName name = new MetricName("records-lead", "consumer-fetch-manager-metrics", "",
 						Map.of("client-id", "fake", "topic", partition.topic(), "partition",
 								Integer.toString(partition.partition())));
-				long start = this.kafka.log(partition).stream().takeWhile(this.kafka.removed::contains).count();
+				long start = logStart(partition);
 				metrics.put(name, new Lead(name, (double) (position - start)));
 			});
 		}

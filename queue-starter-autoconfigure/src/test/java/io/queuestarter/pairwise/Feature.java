@@ -14,7 +14,8 @@ enum Feature {
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP, CLOCKS,
-	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN, MAX_AGE, SLOW_DECODING, PARTLY_FAILED_BATCHES;
+	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN, MAX_AGE, SLOW_DECODING, PARTLY_FAILED_BATCHES,
+	DEFERRED_KEYS;
 
 	/**
 	 * Features with which the rules of progress and of fair slots judge most occasions.
@@ -25,9 +26,7 @@ enum Feature {
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
 		Set<Feature> pair = EnumSet.of(this, other);
-		return List
-			.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, TENANTS), EnumSet.of(ORDERING, FRESH_FIRST),
-					EnumSet.of(DELAY, FRESH_FIRST))
+		return List.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, FRESH_FIRST), EnumSet.of(DELAY, FRESH_FIRST))
 			.contains(pair);
 	}
 
@@ -78,7 +77,26 @@ enum Feature {
 			case MAX_AGE -> setup.with("max-age", variant ? "20s" : "90s");
 			case PRESET -> (variant && random.nextBoolean()) ? setup.with("preset", 2027) : setup.withPreset();
 			case REPORTS -> setup.withReports();
+			case DEFERRED_KEYS -> withDeferredKeys(setup, variant);
 		};
+	}
+
+	/**
+	 * It changes only a queue that can defer keys. With little memory, most of a backlog
+	 * waits in the log.
+	 */
+	private static Setup withDeferredKeys(Setup setup, boolean hasLittleMemory) {
+		if (!setup.keys.containsKey("ordering") || setup.keys.containsKey("lanes.header")
+				|| setup.keys.containsKey("ledger.capacity")) {
+			return setup;
+		}
+		setup.with("ordering", "key").with("ledger.defer-keys", true);
+		if (setup.keys.containsKey("batch.size")) {
+			// As in the preset. ordering-and-batches.md, "Limits of deferring", says what
+			// is repeated otherwise.
+			setup.with("batch.keep-order", true);
+		}
+		return hasLittleMemory ? setup.with("buffer.max-size", "30KB") : setup;
 	}
 
 }

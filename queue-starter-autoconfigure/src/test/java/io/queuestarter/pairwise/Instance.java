@@ -266,6 +266,9 @@ final class Instance {
 			}
 			isBusy = work() || !records.isEmpty();
 		}
+		if (this.world.defersEarly && !this.isGone) {
+			this.world.earlyDeferrals += EarlyDeferral.deferKeys(this.queue);
+		}
 	}
 
 	/** After the failures that a test has caused, the container polls again. */

@@ -54,6 +54,7 @@ final class Life {
 
 	private void live() {
 		this.world.namesAllFailures = this.scenario.firstFeatures.contains(Feature.PARTLY_FAILED_BATCHES);
+		this.world.defersEarly = this.scenario.firstFeatures.contains(Feature.DEFERRED_KEYS);
 		this.world.operator.isHeardAtOnce = !this.scenario.firstFeatures.contains(Feature.LATE_COMMANDS);
 		for (Scenario.Step step : this.scenario.steps) {
 			this.world.plan(step.millis(), () -> {

@@ -16,9 +16,11 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
@@ -128,9 +130,27 @@ final class Rules {
 		if (!before.lanes().served().keySet().equals(this.world.settings.lanes().served().keySet())) {
 			this.newestWins.lanesChanged();
 		}
+		if (this.world.settings.deferring() == Deferring.UNSUPPORTED) {
+			expectRepeatsBehindDeferredKeys();
+		}
 		if (before.properties().ordering() != this.world.settings.properties().ordering()) {
 			this.world.trips.forEach((trip) -> trip.hadOtherOrder = true);
 		}
+	}
+
+	/**
+	 * ordering-and-batches.md, "Before a rollback": a queue that cannot defer keys
+	 * repeats all from the committed offset.
+	 */
+	private void expectRepeatsBehindDeferredKeys() {
+		this.world.kafka.commits.forEach((partition, commit) -> {
+			if (AckedSetCodec.decode(commit.offset(), commit.metadata())
+				.filter((set) -> !set.deferred().isEmpty())
+				.isPresent()) {
+				this.world.faults
+					.expectEachCopyAgain((trip) -> trip.source().equals(partition) && trip.offset >= commit.offset());
+			}
+		});
 	}
 
 	/** Records may be late from now on, for some time. */

@@ -108,7 +108,7 @@ final class Scenario {
 		if (!this.isCalm) {
 			return happens(40);
 		}
-		// Order excludes tenants, so calm lives take turns.
+		// Order leaves tenants little to share, so calm lives take turns.
 		Set<Feature> certain = (seed % 2 == 0) ? Set.of(Feature.ORDERING)
 				: Set.of(Feature.TENANTS, Feature.SLOW_TENANT);
 		return certain.contains(feature) || (Feature.CALM.contains(feature) && happens(40));

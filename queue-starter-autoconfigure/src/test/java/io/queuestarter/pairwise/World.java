@@ -112,6 +112,11 @@ final class World implements TimeSource {
 
 	int crashes;
 
+	/** Whether a queue that can defer keys does so for every backlog. */
+	boolean defersEarly;
+
+	int earlyDeferrals;
+
 	/** The heap that a new instance takes without any call. */
 	long applicationBytes = 60 * FakeHeap.MB;
 

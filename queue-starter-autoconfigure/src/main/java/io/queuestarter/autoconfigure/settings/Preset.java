@@ -45,6 +45,7 @@ public record Preset(String name, Map<String, String> rows) {
 	// @formatter:off
 			"require-units", "true",
 			"defaults.batch.keep-order", "true",
+			"defaults.ledger.defer-keys", "true",
 			"defaults.retry.pause-for-failing-keys", "true"));
 	// @formatter:on
 

@@ -27,6 +27,7 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
@@ -64,6 +65,10 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	private static final String TENANT_HEADER = "dispatch.tenant-header";
 
 	private static final String TENANT_LIMIT = "dispatch.tenant-max-in-flight";
+
+	private static final String DEFER_KEYS = "ledger.defer-keys";
+
+	private static final int RECORDS_WITH_ORDERED_TENANTS = 100_000;
 
 	private static final String TOPIC = "[a-zA-Z0-9._-]+";
 
@@ -123,6 +128,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 			return ofLane;
 		}));
 		checkTenantLimit(lookup, resolved);
+		checkDeferKeys(lookup, resolved);
 		warnOfGiveUpWithoutEffect(resolved);
 		return resolved;
 	}
@@ -147,6 +153,19 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	}
 
 	/**
+	 * Rejects deferring where it cannot work, unless the value is a default that may be
+	 * meant for other queues.
+	 */
+	private static void checkDeferKeys(SettingLookup lookup, QueueSettings queue) {
+		if (queue.properties().ledger().deferKeys() && queue.deferring() != Deferring.ON
+				&& !lookup.isFromDefaults(DEFER_KEYS)) {
+			throw lookup.superfluous(DEFER_KEYS,
+					"it needs 'ordering: key', and works neither with lanes, nor with ledger.capacity, nor for an adopted listener",
+					"Remove the setting.");
+		}
+	}
+
+	/**
 	 * Rejects a limit for tenants if no header names the tenant. A header in any lane is
 	 * enough, because lanes inherit the queue's limit. A limit from the defaults only
 	 * causes a warning, because it may be meant for other queues.
@@ -162,8 +181,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		}
 		if (!lookup.isFromDefaults(TENANT_LIMIT)) {
 			throw lookup.superfluous(TENANT_LIMIT, "no header names the tenant",
-					"Set " + (settings.properties().isOrdered() ? "circuit-breaker.key-header" : TENANT_HEADER)
-							+ ", or remove the limit.");
+					"Set " + TENANT_HEADER + ", or remove the limit.");
 		}
 		LOGGER.warn(
 				"Queue '{}' ignores kafka-queue.defaults.{}, because it has neither {} nor circuit-breaker.key-header",
@@ -248,9 +266,9 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 			omitted.add(TENANT_HEADER);
 		}
 		else if (lookup.isOfLane() && lookup.get("ordering", Ordering.class) != Ordering.UNORDERED
-				&& lookup.find(TENANT_HEADER) != null) {
+				&& lookup.find(TENANT_HEADER) != null && !lookup.queueHas(TENANT_HEADER)) {
 			LOGGER.warn(
-					"Queue '{}' ignores {} of lane '{}', because tenants would break its ordering; remove the setting",
+					"Queue '{}' ignores {} of lane '{}', because an ordered queue has tenants only if the queue itself sets that header",
 					definition.id(), TENANT_HEADER, lookup.laneThatSets(TENANT_HEADER));
 			omitted.add(TENANT_HEADER);
 		}
@@ -264,9 +282,8 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	private static void checkQueue(SettingLookup lookup, QueueSettings queue) {
 		QueueProperties values = queue.properties();
 		lookup.require(
-				values.dispatch().tenantHeader() == null || (!values.isOrdered() && queue.retry().sideTopic() != null),
-				TENANT_HEADER,
-				"unset or empty if ordering is not 'unordered', or if there is no side topic. With ordering, use lanes instead");
+				values.dispatch().tenantHeader() == null || values.isOrdered() || queue.retry().sideTopic() != null,
+				TENANT_HEADER, "unset or empty if an unordered queue has no side topic");
 		String why = values.isOrdered()
 				? "ordering is " + values.ordering() + ", because new records would pass older ones that must run first"
 				: "delay is " + values.delay() + ", because the delay holds back the newest records on purpose";
@@ -342,7 +359,12 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	 */
 	private static void deriveBuffers(SettingLookup lookup) {
 		lookup.derive("ledger.capacity", Integer.MAX_VALUE);
-		int records = lookup.get("buffer.max-records", Integer.class);
+		// No record of a slow tenant can move aside, so only the window and the bytes
+		// limit what is read behind them.
+		boolean hasOrderedTenants = lookup.get("ordering", Ordering.class) != Ordering.UNORDERED && !lookup.isOfLane()
+				&& lookup.queueHas(TENANT_HEADER);
+		int records = hasOrderedTenants ? lookup.derive("buffer.max-records", RECORDS_WITH_ORDERED_TENANTS)
+				: lookup.get("buffer.max-records", Integer.class);
 		String key = "buffer.partition.max-records";
 		int partitionRecords = lookup.derive(key, Math.max(1, records / 2));
 		lookup.require(partitionRecords >= 1 && partitionRecords <= records, key, "between 1 and " + records);

@@ -434,6 +434,13 @@ final class SettingLookup {
 			.allMatch((level) -> valueAt(level, keyOf(key)) == null);
 	}
 
+	/** Whether a text is set for the queue itself, and is not empty. */
+	boolean queueHas(String key) {
+		SettingLookup ofQueue = new SettingLookup(this.definition, this.listenerKey, this.properties, this.environment,
+				this.expressionResolver);
+		return ofQueue.find(key) instanceof String text && !text.isEmpty();
+	}
+
 	boolean isOfLane() {
 		return this.lane != null;
 	}

@@ -163,6 +163,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/** The queue is ordered by key, but no record has a key. */
 		KEY_MISSING,
 
+		/** Failing or busy keys stop their partition, because they cannot be deferred. */
+		KEYS_BLOCKING,
+
 		/**
 		 * After a reset of an ordered queue's offsets, merged dead letters run that may
 		 * be older than other records of their keys.

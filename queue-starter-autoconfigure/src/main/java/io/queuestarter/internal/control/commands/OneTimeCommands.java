@@ -101,8 +101,9 @@ public final class OneTimeCommands {
 	/**
 	 * Carries out a command for one record.
 	 * @return 1 if it was carried out, 0 if the record is already settled, or {@code
-	 * null} to try again later: a new owner may not have polled the record yet, and a
-	 * record cannot be changed while its copy is being written
+	 * null} to try again later: a new owner may not have polled the record yet, a record
+	 * cannot be changed while its copy is being written, and a deferred key can only
+	 * finish its first record
 	 */
 	private @Nullable Integer onRecord(Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
@@ -113,6 +114,9 @@ public final class OneTimeCommands {
 		boolean isPolled = this.queue.partitions()
 			.stream()
 			.anyMatch((view) -> view.partition().equals(partition) && view.isPolled(command.offset()));
+		if (ledgers.stream().anyMatch((records) -> records.mayWaitBehindDeferred(command.offset()))) {
+			return null;
+		}
 		List<Delivery> found = new ArrayList<>();
 		ledgers.forEach((records) -> records.forEach((delivery) -> {
 			if (delivery.offset() == command.offset()) {

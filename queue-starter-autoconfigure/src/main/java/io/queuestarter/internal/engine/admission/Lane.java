@@ -24,14 +24,14 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * @param settler applies the outcomes of its attempts
  * @param timeout maximum duration of an attempt
  * @param sharingHeader header by which its records share the slots, or {@code null}
+ * @param hasTenants whether that is the {@code tenant-header}
  * @param tenantSurplus finds the records that a tenant must move to the side topic, or
- * {@code
- * null} without {@code tenant-header}
+ * {@code null} without {@code tenant-header} or with ordering
  * @param maxAge ends records that are too old, or {@code null} without {@code max-age}
  */
 public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords, Routes routes,
-		Settler settler, Duration timeout, @Nullable String sharingHeader, @Nullable TenantSurplus tenantSurplus,
-		@Nullable MaxAgeRule maxAge) {
+		Settler settler, Duration timeout, @Nullable String sharingHeader, boolean hasTenants,
+		@Nullable TenantSurplus tenantSurplus, @Nullable MaxAgeRule maxAge) {
 
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that
@@ -45,7 +45,7 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRec
 	void assignTenant(Delivery delivery, ConsumerRecord<?, ?> record) {
 		if (this.sharingHeader != null) {
 			String tenant = LenientHeaders.text(record.headers(), this.sharingHeader);
-			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.tenantSurplus != null);
+			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.hasTenants);
 		}
 	}
 

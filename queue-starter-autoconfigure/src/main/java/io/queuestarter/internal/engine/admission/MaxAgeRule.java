@@ -107,10 +107,19 @@ public final class MaxAgeRule implements RecordHolder {
 	static @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		MaxAgeRule rule = lane.maxAge();
 		if (rule == null || !rule.isTooOld(delivery, record) || lane.dispatcher().isPaused()
-				|| lane.parkedRecords().isPaused(delivery.source()) || delivery.isWithFormerOwner()) {
+				|| lane.parkedRecords().isPaused(delivery.source()) || delivery.isWithFormerOwner()
+				|| mustEndInTurn(delivery)) {
 			return null;
 		}
 		return new AdmissionDecision.Expire(rule);
+	}
+
+	/**
+	 * A deferred key has one offset for its progress, so its records must end in order,
+	 * each when it has a slot.
+	 */
+	private static boolean mustEndInTurn(Delivery delivery) {
+		return delivery.isDeferred() || delivery.isDeferrable();
 	}
 
 	/** Ends a record that has a slot if it is too old, or lets it wait for the inbox. */

@@ -56,11 +56,12 @@ public final class TenantSurplus {
 	}
 
 	/**
-	 * Creates the instance for a lane, or returns {@code null} without {@code
-	 * tenant-header}.
+	 * Creates the instance for a lane, or returns {@code null} without
+	 * {@code tenant-header} or with ordering.
 	 */
 	public static @Nullable TenantSurplus of(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
-		return (settings.dispatch().tenantHeader() != null) ? new TenantSurplus(settings, dispatcher, time) : null;
+		return (settings.dispatch().tenantHeader() != null && !settings.isOrdered())
+				? new TenantSurplus(settings, dispatcher, time) : null;
 	}
 
 	/**

@@ -22,6 +22,7 @@ import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.commit.LastCommit;
+import io.queuestarter.internal.engine.consumer.deferred.DeferredKeyReader;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
 import io.queuestarter.internal.engine.consumer.freshfirst.GapReader;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
@@ -134,6 +135,8 @@ public final class QueueConsumer {
 
 	private final FreshFirst freshFirst;
 
+	private final DeferredKeyReader keyReader;
+
 	private final SessionWatch session;
 
 	private final RecoveryWatch recovery;
@@ -182,6 +185,7 @@ public final class QueueConsumer {
 		this.committer = new Committer(queue, consumer, time, intake, this.recreatedTopics);
 		this.positions = new Positions(consumer);
 		this.gapReader = new GapReader(queue, readers, intake, time);
+		this.keyReader = new DeferredKeyReader(queue, readers, intake, time);
 		this.freshFirst = new FreshFirst(queue, intake, this.gapReader, this.positions, time);
 		this.views = new PartitionViews(consumer, intake, this.committer.schedule(), this.freshFirst, queue, time);
 		this.retentionLoss = new RetentionLoss(queue.id(), combined::consumerOf, this.positions, this.flowControl,
@@ -438,6 +442,7 @@ public final class QueueConsumer {
 		this.sideCatchUp.proceed(now);
 		this.flowControl.measureReadAheadIfDue(this.positions, now);
 		admit();
+		this.keyReader.read(now);
 	}
 
 	/**
@@ -495,7 +500,8 @@ public final class QueueConsumer {
 	 */
 	private void awaitCapacity() {
 		if (this.flowControl.isAllPaused() && this.flowControl.awaitsCapacity()
-				&& this.intake.splitPartitions().isEmpty() && !this.budget.isExceeded()) {
+				&& this.intake.splitPartitions().isEmpty() && this.keyReader.nanosUntilRead() >= PAUSED_POLL_NANOS
+				&& !this.budget.isExceeded()) {
 			this.signal.await(PAUSED_POLL_NANOS);
 			admit();
 		}
@@ -533,6 +539,7 @@ public final class QueueConsumer {
 		}
 		waitNanos = Math.min(waitNanos,
 				Math.min(this.unblocker.refetcher().nanosUntilNextFetch(), this.freshFirst.nanosUntilCheck()));
+		waitNanos = Math.min(waitNanos, this.keyReader.nanosUntilRead());
 		if (this.crashSearch.needsShortPoll()) {
 			waitNanos = Math.min(waitNanos, PAUSED_POLL_NANOS);
 		}
@@ -579,6 +586,7 @@ public final class QueueConsumer {
 			this.sidePartitions.endAll();
 			this.unblocker.refetcher().close();
 			this.gapReader.close();
+			this.keyReader.close();
 			if (interrupted) {
 				Thread.currentThread().interrupt();
 			}

@@ -232,11 +232,12 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	/**
 	 * Whether the current state must continue although its time is over. Besides the
 	 * awaited records, that is so if no record has started because all are still waiting
-	 * to enter the ledger.
+	 * to enter the ledger. It is also so until each deferred key has tried a record,
+	 * because these are read later.
 	 */
 	private boolean awaitsAnyRecord() {
 		boolean isStarved = this.state == State.MARKED && !hasRecords() && this.partition.hasArrivals();
-		return isStarved || this.partition.hasAny(this::isAwaited);
+		return isStarved || this.partition.ranges().deferred().hasUntried() || this.partition.hasAny(this::isAwaited);
 	}
 
 	/**

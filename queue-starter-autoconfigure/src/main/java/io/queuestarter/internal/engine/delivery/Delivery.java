@@ -41,6 +41,9 @@ public final class Delivery extends DeliveryHistory {
 	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Attempt> ATTEMPT = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Attempt.class, "attempt");
 
+	private static final AtomicReferenceFieldUpdater<Delivery, Tracking> TRACKING = AtomicReferenceFieldUpdater
+		.newUpdater(Delivery.class, Tracking.class, "tracking");
+
 	/**
 	 * Its position in the ledger. Set once by the consumer thread, before the delivery is
 	 * dispatched.
@@ -69,6 +72,12 @@ public final class Delivery extends DeliveryHistory {
 
 	/** Volatile; set shortly after the state says that the record is settled. */
 	private volatile boolean isSettledInLedger;
+
+	/** Any thread, atomically. */
+	private volatile Tracking tracking = Tracking.LEDGER;
+
+	/** Volatile; see {@link #awaitsBacklog()}. */
+	private volatile boolean awaitsBacklog;
 
 	/** Cancels the current wait or copy; removed by the thread that runs it. */
 	private volatile @Nullable Runnable releaseAction;
@@ -473,6 +482,36 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	public boolean awaitsResult() {
 		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.RESULT);
+	}
+
+	/** Whether it is an unfinished record of a deferred key. */
+	public boolean isDeferred() {
+		return this.tracking == Tracking.DEFERRED_KEY;
+	}
+
+	/**
+	 * Hands the record from its ledger to the backlog of its key.
+	 * @return {@code false} if it has ended, or was handed over before
+	 */
+	public boolean trackByKey() {
+		return TRACKING.compareAndSet(this, Tracking.LEDGER, Tracking.DEFERRED_KEY);
+	}
+
+	/** Notes the end of the record, and returns who has tracked it. */
+	public Tracking endTracking() {
+		return TRACKING.getAndSet(this, Tracking.ENDED);
+	}
+
+	/**
+	 * Whether it is a scheduled or merged record that is parked until the backlog of its
+	 * deferred key has reached its position. Meanwhile it does not hold that key.
+	 */
+	public boolean awaitsBacklog() {
+		return this.awaitsBacklog && this.state == DeliveryState.WAITING;
+	}
+
+	public void setAwaitsBacklog(boolean awaits) {
+		this.awaitsBacklog = awaits;
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.delivery;
 
 import java.util.Arrays;
+import java.util.Objects;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -42,11 +43,12 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	/**
 	 * Whether the next record of the key may start. It need not wait for a record whose
-	 * listener has returned and finishes the work on another thread.
+	 * listener has returned and finishes the work on another thread, or for one that must
+	 * itself wait for the backlog of its key.
 	 */
 	@Override
 	public boolean isFinished(Delivery delivery) {
-		return delivery.isEndedInLedger() || delivery.awaitsResult();
+		return delivery.isEndedInLedger() || delivery.awaitsResult() || delivery.awaitsBacklog();
 	}
 
 	@Override
@@ -68,6 +70,14 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 	public boolean haveSameOrderKey(Delivery one, Delivery other) {
 		Object key = keyOf(one);
 		return key != null && key.equals(keyOf(other));
+	}
+
+	/**
+	 * The {@link Digests#ofKey digest} of a record's key, also after its content was
+	 * dropped.
+	 */
+	public static long digestOf(Delivery delivery) {
+		return Digests.ofKey(((RecordKey) Objects.requireNonNull(delivery.orderKey())).key);
 	}
 
 	/**

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.delivery;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -25,6 +26,14 @@ public final class Digests {
 	static String ifLong(String value) {
 		return (value.length() > MAX_PLAIN_LENGTH)
 				? Base64.getEncoder().encodeToString(sha256().digest(value.getBytes(StandardCharsets.UTF_8))) : value;
+	}
+
+	/**
+	 * The number by which commits name a deferred key. It is stored, so it must not
+	 * change.
+	 */
+	public static long ofKey(byte[] key) {
+		return ByteBuffer.wrap(sha256().digest(ifLong(key))).getLong();
 	}
 
 	public static MessageDigest sha256() {

@@ -61,6 +61,9 @@ public abstract class PolledRecord {
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable String tenant;
 
+	/** Consumer thread only. */
+	private boolean isDeferrable;
+
 	/** Set with the tenant. */
 	private boolean waitsByTenant;
 
@@ -246,6 +249,15 @@ public abstract class PolledRecord {
 	 */
 	public boolean goesBeforeWaiting() {
 		return this.goesBeforeWaiting;
+	}
+
+	/** Whether deferring its key would cover the record. Consumer thread only. */
+	public boolean isDeferrable() {
+		return this.isDeferrable;
+	}
+
+	public void markDeferrable() {
+		this.isDeferrable = true;
 	}
 
 	/** When the record was polled, in {@link TimeSource#nanoTime()}. */

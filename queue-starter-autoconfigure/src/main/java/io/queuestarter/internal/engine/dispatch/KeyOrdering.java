@@ -4,6 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
@@ -272,6 +274,41 @@ final class KeyOrdering<T> {
 			uncountWaiting(next.queue());
 		}
 		return next;
+	}
+
+	/**
+	 * Removes the newest tasks of a key, as long as they are followers and can be
+	 * claimed. It stops at a finished follower, so that no finished task lies between
+	 * them.
+	 * @param tasks tasks of one key, in order of arrival
+	 * @return the number of tasks that were removed from the end of that list
+	 */
+	int withdrawFollowers(List<T> tasks, Predicate<T> claim) {
+		int left = tasks.size();
+		Iterator<Follower<T>> newestFirst = followersOf(tasks.get(left - 1)).descendingIterator();
+		while (left > 0 && newestFirst.hasNext()) {
+			Follower<T> follower = newestFirst.next();
+			boolean isNext = follower.task() == tasks.get(left - 1);
+			if (isNext ? !claim.test(follower.task()) : this.order.isFinished(follower.task())) {
+				break;
+			}
+			if (isNext) {
+				newestFirst.remove();
+				uncountWaiting(follower.queue());
+				left--;
+			}
+		}
+		return tasks.size() - left;
+	}
+
+	/** Whether a task with this one's key has finished before its turn. */
+	boolean hasFinishedFollower(T task) {
+		return followersOf(task).stream().anyMatch((follower) -> this.order.isFinished(follower.task()));
+	}
+
+	private ArrayDeque<Follower<T>> followersOf(T task) {
+		KeyState<T> keyState = this.keyStates.get(this.order.keyOf(task));
+		return (keyState != null && keyState.followers != null) ? keyState.followers : new ArrayDeque<>(0);
 	}
 
 	/** Removes the tasks of a closed queue from the count. */

@@ -127,6 +127,24 @@ public final class TaskQueue<T> {
 		this.allocator.ended(task);
 	}
 
+	/**
+	 * Takes the newest tasks of a key back, as far as they only wait for that key.
+	 * @param tasks tasks of one key, in the order in which they were submitted; at least
+	 * one
+	 * @param claim is asked for each task, and may refuse; called under the lock
+	 * @return the number of tasks that were taken from the end of that list
+	 */
+	public int withdrawFollowers(List<T> tasks, Predicate<T> claim) {
+		return this.allocator.readKeyOrdering((keys) -> keys.withdrawFollowers(tasks, claim));
+	}
+
+	/**
+	 * Whether a task with the key of this one has finished while it waited for that key.
+	 */
+	public boolean hasFinishedFollower(T task) {
+		return this.allocator.readKeyOrdering((keys) -> keys.hasFinishedFollower(task) ? 1 : 0) > 0;
+	}
+
 	/** The task of this queue that gets a slot next, or {@code null} if none waits. */
 	public @Nullable T first() {
 		this.allocator.lock.lock();

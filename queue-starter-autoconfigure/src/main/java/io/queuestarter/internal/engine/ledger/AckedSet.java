@@ -11,8 +11,10 @@ import java.util.List;
  * the first gap; an unsettled record below it counts as redelivered
  * @param gapEnds offset after each gap, ascending. A gap is a part of the log that is not
  * read yet, although later records are.
+ * @param deferred the keys whose records are unfinished although {@code settled} has
+ * their offsets
  */
-public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds) {
+public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds, List<DeferredKey> deferred) {
 
 	/** No progress is known. */
 	public static final AckedSet EMPTY = new AckedSet(OffsetRanges.EMPTY, 0);
@@ -22,10 +24,31 @@ public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds
 		this(settled, startedEnd, List.of());
 	}
 
-	/** Returns this progress without the offsets at or above the given offset. */
+	/** Creates progress without a deferred key. */
+	public AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds) {
+		this(settled, startedEnd, gapEnds, List.of());
+	}
+
+	/**
+	 * Whether a deferred key covers the unscheduled record with this digest and offset.
+	 */
+	public boolean covers(long digest, long offset) {
+		return this.deferred.stream().anyMatch((key) -> key.digest() == digest && key.from() <= offset);
+	}
+
+	/** Roughly the number of records that the deferred keys cover. */
+	public long deferredRecords() {
+		return this.deferred.stream().mapToLong(DeferredKey::records).sum();
+	}
+
+	/**
+	 * Returns this progress without the offsets at or above the given offset. The
+	 * deferred keys cover these, or their records would be read twice, and out of order.
+	 */
 	public AckedSet below(long offset) {
 		return new AckedSet(this.settled.below(offset), Math.min(this.startedEnd, offset),
-				this.gapEnds.stream().filter((end) -> end < offset).toList());
+				this.gapEnds.stream().filter((end) -> end < offset).toList(),
+				this.deferred.stream().map((key) -> key.lowered(offset)).toList());
 	}
 
 }

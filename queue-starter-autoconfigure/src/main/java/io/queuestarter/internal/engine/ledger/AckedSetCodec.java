@@ -45,6 +45,12 @@ import java.util.zip.CRC32C;
  * A {@link CopyMark} pads the last run length, or extends the bitmap, by up to three such
  * bytes. It is left out if they do not fit.
  * <p>
+ * With {@link DeferredKey deferred keys}, the prefix is {@code qs5}. Earlier versions
+ * would take their records for finished, but ignore a text with that prefix. After the
+ * mark, it has the <em>front</em>, which is the first offset that is not settled, then
+ * the number of keys, and the digest, offset and number of records of each. The settled
+ * offsets are relative to the front.
+ * <p>
  * Tools that translate offsets between clusters may copy the text next to another offset.
  * The checksum includes the watermark, so it then fails. If the offset stays the same,
  * the {@link PartitionStamp}, a hash of topic id and partition, reveals the copy.
@@ -67,6 +73,8 @@ public final class AckedSetCodec {
 	public static final int MAX_LENGTH = 4096;
 
 	static final String PREFIX = "qs2";
+
+	static final String PREFIX_WITH_KEYS = "qs5";
 
 	static final char RUNS = 'r';
 
@@ -98,6 +106,9 @@ public final class AckedSetCodec {
 	 */
 	private static final int MIN_AVAILABLE_BYTES = 1250;
 
+	/** Bytes for a deferred key: its digest, and two numbers up to 268 million. */
+	private static final int KEY_BYTES = 16;
+
 	private final OffsetRanges.Builder ranges = new OffsetRanges.Builder();
 
 	/** The extra bytes hold the range that exceeds the limit, before it is removed. */
@@ -128,13 +139,23 @@ public final class AckedSetCodec {
 	 * record. Progress restored from an earlier assignment always fits.
 	 */
 	public boolean hasRoomFor(PartitionLedger<?> ledger, int unsettledRecords) {
-		return ledger.restoredRangesAhead() > 0 || ledger.span() <= 8L * availableBytes()
-				|| (long) RANGE_BYTES * unsettledRecords <= availableBytes();
+		return hasRoomFor(ledger, unsettledRecords, 0);
+	}
+
+	/** Whether the text has that room beside a number of deferred keys. */
+	public boolean hasRoomFor(PartitionLedger<?> ledger, int unsettledRecords, int deferredKeys) {
+		return ledger.restoredRangesAhead() > 0 || load(ledger.span(), unsettledRecords, deferredKeys) <= 1;
+	}
+
+	/** Whether the broker has refused a text as too long. */
+	public boolean isShortened() {
+		return this.maxBytes < MAX_BYTES;
 	}
 
 	/** Bytes that the estimates assume to be available for the settled offsets. */
-	private int availableBytes() {
-		return Math.max(this.maxBytes - CHECKSUM_BYTES - RESERVE_BYTES, MIN_AVAILABLE_BYTES);
+	private int availableBytes(int deferredKeys) {
+		int ofKeys = (deferredKeys > 0) ? MAX_VARINT_BYTES + KEY_BYTES * deferredKeys : 0;
+		return Math.max(this.maxBytes - CHECKSUM_BYTES - RESERVE_BYTES - ofKeys, MIN_AVAILABLE_BYTES);
 	}
 
 	/**
@@ -142,14 +163,19 @@ public final class AckedSetCodec {
 	 * should be tracked.
 	 */
 	public double load(PartitionLedger<?> ledger, int unsettledRecords) {
-		return Math.min(bitmapLoad(ledger.span()), (double) RANGE_BYTES * unsettledRecords / availableBytes());
+		return load(ledger.span(), unsettledRecords, 0);
+	}
+
+	/** That share for a span of offsets, beside a number of deferred keys. */
+	public double load(long span, int unsettledRecords, int deferredKeys) {
+		return Math.min(span / 8.0, (double) RANGE_BYTES * unsettledRecords) / availableBytes(deferredKeys);
 	}
 
 	/**
 	 * Share of the available text length that a bitmap of {@code span} offsets takes.
 	 */
 	public double bitmapLoad(long span) {
-		return span / (8.0 * availableBytes());
+		return span / (8.0 * availableBytes(0));
 	}
 
 	/**
@@ -161,7 +187,7 @@ public final class AckedSetCodec {
 		long count = Math.min(unsettledRecords, (ledger.span() + 1) / 2) + ledger.restoredRangesAhead();
 		// A length up to 127 takes one byte, so count the lengths that may need more.
 		long longLengths = Math.min(2 * count, (ledger.knownEnd() - ledger.watermark()) / 128);
-		return (2.0 * count + longLengths + MAX_VARINT_BYTES) / availableBytes();
+		return (2.0 * count + longLengths + MAX_VARINT_BYTES) / availableBytes(0);
 	}
 
 	/** Encodes the settled offsets of a ledger above its watermark. */
@@ -212,6 +238,9 @@ public final class AckedSetCodec {
 
 	/** Encodes the progress above a watermark together with both marks. */
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, OwnerMark mark, CopyMark copies) {
+		if (!set.deferred().isEmpty()) {
+			return encodeWithKeys(watermark, set, stamp, mark, copies);
+		}
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
 		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stampIfNeeded(stamp, mark), mark, copies);
@@ -227,20 +256,48 @@ public final class AckedSetCodec {
 		if (count == 0 && startedEnd <= watermark && mark.equals(CrashMark.NONE) && copies.equals(CopyMark.NONE)) {
 			return Encoded.NOTHING;
 		}
-		Header header = new Header(stamp.packWith(Math.max(startedEnd - watermark, 0)), mark, watermark);
+		return encodeRanges(
+				new Header(stamp.packWith(Math.max(startedEnd - watermark, 0)), mark, watermark, watermark, List.of()),
+				gapEnds, copies);
+	}
+
+	/**
+	 * If settled offsets do not fit, the text is written again without them, because that
+	 * also lowers the offsets of the keys. It cannot become longer by that.
+	 */
+	private Encoded encodeWithKeys(long watermark, AckedSet set, PartitionStamp stamp, OwnerMark mark,
+			CopyMark copies) {
+		long front = set.settled().nextMissing(watermark);
+		this.ranges.clear();
+		this.ranges.addAllFrom(set.settled(), front);
+		Encoded encoded = encodeRanges(new Header(stamp.packWith(Math.max(set.startedEnd() - watermark, 0)), mark,
+				watermark, front, set.deferred()), List.of(), copies);
+		if (encoded.text().isEmpty()) {
+			return new Encoded("", true);
+		}
+		if (!encoded.truncated()) {
+			return encoded;
+		}
+		long listedEnd = Math.max(front, decode(watermark, encoded.text()).orElseThrow().settled().end());
+		return new Encoded(encodeWithKeys(watermark, set.below(listedEnd), stamp, mark, copies).text(), true);
+	}
+
+	private Encoded encodeRanges(Header header, List<Long> gapEnds, CopyMark copies) {
+		int count = this.ranges.size();
 		this.bitmap.begin(header);
 		// After repeated calls of shorten(), not even the header may fit.
 		if (this.maxBytes < Math.max(CHECKSUM_BYTES + MAX_VARINT_BYTES, this.bitmap.length)) {
 			return new Encoded("", count > 0);
 		}
-		Encoding best = writeBestEncoding(watermark, header, gapEnds);
+		Encoding best = writeBestEncoding(header.front(), header, gapEnds);
 		addMark(best, copies);
 		char letter = header.letter((best == this.bitmap) ? BITMAP : RUNS);
-		int sum = this.checksum.of(watermark, letter, best.content, CHECKSUM_BYTES, best.length);
+		int sum = this.checksum.of(header.watermark(), Checksum.kindOf(letter, !header.keys().isEmpty()), best.content,
+				CHECKSUM_BYTES, best.length);
 		for (int i = 0; i < CHECKSUM_BYTES; i++) {
 			best.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
 		}
-		return new Encoded(text(letter, best), count > 0 && best.upTo < this.ranges.last(count - 1));
+		return new Encoded(text(header.prefix(), letter, best), count > 0 && best.upTo < this.ranges.last(count - 1));
 	}
 
 	private void addMark(Encoding encoding, CopyMark copies) {
@@ -324,11 +381,11 @@ public final class AckedSetCodec {
 		this.bitmap.upTo = watermark + end - 1;
 	}
 
-	private String text(char letter, Encoding encoding) {
+	private String text(String prefix, char letter, Encoding encoding) {
 		byte[] target = this.text;
 		int length = 0;
-		for (int i = 0; i < PREFIX.length(); i++) {
-			target[length++] = (byte) PREFIX.charAt(i);
+		for (int i = 0; i < prefix.length(); i++) {
+			target[length++] = (byte) prefix.charAt(i);
 		}
 		target[length++] = (byte) letter;
 		for (int i = 0; i < encoding.length; i += 3) {
@@ -371,9 +428,15 @@ public final class AckedSetCodec {
 	 *
 	 * @param startedEnd the number of started offsets, combined with the stamp
 	 * @param mark the owner's mark
-	 * @param watermark the offset to which the offset of the mark is relative
+	 * @param watermark the offset to which the other offsets of the header are relative
+	 * @param front the offset to which the settled offsets are relative
+	 * @param keys the deferred keys
 	 */
-	private record Header(long startedEnd, OwnerMark mark, long watermark) {
+	private record Header(long startedEnd, OwnerMark mark, long watermark, long front, List<DeferredKey> keys) {
+
+		String prefix() {
+			return this.keys.isEmpty() ? PREFIX : PREFIX_WITH_KEYS;
+		}
 
 		/**
 		 * Whether the mark is written as three numbers, instead of by padding or not at
@@ -415,6 +478,20 @@ public final class AckedSetCodec {
 			else if (mark.equals(CrashMark.START)) {
 				pad();
 			}
+			if (!header.keys().isEmpty()) {
+				writeKeys(header);
+			}
+		}
+
+		private void writeKeys(Header header) {
+			writeVarint(header.front() - header.watermark());
+			writeVarint(header.keys().size());
+			for (DeferredKey key : header.keys()) {
+				ByteBuffer.wrap(this.content).putLong(this.length, key.digest());
+				this.length += Long.BYTES;
+				writeVarint(key.from() - header.watermark());
+				writeVarint(key.records());
+			}
 		}
 
 		/**
@@ -441,6 +518,14 @@ public final class AckedSetCodec {
 		private final CRC32C crc = new CRC32C();
 
 		private final byte[] context = new byte[Long.BYTES + Character.BYTES];
+
+		/**
+		 * The letter as the checksum covers it, so that a text with the wrong prefix
+		 * fails.
+		 */
+		static char kindOf(char letter, boolean hasKeys) {
+			return hasKeys ? (char) (letter | 0x100) : letter;
+		}
 
 		int of(long watermark, char letter, byte[] content, int from, int to) {
 			ByteBuffer.wrap(this.context).putLong(watermark).putChar(letter);

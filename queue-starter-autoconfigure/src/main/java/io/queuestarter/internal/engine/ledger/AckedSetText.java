@@ -21,7 +21,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 
 	private static final Pattern NEWER = Pattern.compile("qs([3-9]|[1-9][0-9])");
 
-	/** Whether metadata has the prefix of a later version. */
+	/** Whether metadata has a higher prefix than {@code qs2}. */
 	public static boolean isNewer(String metadata) {
 		return NEWER.matcher(metadata).lookingAt();
 	}
@@ -36,21 +36,30 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 			return Optional.of(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, CrashMark.NONE));
 		}
 		int mark = AckedSetCodec.PREFIX.length();
-		if (!metadata.startsWith(AckedSetCodec.PREFIX) || metadata.length() <= mark + 1) {
+		if (!hasKnownPrefix(metadata) || metadata.length() <= mark + 1) {
 			return Optional.empty();
 		}
 		try {
-			return read(watermark, metadata.charAt(mark), Base64.getUrlDecoder().decode(metadata.substring(mark + 1)));
+			return read(watermark, hasKeys(metadata), metadata.charAt(mark),
+					Base64.getUrlDecoder().decode(metadata.substring(mark + 1)));
 		}
 		catch (IllegalArgumentException | ArithmeticException ex) {
 			return Optional.empty();
 		}
 	}
 
-	private static Optional<AckedSetText> read(long watermark, char letter, byte[] body) {
+	private static boolean hasKnownPrefix(String metadata) {
+		return metadata.startsWith(AckedSetCodec.PREFIX) || hasKeys(metadata);
+	}
+
+	private static boolean hasKeys(String metadata) {
+		return metadata.startsWith(AckedSetCodec.PREFIX_WITH_KEYS);
+	}
+
+	private static Optional<AckedSetText> read(long watermark, boolean hasKeys, char letter, byte[] body) {
 		int start = AckedSetCodec.CHECKSUM_BYTES;
-		if (body.length <= start || ByteBuffer.wrap(body).getInt() != new AckedSetCodec.Checksum().of(watermark, letter,
-				body, start, body.length)) {
+		if (body.length <= start || ByteBuffer.wrap(body).getInt() != new AckedSetCodec.Checksum().of(watermark,
+				AckedSetCodec.Checksum.kindOf(letter, hasKeys), body, start, body.length)) {
 			return Optional.empty();
 		}
 		Reader reader = new Reader(body, start);
@@ -58,14 +67,19 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 		long startedEnd = Math.addExact(watermark, PartitionStamp.unpackStartedCount(first));
 		OwnerMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
 				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
+		long front = hasKeys ? Math.addExact(watermark, reader.readVarint()) : watermark;
+		List<DeferredKey> keys = hasKeys ? readKeys(watermark, reader) : List.of();
 		List<Long> gapEnds = new ArrayList<>();
 		Optional<OffsetRanges> settled = switch (Character.toLowerCase(letter)) {
-			case AckedSetCodec.RUNS -> Optional.of(readRuns(watermark, reader, gapEnds));
-			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(watermark, reader));
+			case AckedSetCodec.RUNS -> Optional.of(readRuns(front, reader, gapEnds));
+			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(front, reader));
 			default -> Optional.empty();
 		};
-		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, startedEnd, List.copyOf(gapEnds)),
-				PartitionStamp.unpack(first), mark));
+		return settled
+			.map((ranges) -> hasKeys ? OffsetRanges.union(List.of(OffsetRanges.EMPTY.missing(watermark, front), ranges))
+					: ranges)
+			.map((ranges) -> new AckedSetText(new AckedSet(ranges, startedEnd, List.copyOf(gapEnds), keys),
+					PartitionStamp.unpack(first), mark));
 	}
 
 	/**
@@ -74,7 +88,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 	 */
 	public static CopyMark copiesIn(String metadata) {
 		int prefix = AckedSetCodec.PREFIX.length();
-		if (!metadata.startsWith(AckedSetCodec.PREFIX) || metadata.length() == prefix) {
+		if (!hasKnownPrefix(metadata) || metadata.length() == prefix) {
 			return CopyMark.NONE;
 		}
 		try {
@@ -84,6 +98,10 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 			char letter = metadata.charAt(prefix);
 			if (Character.isUpperCase(letter)) {
 				readMark(0, reader);
+			}
+			if (hasKeys(metadata)) {
+				reader.readVarint();
+				readKeys(0, reader);
 			}
 			int valueBits = (Character.toLowerCase(letter) == AckedSetCodec.RUNS) ? 0x7F : 0xFF;
 			int padding = 0;
@@ -115,6 +133,15 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 		}
 		CrashMark crash = new CrashMark(steps[(int) step], crashesOrPosition, offset);
 		return crash.equals(EndMark.STORED) ? EndMark.ORDERLY : crash;
+	}
+
+	private static List<DeferredKey> readKeys(long watermark, Reader reader) {
+		List<DeferredKey> keys = new ArrayList<>();
+		for (long left = reader.readVarint(); left > 0; left--) {
+			keys.add(new DeferredKey(reader.readLong(), Math.addExact(watermark, reader.readVarint()),
+					reader.readVarint()));
+		}
+		return List.copyOf(keys);
 	}
 
 	/**
@@ -174,6 +201,14 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 
 		byte next() {
 			return this.content[this.index++];
+		}
+
+		long readLong() {
+			if (this.index + Long.BYTES > this.content.length) {
+				throw new IllegalArgumentException("No digest at byte " + this.index);
+			}
+			this.index += Long.BYTES;
+			return ByteBuffer.wrap(this.content).getLong(this.index - Long.BYTES);
 		}
 
 		long readVarint() {

@@ -88,6 +88,9 @@ final class Consumers implements ConsumerHost {
 	private volatile boolean hasRebalanceListener;
 
 	/** Volatile; set before the container starts. */
+	private volatile boolean hasByteInterceptors;
+
+	/** Volatile; set before the container starts. */
 	private volatile BooleanSupplier awaitsApplication = () -> false;
 
 	/** Volatile; set before the container starts. */
@@ -182,10 +185,12 @@ final class Consumers implements ConsumerHost {
 		IntakeLimits limits = this.settings.limits().within(this.lanes.heapShare());
 		Refetcher refetcher = new Refetcher(readers, limits.bytes(), limits.partitionBytes(), limits.share().dropped(),
 				this.lanes.intakeCounts()::lost, this.time);
-		PartitionUnblocker unblocker = this.lanes.newUnblocker(refetcher, this.moveLogLimit, this.time.nanoTime());
+		PartitionUnblocker unblocker = this.lanes.newUnblocker(refetcher, () -> !this.hasByteInterceptors,
+				this.moveLogLimit, this.time.nanoTime());
 		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(unblocker), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
 		intake.markCopiesWith(sideTopics()::copyMarkOf);
+		intake.setDeferring(this.settings.deferring());
 		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		BooleanSupplier awaitsOtherQueues = this.runtime.addConsumer(this.settings);
 		long createdNanos = this.time.nanoTime();
@@ -407,6 +412,10 @@ final class Consumers implements ConsumerHost {
 		this.lanes.engines().forEach(LaneEngine::markBusy);
 	}
 
+	void setHasByteInterceptors(boolean hasAny) {
+		this.hasByteInterceptors = hasAny;
+	}
+
 	boolean maySeek() {
 		return this.settings.adopted() != null && this.hasRebalanceListener;
 	}
@@ -484,6 +493,17 @@ final class Consumers implements ConsumerHost {
 		}
 		else {
 			this.findings.report("gaps", List.of());
+		}
+	}
+
+	@Override
+	public void deferredKeysRead(@Nullable RuntimeException error) {
+		if (error != null) {
+			this.findings.reportFailedCheck("deferred keys",
+					"the records of deferred keys cannot be read, so they wait", error);
+		}
+		else {
+			this.findings.report("deferred keys", List.of());
 		}
 	}
 

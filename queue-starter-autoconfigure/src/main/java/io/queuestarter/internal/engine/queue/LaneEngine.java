@@ -184,6 +184,7 @@ public final class LaneEngine {
 				: new MaxAgeRule(settings.properties(), age, routes, this.parkedRecords, copyWriter, this.outcomes);
 		this.parts = new Lane(this.dispatcher, this.circuits, this.parkedRecords, routes, this.settler,
 				settings.properties().timeout(), settings.properties().sharingHeader(),
+				settings.properties().dispatch().tenantHeader() != null,
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
 				runtime.freezeDetector(), maxAge);
@@ -324,7 +325,7 @@ public final class LaneEngine {
 	 * @return {@code false} if it is not set, or if no recent record had that header
 	 */
 	public boolean hasTenants() {
-		return this.parts.tenantSurplus() != null
+		return this.parts.hasTenants()
 				&& this.dispatcher.tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
 	}
 

@@ -275,6 +275,14 @@ public final class Queue {
 		return this.consumers.handovers();
 	}
 
+	/**
+	 * Notes whether interceptors run in the consumers, where they may change a record
+	 * each time it is read.
+	 */
+	public void setHasByteInterceptors(boolean hasAny) {
+		this.consumers.setHasByteInterceptors(hasAny);
+	}
+
 	/** Whether the application's rebalance listener can move the queue's position. */
 	public boolean maySeek() {
 		return this.consumers.maySeek();

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.ToIntFunction;
@@ -36,6 +37,7 @@ import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.room.OrderedBacklogs;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.room.QueuedSurplus;
 import io.queuestarter.internal.engine.settle.Outcomes;
@@ -140,12 +142,16 @@ public final class QueueLanes {
 
 	/**
 	 * Creates the unblocker of a new consumer.
+	 * @param mayReread whether a record is certainly the same when it is read again
 	 * @param moveLogLimit limits the log lines about moved records
 	 */
-	PartitionUnblocker newUnblocker(Refetcher refetcher, LogLimit moveLogLimit, long nowNanos) {
+	PartitionUnblocker newUnblocker(Refetcher refetcher, BooleanSupplier mayReread, LogLimit moveLogLimit,
+			long nowNanos) {
 		List<Lane> lanes = this.engines.stream().map(LaneEngine::parts).toList();
-		return new PartitionUnblocker(lanes, this.settings.properties().isOrdered(), this.settings.readsLetters(),
-				refetcher, moveLogLimit,
+		QueueProperties values = this.settings.properties();
+		OrderedBacklogs ordered = values.isOrdered()
+				? new OrderedBacklogs(lanes, values.ordering() == Ordering.KEY, refetcher, mayReread, nowNanos) : null;
+		return new PartitionUnblocker(lanes, ordered, this.settings.readsLetters(), refetcher, moveLogLimit,
 				new QueuedSurplus(lanes, this.admission.surplusRule(), this.copyWriter, nowNanos), nowNanos);
 	}
 

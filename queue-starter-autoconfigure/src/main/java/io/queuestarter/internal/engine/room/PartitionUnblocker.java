@@ -50,6 +50,8 @@ public final class PartitionUnblocker {
 
 	private final boolean isOrdered;
 
+	private final @Nullable OrderedBacklogs ordered;
+
 	private final RefetchSelector refetchSelector;
 
 	private final CommitMetadataDefragmenter defragmenter;
@@ -69,16 +71,21 @@ public final class PartitionUnblocker {
 	 */
 	public PartitionUnblocker(List<Lane> lanes, boolean isOrdered, Refetcher refetcher, LogLimit moveLogLimit,
 			long nowNanos) {
-		this(lanes, isOrdered, false, refetcher, moveLogLimit, null, nowNanos);
+		this(lanes, isOrdered ? new OrderedBacklogs(lanes, false, refetcher, () -> true, nowNanos) : null, false,
+				refetcher, moveLogLimit, null, nowNanos);
 	}
 
-	/** Creates the unblocker of one consumer. */
-	public PartitionUnblocker(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher,
-			LogLimit moveLogLimit, @Nullable QueuedSurplus surplus, long nowNanos) {
+	/**
+	 * Creates the unblocker of one consumer.
+	 * @param ordered {@code null} unless the queue is ordered
+	 */
+	public PartitionUnblocker(List<Lane> lanes, @Nullable OrderedBacklogs ordered, boolean readsLetters,
+			Refetcher refetcher, LogLimit moveLogLimit, @Nullable QueuedSurplus surplus, long nowNanos) {
 		this.surplus = surplus;
 		this.lanes = lanes.stream().map((lane) -> new LaneWatch(lane, nowNanos)).toList();
-		this.isOrdered = isOrdered;
-		this.refetchSelector = new RefetchSelector(lanes, isOrdered, readsLetters, refetcher);
+		this.ordered = ordered;
+		this.isOrdered = ordered != null;
+		this.refetchSelector = new RefetchSelector(lanes, this.isOrdered, readsLetters, refetcher);
 		this.defragmenter = new CommitMetadataDefragmenter(lanes);
 		this.moveLogLimit = moveLogLimit;
 		this.lastCheckNanos = nowNanos;
@@ -105,6 +112,9 @@ public final class PartitionUnblocker {
 	public void unblockIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
 		if (this.surplus != null) {
 			this.surplus.moveSurplusIfDue(ranges, nowNanos);
+		}
+		if (this.ordered != null) {
+			this.ordered.makeRoomIfDue(ranges, nowNanos);
 		}
 		boolean isBusy = nowNanos - this.droppedNanos < INTERVAL_NANOS;
 		if (nowNanos - this.lastCheckNanos < (isBusy ? BUSY_INTERVAL_NANOS : INTERVAL_NANOS)) {

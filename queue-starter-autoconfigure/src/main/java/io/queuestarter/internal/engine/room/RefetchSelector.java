@@ -88,7 +88,7 @@ final class RefetchSelector {
 	 * records of each lane and tenant stay in memory.
 	 */
 	Predicate<Delivery> surplus(PartitionRange range, List<Delivery> candidates, Predicate<Delivery> isOfSlowLane) {
-		if (this.lanes.size() == 1 && this.lanes.get(0).tenantSurplus() == null) {
+		if (this.lanes.size() == 1 && !this.lanes.get(0).hasTenants()) {
 			return (delivery) -> false;
 		}
 		Function<Delivery, Object> laneAndTenant = (delivery) -> Map.entry(delivery.context().index(),
@@ -110,14 +110,31 @@ final class RefetchSelector {
 	}
 
 	/**
-	 * Drops a new record if earlier records of its lane and tenant are dropped, because
-	 * it will run after them. That does not apply where failed letters are dropped,
-	 * because new letters do not wait for those.
+	 * Drops a new record if earlier records of its key, or of its lane and tenant, are
+	 * dropped, because it will run after them. That does not apply where failed letters
+	 * are dropped, because new letters do not wait for those.
 	 */
 	void dropIfBehindDropped(Delivery delivery) {
-		if (!this.dropsFailed && this.refetcher.isBehindDropped(delivery)) {
+		if (delivery.isDeferred()) {
+			// The backlog of its key limits its own memory.
+			return;
+		}
+		if (this.refetcher.isBehindDroppedFollower(delivery)) {
+			if (mayDropUntried(delivery)) {
+				this.refetcher.dropFollower(delivery);
+			}
+		}
+		else if (!this.dropsFailed && this.refetcher.isBehindDropped(delivery)) {
 			drop(delivery);
 		}
+	}
+
+	/**
+	 * Whether a record has had no attempt, and overtakes none that could hold the memory
+	 * it needs to come back.
+	 */
+	static boolean mayDropUntried(Delivery delivery) {
+		return !delivery.isBegun() && !delivery.goesBeforeWaiting();
 	}
 
 	/** Drops the content of a record, and returns whether that was possible. */

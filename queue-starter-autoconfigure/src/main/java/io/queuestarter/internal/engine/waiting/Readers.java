@@ -57,7 +57,10 @@ public interface Readers {
 		SHELF,
 
 		/** The gaps that {@code fresh-first} has left in source partitions. */
-		BACKLOG;
+		BACKLOG,
+
+		/** The backlogs of deferred keys. */
+		KEYS;
 
 		/** The consumer properties that differ from those of the group's members. */
 		public Map<String, String> properties() {
@@ -66,7 +69,7 @@ public interface Readers {
 			properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
 			// A record that is due must not wait for further records to fill a fetch.
 			properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, "1");
-			if (this == SHELF) {
+			if (this == SHELF || this == KEYS) {
 				// Fetches are small and short, because each seek discards what was
 				// fetched ahead, and waits for the last fetch.
 				properties.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, "262144");

@@ -8,6 +8,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -40,16 +41,26 @@ final class RefetchQueue {
 
 	private final PriorityQueue<Delivery> wanted = new PriorityQueue<>(Comparator.comparingLong(Delivery::offset));
 
-	/** Wanted records that were fetched and wait for a slot. */
-	private final Fetched ready = new Fetched();
+	/**
+	 * Wanted records that were fetched and wait for a slot. One that waits for its key
+	 * again does not count, because the record before it may still need to be fetched.
+	 */
+	private final Fetched ready = new Fetched((delivery) -> delivery.waitsFor() != WaitReason.KEY);
 
 	/** Records that were restored before they were wanted, and wait for their key. */
-	private final Fetched ahead = new Fetched();
+	private final Fetched ahead = new Fetched((delivery) -> true);
 
 	/** Null unless the records are retries of a side partition. */
 	private final @Nullable RetryMemory retryMemory;
 
-	RefetchQueue(PartitionRange range, @Nullable RetryMemory retryMemory) {
+	/** Null unless the records were dropped because they wait for their key. */
+	private final @Nullable DroppedFollowers followers;
+
+	/** The memory for each key of {@code followers}. */
+	private long bytesPerKey;
+
+	RefetchQueue(PartitionRange range, @Nullable RetryMemory retryMemory, @Nullable DroppedFollowers followers) {
+		this.followers = followers;
 		this.retryMemory = retryMemory;
 		this.range = range;
 	}
@@ -60,6 +71,27 @@ final class RefetchQueue {
 
 	void add(Delivery delivery) {
 		this.dropped.put(delivery.offset(), delivery);
+		if (this.followers != null) {
+			this.followers.add(delivery);
+		}
+	}
+
+	boolean contains(Delivery delivery) {
+		return this.dropped.get(delivery.offset()) == delivery;
+	}
+
+	/** Whether a record of this one's key was dropped to wait for that key. */
+	boolean hasKeyOf(Delivery delivery) {
+		return this.followers != null && this.followers.hasKeyOf(delivery);
+	}
+
+	/** Number of keys whose records were dropped to wait for them. */
+	int keys() {
+		return (this.followers != null) ? this.followers.keys() : 0;
+	}
+
+	void setBytesPerKey(long bytes) {
+		this.bytesPerKey = bytes;
 	}
 
 	void want(Delivery delivery) {
@@ -82,6 +114,9 @@ final class RefetchQueue {
 	private void remove(Delivery delivery) {
 		this.dropped.remove(delivery.offset());
 		this.range.dropped().remove(delivery.offset());
+		if (this.followers != null) {
+			this.followers.remove(delivery);
+		}
 	}
 
 	/**
@@ -108,6 +143,10 @@ final class RefetchQueue {
 	 * while each restored record may need its own.
 	 */
 	boolean canRestoreNext(MemoryAllowance allowance) {
+		if (this.followers != null) {
+			// These records have kept their entries, and each key wants one at a time.
+			return !this.range.memory().bytes().isReserveSpent();
+		}
 		Delivery first = this.wanted.peek();
 		return this.ready.isBelow(allowance) && !this.range.memory().bytes().isReserveSpent() && (first == null
 				|| (this.range.window().mayFetch(first.offset(), this.ready.records.size() < MIN_RECORDS_PER_FETCH)
@@ -138,9 +177,8 @@ final class RefetchQueue {
 			return true;
 		}
 		boolean isWanted = delivery == this.wanted.peek();
-		if (isWanted || (this.retryMemory == null && delivery.state() == DeliveryState.QUEUED
-				&& this.ahead.isBelow(allowance)
-				&& this.range.window().mayFetch(record.offset(), this.ahead.records.size() < MIN_RECORDS_PER_FETCH))) {
+		if ((this.followers != null) ? this.followers.tryRestore(delivery, isWanted, this.bytesPerKey)
+				: (isWanted || fitsAhead(delivery, allowance))) {
 			remove(delivery);
 			if (!isWanted) {
 				// This mark keeps the record from being dropped again to make way for
@@ -151,10 +189,27 @@ final class RefetchQueue {
 			if (this.retryMemory != null) {
 				this.retryMemory.restored(delivery);
 			}
-			(isWanted ? this.ready : this.ahead).add(delivery);
+			if (this.followers == null) {
+				(isWanted ? this.ready : this.ahead).add(delivery);
+			}
 			firstWanted();
 		}
 		return canRestoreNext(allowance);
+	}
+
+	private boolean fitsAhead(Delivery delivery, MemoryAllowance allowance) {
+		return this.retryMemory == null && delivery.state() == DeliveryState.QUEUED && this.ahead.isBelow(allowance)
+				&& this.range.window().mayFetch(delivery.offset(), this.ahead.records.size() < MIN_RECORDS_PER_FETCH);
+	}
+
+	/**
+	 * The record that a pass at this position should fetch next, or null. Without a
+	 * wanted record, it goes on for a key that has room, because each pass costs that key
+	 * a round trip.
+	 */
+	@Nullable Delivery nextToFetch(long position) {
+		Delivery first = firstWanted();
+		return (first == null && this.followers != null) ? this.followers.nextAhead(position, this.bytesPerKey) : first;
 	}
 
 	/**
@@ -181,7 +236,13 @@ final class RefetchQueue {
 
 		private final Deque<Delivery> records = new ArrayDeque<>();
 
+		private final Predicate<Delivery> counts;
+
 		private long bytes;
+
+		Fetched(Predicate<Delivery> counts) {
+			this.counts = counts;
+		}
 
 		void add(Delivery delivery) {
 			this.records.add(delivery);
@@ -193,7 +254,8 @@ final class RefetchQueue {
 		 * oldest are checked for having started.
 		 */
 		boolean isBelow(MemoryAllowance allowance) {
-			while (!this.records.isEmpty() && !isQueued(this.records.element())) {
+			while (!this.records.isEmpty()
+					&& !(isQueued(this.records.element()) && this.counts.test(this.records.element()))) {
 				this.bytes -= this.records.remove().size();
 			}
 			return allowance.allowsMore(RefetchQueue.this.range, this.bytes, this.records.size());

@@ -72,7 +72,7 @@ final class RefetchReader {
 
 	/** Polls once. Returns the records that the log no longer holds. */
 	Loss fetch(RefetchQueue queue, MemoryAllowance allowance) {
-		Delivery first = queue.firstWanted();
+		Delivery first = (this.activeQueue != null) ? queue.nextToFetch(this.position) : queue.firstWanted();
 		long now = this.time.nanoTime();
 		if (first == null || now - this.backOffUntilNanos < 0
 				|| (this.activeQueue != null && now - this.beganNanos > TURN_NANOS)) {

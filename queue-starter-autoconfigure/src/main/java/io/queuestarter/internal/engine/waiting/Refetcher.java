@@ -25,8 +25,9 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * run. Dropped records stay unsettled, and keep their order.
  * <p>
  * Each combination of partition, lane and tenant has a {@link RefetchQueue}. In a side
- * partition, retries have separate queues, so that they delay no first attempt. All
- * queues take turns on one additional consumer. <em>Consumer thread only.</em>
+ * partition, retries have separate queues, so that they delay no first attempt. So do
+ * records that wait for their key. All queues take turns on one additional consumer.
+ * <em>Consumer thread only.</em>
  */
 public final class Refetcher {
 
@@ -118,13 +119,26 @@ public final class Refetcher {
 	 * @return {@code false} if its content is needed, or the refetcher is full
 	 */
 	public boolean drop(Delivery delivery, boolean widensWindow) {
+		return drop(delivery, Key.of(delivery), widensWindow);
+	}
+
+	/**
+	 * Drops the content of a record that waits for its key. Other keys do not wait for
+	 * it.
+	 */
+	public boolean dropFollower(Delivery delivery) {
+		return drop(delivery, Key.ofFollower(delivery), false);
+	}
+
+	private boolean drop(Delivery delivery, Key queueKey, boolean widensWindow) {
 		if (this.size + QUEUE_COST_IN_RECORDS * this.queues.size() >= this.capacity || !delivery.drop()) {
 			return false;
 		}
 		this.queues
-			.computeIfAbsent(Key.of(delivery),
+			.computeIfAbsent(queueKey,
 					(key) -> new RefetchQueue(key.range(),
-							(key.attempted() != Attempted.NEVER) ? this.retryMemory : null))
+							(key.attempted() != Attempted.NEVER) ? this.retryMemory : null,
+							key.isOfFollowers() ? new DroppedFollowers() : null))
 			.add(delivery);
 		if (widensWindow) {
 			delivery.range().dropped().add(delivery.offset());
@@ -151,7 +165,13 @@ public final class Refetcher {
 		}
 		Key key = Key.of(delivery);
 		return hasDropped(key) || (key.attempted() == Attempted.BEFORE_MOVE
-				&& hasDropped(new Key(key.range(), key.lane(), key.tenant(), Attempted.HERE)));
+				&& hasDropped(new Key(key.range(), key.lane(), key.tenant(), Attempted.HERE, false)));
+	}
+
+	/** Whether earlier records of this one's key were dropped to wait for that key. */
+	public boolean isBehindDroppedFollower(Delivery delivery) {
+		RefetchQueue queue = this.queues.isEmpty() ? null : this.queues.get(Key.ofFollower(delivery));
+		return queue != null && queue.hasKeyOf(delivery);
 	}
 
 	private boolean hasDropped(Key key) {
@@ -182,6 +202,8 @@ public final class Refetcher {
 			.divide(this.queues.values().stream().filter((queue) -> queue.firstWanted() != null).count());
 		RefetchQueue queue = (this.reader.activeQueue() != null) ? this.reader.activeQueue() : next(allowancePerQueue);
 		if (queue != null) {
+			queue.setBytesPerKey(
+					this.allowance.divide(this.queues.values().stream().mapToInt(RefetchQueue::keys).sum()).bytes());
 			report(this.reader.fetch(queue, allowancePerQueue), queue);
 		}
 		if (isTidyDue) {
@@ -239,8 +261,9 @@ public final class Refetcher {
 	}
 
 	private void want(Delivery delivery) {
-		RefetchQueue queue = delivery.isDropped() ? this.queues.get(Key.of(delivery)) : null;
-		if (queue != null) {
+		RefetchQueue queue = this.queues.get(Key.ofFollower(delivery));
+		queue = (queue != null && queue.contains(delivery)) ? queue : this.queues.get(Key.of(delivery));
+		if (queue != null && delivery.isDropped()) {
 			queue.want(delivery);
 		}
 		else {
@@ -323,11 +346,15 @@ public final class Refetcher {
 
 	}
 
-	private record Key(PartitionRange range, int lane, String tenant, Attempted attempted) {
+	private record Key(PartitionRange range, int lane, String tenant, Attempted attempted, boolean isOfFollowers) {
+
+		static Key ofFollower(Delivery delivery) {
+			return new Key(delivery.range(), delivery.context().index(), "", Attempted.NEVER, true);
+		}
 
 		static Key of(Delivery delivery) {
 			return new Key(delivery.range(), delivery.context().index(), delivery.waitingTenant(),
-					Attempted.of(delivery));
+					Attempted.of(delivery), false);
 		}
 
 	}

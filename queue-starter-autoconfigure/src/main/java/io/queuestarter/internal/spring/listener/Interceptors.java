@@ -80,6 +80,7 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 				}
 			}
 		}
+		queue.setHasByteInterceptors(!this.byteInterceptors.isEmpty());
 	}
 
 	/**

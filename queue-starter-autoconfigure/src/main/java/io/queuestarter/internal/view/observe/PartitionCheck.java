@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
@@ -12,6 +13,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.snapshot.StallReason;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
+import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -23,7 +25,7 @@ final class PartitionCheck {
 
 	private static final String ORDERED_STOP = ". The partition has stopped for all keys, because its window or buffer is full, "
 			+ "and an ordered queue cannot move failed records out of the way. It continues when they succeed or are dead-lettered. "
-			+ "To keep one provider from stopping the others, give each its own queue and group: "
+			+ "Set ledger.defer-keys if only a few keys fail. To keep one provider from stopping the others, give each its own queue and group: "
 			+ "https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/ordering-and-batches.md#one-queue-for-each-provider";
 
 	private PartitionCheck() {
@@ -80,9 +82,35 @@ final class PartitionCheck {
 		}
 		if (!view.waitsFor().isIntended() && view.unmovedSince().plus(settings.watermarkStuck()).isBefore(now)) {
 			findings.add(finding(Kind.WATERMARK_STUCK, view, view.watermark(), view.unmovedSince(),
-					"watermark does not move; " + cause(view)
-							+ ((isOrdered && isStoppedByFailure(view)) ? ORDERED_STOP : "")));
+					"watermark does not move; " + cause(view) + consequence(view, isOrdered)));
 		}
+		DeferredKeys.Refusal refusal = view.deferred().refusal();
+		if (refusal != null && view.paused()) {
+			findings.add(finding(Kind.KEYS_BLOCKING, view, view.watermark(), view.unmovedSince(),
+					"failing or busy keys stop the others, because " + reasonOf(refusal)));
+		}
+	}
+
+	private static String consequence(PartitionView view, boolean isOrdered) {
+		if (view.deferred().keys() > 0 && view.deferred().refusal() == null) {
+			return String.format(Locale.ROOT,
+					". Its key is deferred, so the other keys continue. A rollback or a reset would repeat up to %,d records",
+					view.next() - view.watermark());
+		}
+		return (isOrdered && isStoppedByFailure(view)) ? ORDERED_STOP : "";
+	}
+
+	private static String reasonOf(DeferredKeys.Refusal refusal) {
+		return switch (refusal) {
+			case TOO_MANY_KEYS ->
+				"there are more than the 64 that a partition can defer. The partition continues as they finish. If they share a provider, give it its own queue and group";
+			case FINISHED_OUT_OF_TURN ->
+				"a later record of one was skipped or dead-lettered before its turn. Deferring the key would run that record. Finish, skip or dead-letter the earlier records of the key";
+			case SMALL_METADATA ->
+				"the brokers allow too little commit metadata to defer keys. Raise offset.metadata.max.bytes to 4096, and restart the queue";
+			case INTERCEPTOR ->
+				"a ConsumerInterceptor for bytes could change or drop their records when these are read again. Declare it for decoded records instead";
+		};
 	}
 
 	private static boolean isStoppedByFailure(PartitionView view) {

@@ -40,11 +40,10 @@ final class SlowRecordCheck {
 		if (header != null) {
 			return "None has the header '" + header + "'. Correct the name in dispatch.tenant-header";
 		}
-		if (settings.properties().isOrdered()) {
-			return "Give each provider a lane with lanes.header";
-		}
+
 		return "Name the header of their provider or tenant in dispatch.tenant-header"
-				+ ((settings.retry().sideTopic() == null) ? " and allow a retry.side-topic" : "");
+				+ ((settings.retry().sideTopic() == null && !settings.properties().isOrdered())
+						? " and allow a retry.side-topic" : "");
 	}
 
 }

@@ -106,9 +106,10 @@ final class PartitionStatuses {
 	 * <p>
 	 * A search takes every offset below {@code listedTo} as settled unless a span
 	 * contains it. So {@code listedTo} must not pass any offset that may be unsettled and
-	 * is not listed: a span beyond the budget, an unread gap, or a record that its
-	 * listener has not acknowledged. If {@code fresh-first} has jumped meanwhile,
-	 * unsettled records may have left the ledger, so only the watermark is certain.
+	 * is not listed: a span beyond the budget, an unread gap, the backlog of a deferred
+	 * key, or a record that its listener has not acknowledged. If {@code fresh-first} has
+	 * jumped meanwhile, unsettled records may have left the ledger, so only the watermark
+	 * is certain.
 	 */
 	private PartitionStatus describe(PartitionView view, OpenRecords open) {
 		TopicPartition partition = view.partition();
@@ -131,6 +132,7 @@ final class PartitionStatuses {
 		for (Span unlisted : spans.subList(listed, spans.size())) {
 			listedTo = Math.min(listedTo, unlisted.first());
 		}
+		long deferredFrom = Math.min(view.deferred().from(), open.deferredFrom());
 		OffsetRanges unread = view.old().unread();
 		List<Gap> gaps = IntStream.range(0, hasDetail ? Math.min(unread.size(), GAPS_PER_PARTITION) : 0)
 			.mapToObj((gap) -> new Gap(unread.first(gap), unread.last(gap)))
@@ -140,7 +142,7 @@ final class PartitionStatuses {
 		return new PartitionStatus(partition.toString(), sourceOf(partition), view.scheduled(), view.held(),
 				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(), view.settled(),
 				view.stuckFor(this.now), view.delayedUntil(), cells, records, List.copyOf(spans.subList(0, listed)),
-				Math.min(listedTo, open.firstUnacknowledged()), gaps);
+				Math.min(Math.min(listedTo, deferredFrom), open.firstUnacknowledged()), gaps);
 	}
 
 	/** The name of the source partition whose owner reads this partition. */

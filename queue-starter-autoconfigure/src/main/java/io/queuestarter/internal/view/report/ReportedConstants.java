@@ -47,6 +47,7 @@ final class ReportedConstants {
 			Map.entry(Finding.Kind.GROUP_STOPPED, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.TOO_FEW_PARTITIONS, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.KEYS_FAILING, Finding.Kind.PAUSED),
+			Map.entry(Finding.Kind.KEYS_BLOCKING, Finding.Kind.WATERMARK_STUCK),
 			Map.entry(Finding.Kind.KEY_MISSING, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.MERGES_REPEATED, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.HEADER_MISSING, Finding.Kind.TOPIC_WEAK));

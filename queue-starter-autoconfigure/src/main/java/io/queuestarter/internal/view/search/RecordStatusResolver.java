@@ -3,18 +3,20 @@ package io.queuestarter.internal.view.search;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.PartitionStatus;
@@ -39,7 +41,7 @@ final class RecordStatusResolver {
 	private final Map<TopicPartition, OffsetAndMetadata> commits;
 
 	/** Settled offsets above each commit; decoded when they are needed. */
-	private final Map<TopicPartition, OffsetRanges> settled = new HashMap<>();
+	private final Map<TopicPartition, AckedSet> settled = new HashMap<>();
 
 	RecordStatusResolver(Queue queue, Group group, Map<TopicPartition, OffsetAndMetadata> commits) {
 		this.queue = queue;
@@ -73,7 +75,8 @@ final class RecordStatusResolver {
 	 */
 	@Nullable RecordStatus of(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		long offset = record.offset();
-		if (isCommitted(partition, offset)) {
+		boolean isDeferred = isDeferred(partition, record);
+		if (!isDeferred && isCommitted(partition, offset)) {
 			return null;
 		}
 		Group.Owned owner = this.owned.get(partition.toString());
@@ -95,16 +98,33 @@ final class RecordStatusResolver {
 						isScheduled ? due(record) : span.until(), instance, error);
 			}
 		}
+		if (isDeferred && offset >= status.listedTo() && status.isPolled(offset)) {
+			return new RecordStatus(State.WAITING, WaitReason.KEY, null, instance, null);
+		}
 		return (offset < status.listedTo()) ? null
 				: statusOfUnlisted(record, status.isPolled(offset) ? State.UNFINISHED : State.NOT_READ, instance);
 	}
 
 	private boolean isCommitted(TopicPartition partition, long offset) {
 		OffsetAndMetadata commit = this.commits.get(partition);
-		return commit != null && (offset < commit.offset() || this.settled
-			.computeIfAbsent(partition,
-					(key) -> AckedSetCodec.decode(commit.offset(), commit.metadata()).orElse(AckedSet.EMPTY).settled())
-			.contains(offset));
+		return commit != null && (offset < commit.offset() || progressOf(partition).settled().contains(offset));
+	}
+
+	/**
+	 * Whether the commit names the record's key as deferred, so that its settled offsets
+	 * say nothing about the record.
+	 */
+	private boolean isDeferred(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
+		AckedSet progress = progressOf(partition);
+		return !progress.deferred().isEmpty() && DeferredKeys.isDeferrable(record)
+				&& progress.covers(Digests.ofKey(record.key()), record.offset());
+	}
+
+	private AckedSet progressOf(TopicPartition partition) {
+		return this.settled.computeIfAbsent(partition,
+				(key) -> Optional.ofNullable(this.commits.get(key))
+					.flatMap((commit) -> AckedSetCodec.decode(commit.offset(), commit.metadata()))
+					.orElse(AckedSet.EMPTY));
 	}
 
 	/**

@@ -194,7 +194,7 @@ final class FailingService {
 				});
 		this.unblocker = new PartitionUnblocker(
 				List.of(new Lane(this.dispatcher, this.circuits, parkedRecords, routes, this.settler,
-						Duration.ofSeconds(30), null, null, null)),
+						Duration.ofSeconds(30), null, false, null, null)),
 				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), 0);
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)

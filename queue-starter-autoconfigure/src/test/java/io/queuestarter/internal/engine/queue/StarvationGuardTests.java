@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.consumer.freshfirst.Backlog;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.snapshot.DeferredView;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.setting.QueueProperties;
@@ -54,7 +55,7 @@ class StarvationGuardTests {
 	private static PartitionView view(String topic, @Nullable Instant waitsSince) {
 		return new PartitionView(new TopicPartition(topic, 0), false, 0, false,
 				new PartitionView.Commit(0, 0, false, null), 0, NOW, 1, LogBounds.UNKNOWN, 0, 1, 0, 1, List.of(1), null,
-				waitsSince, null, false, Instant.EPOCH, Backlog.NONE, 0);
+				waitsSince, null, false, Instant.EPOCH, Backlog.NONE, 0, DeferredView.NONE);
 	}
 
 }

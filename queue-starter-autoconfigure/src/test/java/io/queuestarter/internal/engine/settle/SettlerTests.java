@@ -644,7 +644,7 @@ class SettlerTests {
 		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
 		PartitionUnblocker unblocker = new PartitionUnblocker(
 				List.of(new Lane(this.dispatcher, this.circuits, this.parkedRecords, this.routes, this.settler,
-						Duration.ofSeconds(30), null, null, null)),
+						Duration.ofSeconds(30), null, false, null, null)),
 				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), this.clock.nanoTime());
 
 		passTime(Duration.ofSeconds(1));

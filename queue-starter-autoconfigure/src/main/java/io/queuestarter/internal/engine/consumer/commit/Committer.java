@@ -100,7 +100,7 @@ public final class Committer {
 		// The few partitions with records are checked first, which usually saves the
 		// loop over all.
 		for (RangeReader reader : this.intake.flowControl().busy()) {
-			if (reader.ledger().tracked() > 0) {
+			if (reader.ledger().tracked() > 0 || !reader.range().deferred().isEmpty()) {
 				return true;
 			}
 		}

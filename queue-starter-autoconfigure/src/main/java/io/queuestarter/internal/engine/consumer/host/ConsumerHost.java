@@ -304,4 +304,11 @@ public interface ConsumerHost {
 	 */
 	void closed(ConsumerSignal signal);
 
+	/**
+	 * Notes whether the backlogs of deferred keys can be read.
+	 * @param error why they cannot, or {@code null}
+	 */
+	default void deferredKeysRead(@Nullable RuntimeException error) {
+	}
+
 }

@@ -90,6 +90,9 @@ public final class FetchFlowControl {
 	 */
 	void put(RangeReader reader) {
 		this.busy.remove(this.readers.put(reader.id(), reader));
+		if (!reader.range().deferred().isEmpty()) {
+			this.busy.add(reader);
+		}
 	}
 
 	void remove(TopicPartition partition) {
@@ -107,6 +110,10 @@ public final class FetchFlowControl {
 	/** Partitions that have records, or that are paused by their own limits. */
 	public Collection<RangeReader> busy() {
 		return this.busy;
+	}
+
+	boolean isHeld() {
+		return this.isHeld;
 	}
 
 	ByteBudget bytes() {
@@ -154,6 +161,9 @@ public final class FetchFlowControl {
 		for (RangeReader partition : this.busy) {
 			this.pendingBytes += partition.pending().bytes();
 			partition.setPaused(partition.isPaused() ? !mayResume(partition) : mustPause(partition));
+			if (partition.isPaused() && partition.isOverBytes() && !partition.range().window().isFull()) {
+				partition.range().memory().noteBlocked();
+			}
 		}
 		this.readAhead.choose(this.busy, this.pendingBytes);
 		this.busy.removeIf(RangeReader::isIdle);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -15,10 +16,16 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
+import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.Progress;
@@ -39,11 +46,21 @@ import io.queuestarter.internal.engine.ledger.CopyMark;
  */
 public final class Intake {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(Intake.class);
+
 	private final IntakeLimits limits;
 
 	private final Function<String, TopicRole> roles;
 
 	private Function<String, CopyMark> copyMarks = (topic) -> CopyMark.NONE;
+
+	private Deferring deferring = Deferring.UNSUPPORTED;
+
+	/**
+	 * The deferred keys of each source partition, if the queue supports them. Workers
+	 * read this map.
+	 */
+	private final Map<TopicPartition, DeferredKeys> deferredKeys = new ConcurrentHashMap<>();
 
 	private final LaneSorter lanes;
 
@@ -71,6 +88,14 @@ public final class Intake {
 	private final Set<OwnedPartition> splitPartitions = new LinkedHashSet<>();
 
 	private final Set<TopicPartition> awaitingSeek = new HashSet<>();
+
+	private final RecordHolder awaitedBacklogs = new RecordHolder() {
+		@Override
+		public boolean admitOrPark(StartRequest request) {
+			DeferredKeys keys = Intake.this.deferredKeys.get(request.delivery().source());
+			return keys == null || keys.admitOrPark(request);
+		}
+	};
 
 	private final FetchFlowControl flowControl;
 
@@ -111,20 +136,41 @@ public final class Intake {
 	}
 
 	/**
+	 * Sets what the queue does with deferred keys. Call it before the first partition
+	 * begins.
+	 */
+	public void setDeferring(Deferring mode) {
+		this.deferring = mode;
+	}
+
+	/**
 	 * Starts reading a partition, for the first time or from another position.
 	 * @param committed commit that the broker is known to hold, or {@code null} to commit
 	 * again
 	 * @param incarnation how often the topic was recreated
 	 */
-	public OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed,
+	public OwnedPartition begin(TopicPartition partition, Progress stored, @Nullable OffsetAndMetadata committed,
 			int incarnation) {
+		boolean supportsKeys = this.deferring != Deferring.UNSUPPORTED
+				&& this.roles.apply(partition.topic()).allowsSkipping();
+		Progress progress = supportsKeys ? stored : withoutDeferred(partition, stored);
 		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
 		ranges.markCopiesWith(() -> this.copyMarks.apply(partition.topic()));
 		openRanges(partition, progress, ranges);
+		if (this.deferring != Deferring.UNSUPPORTED) {
+			ranges.setAwaitedBacklogs(this.awaitedBacklogs);
+		}
+		if (supportsKeys) {
+			this.deferredKeys.put(partition, ranges.deferred());
+		}
+		if (supportsKeys && this.deferring == Deferring.ON) {
+			ranges.deferred().enable();
+		}
 		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, incarnation, this.counts);
 		this.partitions.put(partition, owned);
 		this.flowControl.put(owned.reader());
-		// With a gap, the main consumer starts at the new records, not at the commit.
+		// With a gap or deferred keys, the main consumer starts at the new records, not
+		// at the commit.
 		if (progress.watermark() != ranges.last().ledger().watermark()) {
 			requireSeek(owned);
 		}
@@ -132,6 +178,15 @@ public final class Intake {
 			this.splitPartitions.add(owned);
 		}
 		return owned;
+	}
+
+	private static Progress withoutDeferred(TopicPartition partition, Progress stored) {
+		if (!stored.above().deferred().isEmpty()) {
+			LOGGER.warn(
+					"The commit of '{}' has deferred keys, which need ordering by key without lanes or adoption; all records from offset {} on run again",
+					partition, stored.watermark());
+		}
+		return stored.withoutDeferred();
 	}
 
 	/**
@@ -193,6 +248,7 @@ public final class Intake {
 		if (owned != null) {
 			this.splitPartitions.remove(owned);
 			this.awaitingSeek.remove(partition);
+			this.deferredKeys.remove(partition);
 			this.flowControl.remove(partition);
 			this.gapFlowControl.remove(partition);
 			owned.ranges().all().forEach(PartitionRange::close);
@@ -236,8 +292,8 @@ public final class Intake {
 
 	/**
 	 * Handles a position that moved back if not all unsettled records are in memory,
-	 * because their content was dropped or they are in a gap. The partition is polled
-	 * again from its watermark.
+	 * because their content was dropped, their key is deferred, or they are in a gap. The
+	 * partition is polled again from its watermark.
 	 */
 	public void rewind(OwnedPartition old, long offset) {
 		close(old.id());
@@ -273,6 +329,36 @@ public final class Intake {
 			this.splitPartitions
 				.removeIf((partition) -> !partition.ranges().isSplit() && partition.gapReader() == null);
 		}
+	}
+
+	/** Whether records of deferred keys may be dispatched now. */
+	public boolean admitsDeferred(OwnedPartition partition) {
+		return !this.flowControl.isHeld() && !partition.reader().isHeldByCrashSearch();
+	}
+
+	/** Dispatches the next record of a deferred key, which was read again. */
+	public void admitDeferred(OwnedPartition partition, DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> record,
+			long nowNanos) {
+		RangeReader reader = partition.reader();
+		this.lanes.submit(reader.range(), reader.admitDeferred(backlog, record, this.lanes, nowNanos));
+	}
+
+	/** The partitions that have deferred keys. */
+	public List<OwnedPartition> partitionsWithDeferredKeys() {
+		if (this.deferredKeys.isEmpty()) {
+			return List.of();
+		}
+		// Such a partition is always busy, and few partitions are.
+		return this.flowControl.busy()
+			.stream()
+			.filter((reader) -> !reader.range().deferred().isEmpty())
+			.map((reader) -> requirePartition(reader.id()))
+			.toList();
+	}
+
+	/** The memory for the records of this consumer's deferred keys. */
+	public long bytesForDeferredKeys() {
+		return this.flowControl.bytes().limit() / 4 / this.limits.share().consumers();
 	}
 
 	/** Partitions that must not be fetched before a seek. */

@@ -132,7 +132,7 @@ public final class OwnedPartition {
 
 	/** A number that grows with each record that enters a ledger. */
 	private long intakeProgress() {
-		return this.ranges.sum((range) -> range.ledger().next());
+		return this.ranges.sum((range) -> range.ledger().next() + range.deferred().recordsTaken());
 	}
 
 	/**
@@ -153,9 +153,9 @@ public final class OwnedPartition {
 		return records;
 	}
 
-	/** Whether the content of an unsettled record is only in the log. */
+	/** Whether the content of an unsettled record may be only in the log. */
 	public boolean hasDropped() {
-		AtomicBoolean found = new AtomicBoolean();
+		AtomicBoolean found = new AtomicBoolean(!this.ranges.deferred().isEmpty());
 		this.ranges.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
 		return found.get();
 	}

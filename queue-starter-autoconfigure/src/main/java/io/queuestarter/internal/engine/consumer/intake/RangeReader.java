@@ -12,11 +12,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
+import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
+import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
@@ -197,7 +198,7 @@ public final class RangeReader {
 	 * ignore it until its next poll.
 	 */
 	boolean isIdle() {
-		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0;
+		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0 && this.range.deferred().isEmpty();
 	}
 
 	boolean isPaused() {
@@ -244,6 +245,7 @@ public final class RangeReader {
 	/** Advances the watermark over settled records and offsets without records. */
 	void advance() {
 		ledger().advance();
+		this.range.deferred().advance();
 		if (this.pending.isEmpty()) {
 			ledger().skipTo(this.reached);
 		}
@@ -256,34 +258,41 @@ public final class RangeReader {
 	List<Delivery> admit(int maxRecords, LaneSorter lanes, TimeSource time) {
 		long nowNanos = time.nanoTime();
 		PartitionLedger<Delivery> ledger = ledger();
-		int redelivered = 0;
-		int otherZone = 0;
-		List<Delivery> admitted = new ArrayList<>(Math.min(maxRecords, this.pending.size()));
-		while (admitted.size() < Math.min(maxRecords, this.allowed) && !this.isHeld && !this.pending.isEmpty()
-				&& !lacksRoom() && nanosUntilDue(time) == 0) {
+		DeferredKeys deferred = this.range.deferred();
+		Admitted admitted = new Admitted(Math.min(maxRecords, this.pending.size()), lanes);
+		while (admitted.toDispatch.size() < Math.min(maxRecords, this.allowed) && !this.isHeld
+				&& !this.pending.isEmpty() && !lacksRoom() && nanosUntilDue(time) == 0) {
 			ConsumerRecord<byte[], byte[]> record = this.pending.first();
-			if (this.range.isSettledBefore(record)) {
+			boolean isRestored = this.range.isSettledBefore(record);
+			// A former owner lists the records of a deferred key as settled, so that key
+			// is asked first.
+			DeferredBacklog backlog = deferred.covering(record);
+			if (backlog == null && isRestored) {
 				ledger.appendSettled(record.offset());
+				deferred.noteRestored(record);
 			}
-			else {
-				RecordContext context = lanes.contextOf(record, this.range.role());
-				Delivery delivery = this.range.admit(record, context, nowNanos);
-				if (lanes.admits(delivery)) {
-					admitted.add(delivery);
-				}
-				if (delivery.state() != DeliveryState.SETTLED) {
-					redelivered += isRedelivered(delivery) ? 1 : 0;
-					otherZone += context.remote() ? 1 : 0;
-				}
+			else if (backlog == null) {
+				admitted.add(this.range.admit(record, lanes.contextOf(record, this.range.role()), nowNanos));
+			}
+			else if (deferred.pass(backlog, record.offset())) {
+				admitted.add(deferred.take(backlog, record, lanes.contextOf(record, this.range.role()), nowNanos));
 			}
 			this.pending.removeFirst();
 		}
-		this.allowed -= admitted.size();
-		this.counts.admitted(redelivered, otherZone);
 		// Skips restored records, so that the first unsettled record is the head and its
 		// settlement is signalled.
 		ledger.advance();
-		return admitted;
+		return admitted.finish();
+	}
+
+	/**
+	 * Takes the next record of a deferred key, and returns it if it must be dispatched.
+	 */
+	List<Delivery> admitDeferred(DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> record, LaneSorter lanes,
+			long nowNanos) {
+		Admitted admitted = new Admitted(1, lanes);
+		admitted.add(this.range.deferred().take(backlog, record, lanes.contextOf(record, this.range.role()), nowNanos));
+		return admitted.finish();
 	}
 
 	/**
@@ -292,6 +301,9 @@ public final class RangeReader {
 	 * here, too.
 	 */
 	private boolean isRedelivered(Delivery delivery) {
+		if (delivery.isDeferred()) {
+			return this.range.deferred().isInherited(delivery.offset());
+		}
 		if (!this.range.isBegunBefore(delivery.offset())) {
 			return false;
 		}
@@ -301,6 +313,40 @@ public final class RangeReader {
 		}
 		awaited.beforeRepeat(delivery, () -> this.counts.admitted(1, 0));
 		return false;
+	}
+
+	/** Applies the admission rules to new records, and counts them. */
+	private final class Admitted {
+
+		private final List<Delivery> toDispatch;
+
+		private final LaneSorter lanes;
+
+		private int redelivered;
+
+		private int otherZone;
+
+		Admitted(int expected, LaneSorter lanes) {
+			this.toDispatch = new ArrayList<>(expected);
+			this.lanes = lanes;
+		}
+
+		void add(Delivery delivery) {
+			if (this.lanes.admits(delivery)) {
+				this.toDispatch.add(delivery);
+			}
+			if (delivery.state() != DeliveryState.SETTLED) {
+				this.redelivered += isRedelivered(delivery) ? 1 : 0;
+				this.otherZone += delivery.context().remote() ? 1 : 0;
+			}
+		}
+
+		List<Delivery> finish() {
+			RangeReader.this.allowed -= this.toDispatch.size();
+			RangeReader.this.counts.admitted(this.redelivered, this.otherZone);
+			return this.toDispatch;
+		}
+
 	}
 
 }

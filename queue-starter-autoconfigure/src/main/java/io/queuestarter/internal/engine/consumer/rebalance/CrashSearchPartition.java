@@ -32,14 +32,14 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 
 	@Override
 	public boolean hasArrivals() {
-		return this.partition.readers()
+		return ranges().deferred().awaitsRecords() || this.partition.readers()
 			.stream()
 			.anyMatch((reading) -> reading.hasPending() && !reading.isHeld() && reading.nanosUntilDue(this.time) == 0);
 	}
 
 	@Override
 	public boolean isCaughtUp() {
-		return !ranges().isSplit() && ranges().last().outstanding() == 0
+		return !ranges().isSplit() && ranges().deferred().isEmpty() && ranges().last().outstanding() == 0
 				&& this.partition.reader().nextPending() == null && this.positions.isAtEnd(this.partition.id());
 	}
 

@@ -57,7 +57,8 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 			if (offset != null && !copied.contains(partition) && mayStartAtEnd(partition, offset)) {
 				mayStartAtEnd.add(partition);
 			}
-			if (!stored.above().settled().isEmpty() || mayStartAtEnd.contains(partition)) {
+			if (!stored.above().settled().isEmpty() || !stored.above().deferred().isEmpty()
+					|| mayStartAtEnd.contains(partition)) {
 				needingLogEnd.add(partition);
 			}
 		});

@@ -68,6 +68,26 @@ public final class OpenRecords {
 	}
 
 	/**
+	 * The lowest offset from which records of deferred keys may wait in the log, or
+	 * {@link Long#MAX_VALUE}. Which offsets they have is unknown.
+	 */
+	public long deferredFrom() {
+		return this.ranges.deferred().from();
+	}
+
+	/**
+	 * Whether a record of a deferred key waits for an earlier one, or may do so in the
+	 * log.
+	 */
+	public boolean mayWaitBehindDeferred(long offset) {
+		if (offset < deferredFrom() || this.ranges.deferred().beginsAt(offset)) {
+			return false;
+		}
+		Delivery delivery = find(offset);
+		return delivery == null || delivery.isDeferred();
+	}
+
+	/**
 	 * Finds the record at an offset. Returns null if it is settled or not polled yet.
 	 */
 	public @Nullable Delivery find(long offset) {
@@ -87,7 +107,9 @@ public final class OpenRecords {
 	public List<OpenRecord> first(int maxRecords) {
 		List<Delivery> first = new ArrayList<>();
 		this.ranges.all().forEach((range) -> range.ledger().forEachOutstanding(maxRecords, first::add));
+		this.ranges.deferred().forEachOutstanding(first::add);
 		return first.stream()
+			.distinct()
 			.sorted(Comparator.comparingLong(Delivery::offset))
 			.limit(maxRecords)
 			.map((delivery) -> OpenRecord.of(delivery, this.time))
@@ -108,7 +130,8 @@ public final class OpenRecords {
 	/**
 	 * Visits the records that are not settled, also those that a rebalance has taken
 	 * away.
-	 * @param visitor called for each; in each range, the lowest offset first
+	 * @param visitor called for each; in each range and for each deferred key, the lowest
+	 * offset first
 	 */
 	public void forEach(Consumer<Delivery> visitor) {
 		this.ranges.forEachOutstanding((delivery) -> {

@@ -41,12 +41,13 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param old the old records that {@code fresh-first} has jumped over
  * @param settledAhead number of offsets from {@code next} on that an earlier owner has
  * settled
+ * @param deferred the keys whose backlogs wait in the log
  */
 public record PartitionView(TopicPartition partition, boolean scheduled, int scheduledInMemory, boolean paused,
 		Commit commit, long watermark, Instant unmovedSince, long next, LogBounds log, int window, int tracked,
 		int settled, int outstanding, List<Integer> outstandingByLane, @Nullable OpenRecord head,
 		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held, Instant excused, Backlog old,
-		long settledAhead) {
+		long settledAhead, DeferredView deferred) {
 
 	/** Last committed offset, or -1 if unknown. */
 	public long committed() {
@@ -77,6 +78,10 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 * records after it do not count either.
 	 */
 	public long backlog() {
+		if (this.deferred.keys() > 0) {
+			// The lag has all records that have finished since the oldest backlog began.
+			return Math.max(0, unfinished() - notDue());
+		}
 		boolean isHeld = this.head != null && this.head.waitsFor() == WaitReason.SCHEDULE;
 		return this.scheduled ? 0 : Math.max(0, lag() - notDue() - (isHeld ? this.settled : 0));
 	}
@@ -86,7 +91,7 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 */
 	public long unfinished() {
 		long read = Math.max(this.next, Math.max(committed(), this.log.start()));
-		return this.outstanding + this.old.unread().count()
+		return this.outstanding + this.deferred.recordsInLog() + this.old.unread().count()
 				+ Math.max(0, end() - Math.max(0, read) - this.settledAhead);
 	}
 
@@ -103,7 +108,8 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 * delay of their queue.
 	 */
 	public long early() {
-		return (this.delayedUntil != null && !this.scheduled) ? unfinished() - this.outstanding + notDue() : notDue();
+		return (this.delayedUntil != null && !this.scheduled)
+				? unfinished() - this.outstanding - this.deferred.recordsInLog() + notDue() : notDue();
 	}
 
 	/**

@@ -32,6 +32,7 @@ import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView.Commit;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 
@@ -137,7 +138,7 @@ public final class PartitionViews {
 		long next = (ranges.watermark() >= 0) ? ranges.watermark() : position(partition.id());
 		long delay = reader.nanosUntilDue(this.time);
 		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
-		boolean isBehind = tracked > 0 || (log.end() > next && delay == 0);
+		boolean isBehind = tracked > 0 || !ranges.deferred().isEmpty() || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), ranges.isTruncated(),
 				this.commits.failingSince());
 		OpenRecord head = headOf(ranges.first());
@@ -158,7 +159,8 @@ public final class PartitionViews {
 				(int) ranges.sum((range) -> range.ledger().settled()), (int) ranges.sum(PartitionRange::outstanding),
 				outstandingByLane(ranges), head, waitsSince, delayedUntil(reader, delay), isPaused,
 				this.lastWithoutFault.getOrDefault(partition, Instant.EPOCH),
-				this.freshFirst.view(partition, waitsSince), reader.ledger().restoredAhead(log.start(), log.end()));
+				this.freshFirst.view(partition, waitsSince), reader.ledger().restoredAhead(log.start(), log.end()),
+				DeferredView.of(ranges.deferred()));
 	}
 
 	private boolean isPaused(OwnedPartition partition) {
@@ -203,7 +205,8 @@ public final class PartitionViews {
 		}
 		// For records that have no timestamp or are not fetched yet, use the time at
 		// which the watermark last moved.
-		boolean waits = oldest != null || (isBehind && partition.ranges().first().ledger().tracked() == 0);
+		boolean waits = oldest != null || (isBehind && partition.ranges().first().ledger().tracked() == 0
+				&& partition.ranges().deferred().isEmpty());
 		return waits ? partition.unmovedSince(true, this.time.now()) : null;
 	}
 
@@ -214,7 +217,9 @@ public final class PartitionViews {
 	}
 
 	private @Nullable OpenRecord headOf(PartitionRange range) {
-		Delivery head = range.ledger().head();
+		DeferredBacklog oldest = range.deferred().oldest();
+		Delivery head = (oldest != null && oldest.from() < range.ledger().watermark()) ? oldest.first()
+				: range.ledger().head();
 		return (head != null) ? OpenRecord.of(head, this.time) : null;
 	}
 

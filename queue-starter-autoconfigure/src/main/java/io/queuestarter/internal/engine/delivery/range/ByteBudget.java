@@ -26,6 +26,8 @@ public final class ByteBudget {
 
 	private final AtomicLong held = new AtomicLong();
 
+	private final AtomicLong blocks = new AtomicLong();
+
 	/**
 	 * Creates a budget.
 	 * @param belowLimitListener called when the bytes held fall below the limit; runs on
@@ -43,6 +45,15 @@ public final class ByteBudget {
 		this.limit = limit;
 		this.heapShare = heapShare;
 		this.belowLimitListener = belowLimitListener;
+	}
+
+	void noteBlocked() {
+		this.blocks.incrementAndGet();
+	}
+
+	/** A number that grows while this budget keeps a partition from being read. */
+	public long blocks() {
+		return this.blocks.get();
 	}
 
 	/** The current limit in bytes. */

@@ -11,6 +11,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.Tracking;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -74,6 +75,11 @@ public final class PartitionRange {
 
 	private final DroppedOffsets dropped = new DroppedOffsets();
 
+	private final DeferredKeys deferred;
+
+	/** Number of the outstanding records that belong to deferred keys. */
+	private final AtomicInteger outstandingOfKeys = new AtomicInteger();
+
 	/**
 	 * Creates the only range of a partition.
 	 * @param progress saved progress of the partition
@@ -116,6 +122,7 @@ public final class PartitionRange {
 		this.memory = new RangeMemory(this, queueBudget, rangeBudget);
 		this.headListener = headListener;
 		this.outstanding = new AtomicIntegerArray(queues.lanes() + 1);
+		this.deferred = new DeferredKeys(this, progress.above().deferred());
 		ranges.add(this);
 	}
 
@@ -131,6 +138,7 @@ public final class PartitionRange {
 		if (epoch > this.leaderEpoch) {
 			if (this.leaderEpoch >= 0) {
 				this.ledger.forgetRestored(record.offset());
+				this.deferred.lowerTo(record.offset());
 				this.begunBefore = isBegunBefore(record.offset()) ? record.offset() : begunBefore();
 			}
 			this.leaderEpoch = epoch;
@@ -149,11 +157,42 @@ public final class PartitionRange {
 		delivery.sequence = this.ledger.append(record.offset(), delivery);
 		this.memory.take(size);
 		this.outstanding.incrementAndGet(counterOf(delivery));
+		this.deferred.noteAdmitted(delivery, record);
+		return delivery;
+	}
+
+	/** Adds a record of a deferred key to the byte budgets. */
+	Delivery admitDeferred(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
+		Delivery delivery = new Delivery(this, record, context, RangeMemory.sizeOf(record), nowNanos);
+		delivery.trackByKey();
+		this.memory.take(delivery.size());
+		this.outstanding.incrementAndGet(counterOf(delivery));
+		this.outstandingOfKeys.incrementAndGet();
 		return delivery;
 	}
 
 	/**
-	 * Progress of this range alone. Consumer thread only.
+	 * Settles the offset of a record whose key is deferred, unless a worker has just done
+	 * so.
+	 */
+	void removeFromLedger(Delivery delivery) {
+		this.dropped.remove(delivery.offset());
+		if (delivery.trackByKey()) {
+			this.outstandingOfKeys.incrementAndGet();
+			this.ledger.settle(delivery.sequence);
+		}
+	}
+
+	/**
+	 * The keys whose backlogs wait in the log. Only the one range of an ordered partition
+	 * has any.
+	 */
+	public DeferredKeys deferred() {
+		return this.deferred;
+	}
+
+	/**
+	 * Progress of this range's ledger alone. Consumer thread only.
 	 * @return the progress at the last advance of the watermark
 	 */
 	public Progress progress() {
@@ -217,11 +256,15 @@ public final class PartitionRange {
 
 	/** Marks a record as settled in the ledger, and frees its memory. */
 	public void settled(Delivery delivery) {
-		this.ledger.settle(delivery.sequence);
-		released(delivery);
+		Tracking tracking = delivery.endTracking();
+		if (tracking == Tracking.LEDGER) {
+			this.ledger.settle(delivery.sequence);
+		}
+		uncount(delivery, tracking);
 		// The consumer may be waiting for the watermark to advance before it adds
 		// records.
-		if (this.ledger.isHead(delivery.sequence) && (this.ledger.isFull() || this.memory.isSpent())) {
+		if (tracking == Tracking.LEDGER && this.ledger.isHead(delivery.sequence)
+				&& (this.ledger.isFull() || this.memory.isSpent())) {
 			this.headListener.run();
 		}
 	}
@@ -243,6 +286,13 @@ public final class PartitionRange {
 	 * record that is only released stays unsettled, and Kafka delivers it again.
 	 */
 	public void released(Delivery delivery) {
+		uncount(delivery, delivery.endTracking());
+	}
+
+	private void uncount(Delivery delivery, Tracking tracking) {
+		if (tracking == Tracking.DEFERRED_KEY) {
+			this.outstandingOfKeys.decrementAndGet();
+		}
 		this.outstanding.decrementAndGet(counterOf(delivery));
 		delivery.clear();
 	}
@@ -310,6 +360,11 @@ public final class PartitionRange {
 		return this.outstanding.get(lane);
 	}
 
+	/** Number of the outstanding records that are unsettled in the ledger. */
+	public int outstandingInLedger() {
+		return outstanding() - this.outstandingOfKeys.get();
+	}
+
 	private int counterOf(Delivery delivery) {
 		int lane = delivery.context().index();
 		return (lane >= 0) ? lane : this.outstanding.length() - 1;
@@ -348,6 +403,7 @@ public final class PartitionRange {
 	 */
 	public void close() {
 		this.queues.close();
+		this.deferred.close();
 	}
 
 }

@@ -89,6 +89,12 @@ public final class PartitionRanges implements RecordHolder {
 	/** Volatile; set once by the consumer thread. */
 	private volatile String topicId = "";
 
+	/**
+	 * Volatile; set before the first record; knows the deferred keys of the source
+	 * partitions.
+	 */
+	private volatile @Nullable RecordHolder awaitedBacklogs;
+
 	private Supplier<CopyMark> copies = () -> CopyMark.NONE;
 
 	private boolean isTruncated;
@@ -125,6 +131,19 @@ public final class PartitionRanges implements RecordHolder {
 		return current.get(current.size() - 1);
 	}
 
+	/** The keys whose backlogs wait in the log. Thread-safe. */
+	public DeferredKeys deferred() {
+		return last().deferred();
+	}
+
+	public void setAwaitedBacklogs(RecordHolder holder) {
+		this.awaitedBacklogs = holder;
+	}
+
+	AckedSetCodec codec() {
+		return this.codec;
+	}
+
 	/** Whether there are several ranges. */
 	public boolean isSplit() {
 		return this.all.size() > 1;
@@ -141,7 +160,7 @@ public final class PartitionRanges implements RecordHolder {
 	@Override
 	public boolean admitOrPark(StartRequest request) {
 		return admits(this.awaitedLetters, request) && admits(this.awaitedCalls, request)
-				&& admits(this.suspects, request);
+				&& admits(this.awaitedBacklogs, request) && admits(this.suspects, request);
 	}
 
 	private static boolean admits(@Nullable RecordHolder holder, StartRequest request) {
@@ -212,6 +231,7 @@ public final class PartitionRanges implements RecordHolder {
 	/** Advances the watermarks, and removes the ranges that are finished. */
 	public void advance() {
 		this.all.forEach((range) -> range.ledger().advance());
+		deferred().advance();
 		if (this.all.stream().anyMatch(PartitionRanges::isFinished)) {
 			this.all.stream().filter(PartitionRanges::isFinished).forEach(PartitionRange::close);
 			this.all = this.all.stream().filter((range) -> !isFinished(range)).toList();
@@ -233,15 +253,17 @@ public final class PartitionRanges implements RecordHolder {
 	 * @return the offset as of the last advance, or -1 if unknown
 	 */
 	public long watermark() {
-		return first().ledger().watermark();
+		return Math.min(first().ledger().watermark(), deferred().from());
 	}
 
 	/**
 	 * Whether a watermark has passed an offset, so that its record is certainly settled.
-	 * Otherwise the record may or may not be settled.
+	 * Otherwise the record may or may not be settled. Of a deferred key, only the first
+	 * record is known to be unsettled.
 	 */
 	public boolean isPassed(long offset) {
-		return this.all.stream().noneMatch((range) -> range.ledger().watermark() <= offset && offset < range.end());
+		return !deferred().beginsAt(offset)
+				&& this.all.stream().noneMatch((range) -> range.ledger().watermark() <= offset && offset < range.end());
 	}
 
 	/** The gaps that are not read to their end yet, the oldest first. */
@@ -269,6 +291,8 @@ public final class PartitionRanges implements RecordHolder {
 	/** Visits the unsettled records of all ranges. Thread-safe. */
 	public void forEachOutstanding(Consumer<Delivery> visitor) {
 		this.all.forEach((range) -> range.ledger().forEachOutstanding(visitor));
+		// Second, so that a record is not missed while its key is being deferred.
+		deferred().forEachOutstanding(visitor);
 	}
 
 	/**
@@ -303,7 +327,7 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	private Progress ledgerProgress() {
 		if (!isSplit()) {
-			return last().progress();
+			return deferred().isEmpty() ? last().progress() : last().progress().withDeferred(deferred().stored());
 		}
 		long reach = last().ledger().knownEnd();
 		List<OffsetRanges> unsettled = this.all.stream()
@@ -352,7 +376,7 @@ public final class PartitionRanges implements RecordHolder {
 		}
 		// Read after the watermark, because a copy is noted before its record is settled.
 		CopyMark waiting = this.copies.get();
-		AckedSetCodec.Encoded metadata = isSplit()
+		AckedSetCodec.Encoded metadata = (isSplit() || !deferred().isEmpty())
 				? this.codec.encode(watermark, ledgerProgress().above(), this.stamp, this.suspects.mark(), waiting)
 				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark(), waiting);
 		// This check must follow the reading of the ledger. An offset is noted as
@@ -436,7 +460,7 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	boolean hasMetadataSpace(PartitionRange range, int open) {
 		if (!isSplit()) {
-			return this.codec.hasRoomFor(range.ledger(), open);
+			return this.codec.hasRoomFor(range.ledger(), open, range.deferred().all().size());
 		}
 		// A range without unsettled records may exceed its share if it holds the
 		// committed offset, or has settled offsets from an earlier commit ahead of it.
@@ -455,7 +479,7 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	double metadataLoad(PartitionRange range, ToIntFunction<PartitionRange> open) {
 		if (!isSplit()) {
-			return this.codec.load(range.ledger(), open.applyAsInt(range));
+			return this.codec.load(range.ledger().span(), open.applyAsInt(range), range.deferred().all().size());
 		}
 		PartitionRange last = last();
 		double loadOfShare = 0;

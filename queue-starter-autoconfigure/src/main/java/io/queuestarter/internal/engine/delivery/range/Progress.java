@@ -8,6 +8,7 @@ import java.util.TreeSet;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.OwnerMark;
 
@@ -45,8 +46,25 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, OwnerMar
 		OffsetRanges.Builder settled = new OffsetRanges.Builder();
 		settled.add(offset, this.watermark - 1);
 		settled.addAllFrom(this.above.settled(), this.watermark);
-		return new Progress(offset, new AckedSet(settled.build(), this.above.startedEnd(), this.above.gapEnds()),
+		return new Progress(offset,
+				new AckedSet(settled.build(), this.above.startedEnd(), this.above.gapEnds(), this.above.deferred()),
 				this.leaderEpoch, this.mark);
+	}
+
+	/** Returns this progress with deferred keys, which may lower its watermark. */
+	Progress withDeferred(List<DeferredKey> keys) {
+		Progress all = rewoundTo(keys.stream().mapToLong(DeferredKey::from).min().orElse(this.watermark));
+		return new Progress(all.watermark, new AckedSet(all.above.settled(), all.above.startedEnd(), List.of(), keys),
+				this.leaderEpoch, this.mark);
+	}
+
+	/**
+	 * The progress for a queue that cannot defer keys. Without the keys, the settled
+	 * offsets would hide their records, so all records from the watermark on run again.
+	 */
+	public Progress withoutDeferred() {
+		return this.above.deferred().isEmpty() ? this : new Progress(this.watermark,
+				new AckedSet(OffsetRanges.EMPTY, this.above.startedEnd()), this.leaderEpoch);
 	}
 
 	/**
@@ -64,7 +82,8 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, OwnerMar
 	 * @param ends offset after each gap, ascending
 	 */
 	public Progress withGaps(List<Long> ends) {
-		return new Progress(this.watermark, new AckedSet(this.above.settled(), this.above.startedEnd(), ends),
+		return new Progress(this.watermark,
+				new AckedSet(this.above.settled(), this.above.startedEnd(), ends, this.above.deferred()),
 				this.leaderEpoch, this.mark);
 	}
 
@@ -94,7 +113,14 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, OwnerMar
 	 */
 	public List<Part> parts() {
 		OffsetRanges settled = this.above.settled();
-
+		if (!this.above.deferred().isEmpty()) {
+			// The settled offsets after the watermark are read again only for the
+			// deferred keys.
+			long front = settled.nextMissing(this.watermark);
+			AckedSet ahead = new AckedSet(settled.between(front, Long.MAX_VALUE), this.above.startedEnd(), List.of(),
+					this.above.deferred());
+			return List.of(new Part(new Progress(front, ahead, this.leaderEpoch, this.mark), Long.MAX_VALUE));
+		}
 		List<Part> parts = new ArrayList<>();
 		long start = this.watermark;
 		for (long end : this.above.gapEnds()) {

@@ -65,6 +65,26 @@ public final class RangeMemory {
 				&& sizeOf(record) > SMALL_BYTES;
 	}
 
+	/** Whether the queue has exceeded its limit by all of its reserve. */
+	boolean isReserveSpent() {
+		return this.queueBudget.isReserveSpent();
+	}
+
+	/** The budget that this range shares with the others. */
+	public ByteBudget queueBytes() {
+		return this.queueBudget;
+	}
+
+	/** Notes in each spent budget that it keeps this range from being read. */
+	public void noteBlocked() {
+		if (this.queueBudget.isSpent()) {
+			this.queueBudget.noteBlocked();
+		}
+		if (this.rangeBudget.isSpent()) {
+			this.rangeBudget.noteBlocked();
+		}
+	}
+
 	/** Whether further bytes would leave both budgets below their limits. */
 	public boolean hasRoomFor(int bytes) {
 		return this.rangeBudget.held() + bytes < this.rangeBudget.limit()

@@ -26,7 +26,7 @@ public record RangeWindow(PartitionRange range) {
 	 * Number of unsettled records that may each need an entry in the commit metadata.
 	 */
 	static int neededEntries(PartitionRange range) {
-		return Math.max(0, range.outstanding() - range.dropped().savedEntries());
+		return Math.max(0, range.outstandingInLedger() - range.dropped().savedEntries());
 	}
 
 	/**
@@ -36,6 +36,19 @@ public record RangeWindow(PartitionRange range) {
 	public boolean isFull() {
 		return this.range.ledger().isFull()
 				|| !this.range.ranges().hasMetadataSpace(this.range, neededEntries(this.range));
+	}
+
+	/**
+	 * Whether the commit metadata would have space for a ledger and deferred keys of
+	 * these sizes.
+	 */
+	public boolean wouldFit(long span, int unsettledRecords, int deferredKeys) {
+		return this.range.ranges().codec().load(span, unsettledRecords, deferredKeys) <= 1;
+	}
+
+	/** Whether the broker allows less commit metadata than by default. */
+	public boolean isShortened() {
+		return this.range.ranges().codec().isShortened();
 	}
 
 	/**

@@ -9,8 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.outage.OutageSettings;
@@ -71,6 +73,16 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	public @Nullable String reportTopicOf(String group) {
 		String topic = reportTopic();
 		return (topic != null) ? topic.replace("{group}", TopicState.toLegalName(group)) : null;
+	}
+
+	/** What the queue does with deferred keys. */
+	public Deferring deferring() {
+		if (this.properties.ordering() != Ordering.KEY || this.adopted != null || !this.lanes.served().isEmpty()) {
+			return Deferring.UNSUPPORTED;
+		}
+		// A capacity promises that no record runs further ahead of an unfinished one.
+		return (this.properties.ledger().deferKeys() && this.properties.ledger().capacity() == Integer.MAX_VALUE)
+				? Deferring.ON : Deferring.OFF;
 	}
 
 	/** Limits of buffered records. */

@@ -1,0 +1,300 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.StartRequest;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.ledger.DeferredKey;
+
+/**
+ * The unfinished records of one {@link DeferredKey deferred key}. The oldest are in
+ * memory, and the others wait in the log, from the <em>cursor</em> to the last offset at
+ * which the partition's reader has <em>passed</em> one. <em>Consumer thread only</em>,
+ * except where a method says otherwise.
+ */
+public final class DeferredBacklog {
+
+	/** Heap that a record takes besides its content. */
+	private static final int RECORD_BYTES = 300;
+
+	private final PartitionRange range;
+
+	private final long digest;
+
+	/** The records in memory, by offset. Other threads may read them. */
+	private final Deque<Delivery> inMemory = new ConcurrentLinkedDeque<>();
+
+	private final Queue<Awaiting> awaiting = new ConcurrentLinkedQueue<>();
+
+	/** Each record of the key before this offset is finished or in memory. */
+	private long cursor;
+
+	private long last;
+
+	/** Roughly the number of records in the log. */
+	private long inLog;
+
+	private long bytes;
+
+	/** Volatile; no unfinished record lies before this offset. */
+	private volatile long from;
+
+	/** Volatile; set once. */
+	private volatile boolean isClosed;
+
+	/** The offset at which a former owner has left the key, or -1. */
+	private final long inheritedFrom;
+
+	private boolean isUntried;
+
+	/** The value of the table's counter when the key last had its turn to be read. */
+	long turn;
+
+	/** Creates the backlog of a key whose records have all been read so far. */
+	DeferredBacklog(PartitionRange range, long digest, List<Delivery> unfinished) {
+		this.range = range;
+		this.digest = digest;
+		this.cursor = range.ledger().next();
+		this.last = -1;
+		this.inheritedFrom = -1;
+		unfinished.forEach(this::add);
+		this.from = unfinished.get(0).offset();
+	}
+
+	/**
+	 * Continues the backlog of a former owner, which may reach up to the start of the
+	 * range.
+	 */
+	DeferredBacklog(PartitionRange range, DeferredKey stored) {
+		this.range = range;
+		this.digest = stored.digest();
+		this.cursor = stored.from();
+		this.last = range.ledger().next() - 1;
+		this.inLog = stored.records();
+		this.from = stored.from();
+		this.inheritedFrom = stored.from();
+		this.isUntried = true;
+	}
+
+	long digest() {
+		return this.digest;
+	}
+
+	/** The offset of its first unfinished record, or a lower one. Thread-safe. */
+	public long from() {
+		return this.from;
+	}
+
+	/** The offset from which the log must be read for it. */
+	public long cursor() {
+		return this.cursor;
+	}
+
+	/** Whether records may wait in the log. */
+	public boolean hasRecordsInLog() {
+		return this.cursor <= this.last;
+	}
+
+	/** Roughly the number of records that wait in the log. */
+	public long recordsInLog() {
+		return this.inLog;
+	}
+
+	/**
+	 * Whether its records in memory take less than so many bytes. One record always fits.
+	 */
+	public boolean isBelow(long maxBytes) {
+		return (this.bytes == 0 || this.bytes < maxBytes) && !this.range.memory().isReserveSpent();
+	}
+
+	/** The oldest record in memory, as of the last advance. Thread-safe. */
+	public @Nullable Delivery first() {
+		return this.inMemory.peekFirst();
+	}
+
+	/**
+	 * Whether a former owner may have run a record, and failed or crashed on it.
+	 * Thread-safe.
+	 */
+	boolean isInherited(long offset) {
+		return offset == this.inheritedFrom;
+	}
+
+	/**
+	 * Whether it comes from a former owner, and its first record here is still to be
+	 * tried.
+	 */
+	boolean isUntried() {
+		return this.isUntried;
+	}
+
+	/**
+	 * Notes a record that the partition's reader has met.
+	 * @param isNew whether no former owner has counted it
+	 * @return whether it is the next record of the key
+	 */
+	boolean pass(long offset, boolean isNew) {
+		boolean isNext = !hasRecordsInLog();
+		this.cursor = isNext ? offset : this.cursor;
+		this.last = offset;
+		this.inLog += isNew ? 1 : 0;
+		return isNext;
+	}
+
+	/** Notes that the log has no further record of the key before an offset. */
+	public void skipTo(long offset) {
+		this.cursor = Math.max(this.cursor, Math.min(offset, this.range.ledger().next()));
+	}
+
+	/**
+	 * Notes that retention has deleted the log before an offset.
+	 * @return roughly the number of lost records
+	 */
+	public long loseBefore(long logStart) {
+		if (!hasRecordsInLog() || logStart <= this.cursor) {
+			return 0;
+		}
+		double share = (double) (Math.min(logStart, this.last + 1) - this.cursor) / (this.last + 1 - this.cursor);
+		long lost = Math.max(1, Math.round(share * recordsInLog()));
+		this.inLog = Math.max(0, this.inLog - lost);
+		skipTo(logStart);
+		return lost;
+	}
+
+	/** Adds the next record of the key, which has just been read. */
+	void addNext(Delivery delivery) {
+		add(delivery);
+		this.cursor = delivery.offset() + 1;
+		this.inLog = Math.max(0, this.inLog - 1);
+	}
+
+	private void add(Delivery delivery) {
+		this.inMemory.addLast(delivery);
+		this.bytes += bytesOf(delivery);
+	}
+
+	private static long bytesOf(Delivery delivery) {
+		return (long) delivery.size() + RECORD_BYTES;
+	}
+
+	/**
+	 * Forgets the newest records in memory, as far as they only wait for their key. They
+	 * leave the dispatcher first, because ending a record there could start a later one.
+	 */
+	public void returnFollowersToLog() {
+		List<Delivery> records = List.copyOf(this.inMemory);
+		int count = records.isEmpty() ? 0 : Objects.requireNonNull(records.get(0).queue())
+			.withdrawFollowers(records, (follower) -> follower.move(DeliveryState.QUEUED, DeliveryState.DECIDING));
+		for (int left = count; left > 0; left--) {
+			Delivery follower = this.inMemory.removeLast();
+			this.bytes -= bytesOf(follower);
+			this.cursor = follower.offset();
+			this.last = Math.max(this.last, follower.offset());
+			follower.release();
+		}
+		this.inLog += count;
+	}
+
+	/** Covers all records from an offset on that the reader has not reached yet. */
+	void lowerTo(long offset) {
+		this.cursor = Math.min(this.cursor, offset);
+		this.from = Math.min(this.from, offset);
+	}
+
+	/**
+	 * Moves {@link #from()} past the settled records. A released record stays unfinished.
+	 */
+	void advance() {
+		Delivery first = first();
+		while (first != null && first.isEnded() && first.state() != DeliveryState.RELEASED) {
+			this.bytes -= bytesOf(this.inMemory.removeFirst());
+			this.isUntried = false;
+			first = first();
+		}
+		this.isUntried &= (first == null) || !(first.hasFailed() || first.state() == DeliveryState.WAITING);
+		if (!hasRecordsInLog() && this.range.ledger().restoredRangesAhead() == 0) {
+			// Compaction may have deleted records that were counted.
+			this.inLog = 0;
+		}
+		this.from = (first != null) ? first.offset() : this.cursor;
+		dispatchAwaiting();
+	}
+
+	/** Whether all records that the reader has passed are finished. */
+	boolean isEmpty() {
+		return this.inMemory.isEmpty() && !hasRecordsInLog();
+	}
+
+	DeferredKey stored() {
+		return new DeferredKey(this.digest, this.from, recordsInLog() + this.inMemory.size());
+	}
+
+	/** Visits the records in memory that are not settled. Thread-safe. */
+	void forEachOutstanding(Consumer<? super Delivery> visitor) {
+		for (Delivery delivery : this.inMemory) {
+			if (!delivery.isEnded() || delivery.state() == DeliveryState.RELEASED) {
+				visitor.accept(delivery);
+			}
+		}
+	}
+
+	/**
+	 * Parks a scheduled or merged record of the key until the backlog has passed its
+	 * position in the source partition. Thread-safe.
+	 * @return whether it may start now
+	 */
+	boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
+		Origin original = delivery.copiedFrom();
+		long position = (original != null) ? original.offset() : delivery.offset();
+		if (hasPassed(position)) {
+			return true;
+		}
+		delivery.setAwaitsBacklog(true);
+		delivery.onRelease(() -> delivery.setAwaitsBacklog(false));
+		if (delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN)) {
+			this.awaiting.add(new Awaiting(delivery, position, request.dispatch()));
+			// The consumer thread may have just closed the backlog.
+			if (this.isClosed) {
+				dispatchAwaiting();
+			}
+		}
+		return false;
+	}
+
+	private boolean hasPassed(long position) {
+		return this.isClosed || this.from > position;
+	}
+
+	private void dispatchAwaiting() {
+		for (Awaiting each : this.awaiting) {
+			boolean isParked = each.delivery().awaitsBacklog();
+			if ((!isParked || hasPassed(each.position())) && this.awaiting.remove(each) && isParked) {
+				each.delivery().runReleaseAction();
+				each.dispatch().accept(each.delivery());
+			}
+		}
+	}
+
+	/** Lets no record wait for this backlog any more. */
+	void close() {
+		this.isClosed = true;
+		dispatchAwaiting();
+	}
+
+	private record Awaiting(Delivery delivery, long position, Consumer<Delivery> dispatch) {
+
+	}
+
+}

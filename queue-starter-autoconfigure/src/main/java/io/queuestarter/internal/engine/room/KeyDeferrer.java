@@ -1,0 +1,149 @@
+package io.queuestarter.internal.engine.room;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
+import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
+import io.queuestarter.internal.engine.delivery.range.DeferredKeys.Refusal;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
+import io.queuestarter.internal.engine.room.BacklogWatch.Backlog;
+
+/**
+ * Chooses the keys to defer when a partition is full (ADR 18). A key is <em>failing</em>
+ * if its first record has failed, and <em>busy</em> if its backlog needs over ten
+ * seconds. Such keys are deferred only if that makes room. So with hundreds of busy keys,
+ * or in an outage of all keys, none is. <em>Consumer thread only.</em>
+ */
+final class KeyDeferrer {
+
+	/** The number of failing or busy keys that a partition can defer. */
+	static final int MAX_KEYS = 64;
+
+	/**
+	 * Further room for failing keys, because any backlog with few keys makes all of them
+	 * busy.
+	 */
+	private static final int RESERVE_FOR_FAILING = 16;
+
+	private static final Duration BUSY = Duration.ofSeconds(10);
+
+	/** Fewer records take less of the commit metadata than their deferred key would. */
+	private static final int MIN_RECORDS = 4;
+
+	private final PartitionRange range;
+
+	private final DeferredKeys keys;
+
+	private final List<Backlog> failing = new ArrayList<>();
+
+	private final List<Backlog> busy = new ArrayList<>();
+
+	private int failingKeys;
+
+	private KeyDeferrer(PartitionRange range, List<Backlog> backlogs) {
+		this.range = range;
+		this.keys = range.deferred();
+		for (Backlog backlog : backlogs) {
+			List<Delivery> covered = backlog.records().stream().filter(Delivery::isDeferrable).toList();
+			this.failingKeys += backlog.isFailing() ? 1 : 0;
+			if (covered.size() >= MIN_RECORDS && (backlog.isFailing() || backlog.needsOver(BUSY))) {
+				(backlog.isFailing() ? this.failing : this.busy).add(new Backlog(covered, backlog.nanosNeeded()));
+			}
+		}
+		Comparator<Backlog> largestFirst = Comparator.comparingInt((backlog) -> -backlog.records().size());
+		this.failing.sort(largestFirst);
+		this.busy.sort(largestFirst);
+	}
+
+	/**
+	 * Defers the keys that stop a full range, or notes why it cannot.
+	 * @param mayReread whether a record is certainly the same when it is read again
+	 * @param hasFreeSlots whether further records could run now
+	 */
+	static void defer(PartitionRange range, List<Backlog> backlogs, boolean mayReread, boolean hasFreeSlots) {
+		range.deferred().setRefusal(new KeyDeferrer(range, backlogs).defer(mayReread, hasFreeSlots));
+	}
+
+	private @Nullable Refusal defer(boolean mayReread, boolean hasFreeSlots) {
+		int stopping = this.failingKeys + (hasFreeSlots ? this.busy.size() : 0);
+		if (!mayReread || this.range.window().isShortened()) {
+			return (stopping == 0) ? null : mayReread ? Refusal.SMALL_METADATA : Refusal.INTERCEPTOR;
+		}
+		boolean hasOutOfTurn = this.failing.removeIf(this::hasFinishedOutOfTurn);
+		hasOutOfTurn |= this.busy.removeIf(this::hasFinishedOutOfTurn);
+		int deferred = this.keys.all().size();
+		List<Backlog> ofFailing = first(this.failing,
+				Math.min(MAX_KEYS - deferredFailing(), MAX_KEYS + RESERVE_FOR_FAILING - deferred));
+		List<Backlog> ofBoth = Stream
+			.concat(ofFailing.stream(), first(this.busy, MAX_KEYS - deferred - ofFailing.size()).stream())
+			.toList();
+		if (tryToDefer(ofBoth) || (ofBoth.size() > ofFailing.size() && tryToDefer(ofFailing))) {
+			return null;
+		}
+		if (hasOutOfTurn) {
+			return Refusal.FINISHED_OUT_OF_TURN;
+		}
+		return (stopping > 0 && stopping + deferred > MAX_KEYS) ? Refusal.TOO_MANY_KEYS : null;
+	}
+
+	private boolean hasFinishedOutOfTurn(Backlog backlog) {
+		return this.keys.hasFinishedOutOfTurn(backlog.first());
+	}
+
+	private int deferredFailing() {
+		return (int) this.keys.all()
+			.stream()
+			.map(DeferredBacklog::first)
+			.filter((first) -> first != null && BacklogWatch.isFailing(first))
+			.count();
+	}
+
+	private static List<Backlog> first(List<Backlog> backlogs, int count) {
+		return backlogs.subList(0, Math.max(0, Math.min(count, backlogs.size())));
+	}
+
+	/**
+	 * Defers keys unless the other records still fill half of the window, and so have
+	 * enough to do. What is left of the ledger must also fit into the commit beside the
+	 * keys.
+	 */
+	private boolean tryToDefer(List<Backlog> chosen) {
+		PartitionLedger<Delivery> ledger = this.range.ledger();
+		int left = this.range.outstandingInLedger()
+				- chosen.stream().mapToInt((backlog) -> backlog.records().size()).sum();
+		if (chosen.isEmpty() || left > ledger.tracked() / 2) {
+			return false;
+		}
+		Set<Object> orderKeys = chosen.stream()
+			.map((backlog) -> backlog.first().orderKey())
+			.collect(Collectors.toSet());
+		LongSummaryStatistics others = new LongSummaryStatistics();
+		ledger.forEachOutstanding((delivery) -> {
+			if (!delivery.isDeferrable() || !orderKeys.contains(delivery.orderKey())) {
+				others.accept(delivery.offset());
+			}
+		});
+		long span = Math.max(0, ledger.next() - others.getMin());
+		boolean fits = this.range.window()
+			.wouldFit(span, (int) others.getCount(), this.keys.all().size() + chosen.size());
+		if (fits) {
+			this.keys.defer(chosen.stream()
+				.map((backlog) -> DeliveryOrder.digestOf(backlog.first()))
+				.collect(Collectors.toSet()));
+		}
+		return fits;
+	}
+
+}

@@ -1,0 +1,47 @@
+package io.queuestarter.internal.engine.consumer.deferred;
+
+import java.util.stream.IntStream;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import io.queuestarter.testkit.Effort;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Whenever the owner of deferred keys fails, no record is lost, and the newest of each
+ * key runs last.
+ */
+class DeferredKeysModelTests {
+
+	private static final int STEPS = 80;
+
+	@ParameterizedTest
+	@EnumSource
+	void faultAfterEveryStep(PartitionModel.Fault fault) {
+		long first = Long.getLong("queue.seed", 0);
+		int deferrals = 0;
+		for (long seed = first; seed < first + Effort.of(24, 2_000); seed++) {
+			for (int steps = 1; steps <= STEPS; steps++) {
+				deferrals += run(seed, steps, fault);
+			}
+		}
+		assertThat(deferrals).isGreaterThan(STEPS * 24);
+	}
+
+	private static int run(long seed, int steps, PartitionModel.Fault fault) {
+		PartitionModel model = new PartitionModel(seed);
+		try {
+			IntStream.range(0, steps).forEach((step) -> model.step());
+			model.inject(fault);
+			IntStream.range(0, 20).forEach((step) -> model.step());
+			model.finish();
+		}
+		catch (AssertionError | RuntimeException ex) {
+			throw new AssertionError("-Dqueue.seed=" + seed + ", after " + steps + " steps: " + ex.getMessage(), ex);
+		}
+		return model.deferrals;
+	}
+
+}

@@ -1,0 +1,397 @@
+package io.queuestarter.pairwise;
+
+import java.util.Comparator;
+import java.util.List;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Failing and busy keys wait in the log, so that they stop no other key of their
+ * partition.
+ */
+@ExtendWith(Quiet.class)
+@Tag("simulation")
+class DeferredKeysTests {
+
+	private static final String BAD = "bad";
+
+	private World world;
+
+	@ParameterizedTest
+	@CsvSource({ "20,1,60000,false,poison", "20,1,60000,true,poison", "2000,40,60000,true,down",
+			"128,64,60000,false,down" })
+	void healthyKeysKeepTheirRate(int accounts, int failing, int records, boolean hasLetters, String trouble) {
+		Setup setup = Ledgers.strict("2027b").with("dlq.enabled", hasLetters);
+		this.world = Ledgers.start(setup);
+		long usual = Ledgers.await(this.world, healthyOf(send(records, accounts, failing)), 120_000);
+
+		this.world = Ledgers.start(setup);
+		List<Trip> trips = send(records, accounts, failing);
+		if (trouble.equals("down")) {
+			this.world.down.add(BAD);
+		}
+		else {
+			poison(true);
+		}
+		long took = Ledgers.await(this.world, healthyOf(trips), 120_000);
+
+		assertThat((double) usual / took).isGreaterThan(0.8);
+		assertThat(Ledgers.deferred(this.world)).hasSizeGreaterThanOrEqualTo(failing);
+		repairAndFinish();
+		assertThat(Ledgers.repeats(this.world)).isZero();
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1,0", "64,0", "1,50" })
+	void importDoesNotDelayOtherAccounts(int importing, int batchSize) {
+		Setup setup = Ledgers.strict("2027b");
+		this.world = Ledgers.start((batchSize > 0) ? setup.withBatches(batchSize) : setup);
+		this.world.send(30_000, (trip, number) -> {
+			trip.key = "import-" + number % importing;
+			trip.millis = (importing > 1 || batchSize > 0) ? 100 : 20;
+		});
+		List<Trip> others = send(1_000, 1_000, 0);
+
+		Ledgers.await(this.world, others, 3_000);
+
+		this.world.trips.forEach((trip) -> trip.millis = 0);
+		repairAndFinish();
+		assertThat(Ledgers.repeats(this.world)).isZero();
+	}
+
+	/**
+	 * Their failures pause the queue, but only reading on can show that others succeed.
+	 */
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void keysThatFillTheWindowAloneAreDeferredInTheirPause(boolean isOutage) {
+		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		send(40_000, 64, 64);
+		poison(!isOutage);
+		if (isOutage) {
+			this.world.down.add(BAD);
+		}
+
+		Ledgers.await(this.world, sendHealthy(1_000), 6_000);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "deployment", "crash", "cut off", "setting off", "unordered" })
+	void backlogSurvives(String event) {
+		Setup setup = Ledgers.strict("2027b").on(2, 1);
+		deferOneKey(setup);
+		Instance owner = owner();
+
+		switch (event) {
+			case "deployment" -> this.world.deploy(setup);
+			case "crash" -> this.world.kill(owner);
+			case "cut off" -> {
+				this.world.cutOff(owner, 5_000);
+				this.world.later(5_000, () -> this.world.reconnect(owner));
+			}
+			case "setting off" -> this.world.deploy(setup.copy().with("ledger.defer-keys", false));
+			default -> {
+				this.world.trips.forEach((trip) -> trip.causesToRepeat++);
+				this.world.deploy(setup.copy().with("ordering", "unordered"));
+			}
+		}
+		Ledgers.await(this.world, sendHealthy(200), 60_000);
+		poison(false);
+		Ledgers.await(this.world, this.world.trips, 120_000);
+
+		if (!event.equals("unordered")) {
+			Ledgers.assertInOrder(this.world);
+			assertThat(Ledgers.repeats(this.world)).isZero();
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "deployment,0", "crash,64" })
+	void catchingUpSurvives(String event, int mostRepeatsPerKey) {
+		Setup setup = Ledgers.strict("2027b").on(2, 1);
+		this.world = Ledgers.start(setup);
+		this.world.down.add(BAD);
+		Ledgers.await(this.world, healthyOf(send(30_000, 100, 10)), 60_000);
+		this.world.down.clear();
+
+		for (int round = 0; round < 3; round++) {
+			this.world.run(4_500);
+			if (event.equals("crash")) {
+				this.world.kill(owner());
+			}
+			else {
+				this.world.deploy(setup);
+			}
+		}
+
+		repairAndFinish();
+		assertThat(Ledgers.repeats(this.world)).isLessThanOrEqualTo(3L * 10 * mostRepeatsPerKey);
+	}
+
+	@Test
+	void takeoverOfFailingKeysPausesNobody() {
+		Setup setup = Ledgers.strict("2027b");
+		this.world = Ledgers.start(setup);
+		this.world.down.add(BAD);
+		Ledgers.await(this.world, healthyOf(send(30_000, 200, 64)), 60_000);
+
+		this.world.deploy(setup);
+
+		this.world.runUntil(10_000, () -> owner().queue.figures().isPausedByOutage());
+		assertThat(owner().queue.figures().isPausedByOutage()).isFalse();
+	}
+
+	@Test
+	void moreKeysStopThePartitionWithAFinding() {
+		this.world = Ledgers.start(Ledgers.strict("2027b").withReports());
+		this.world.down.add(BAD);
+		List<Trip> healthy = healthyOf(send(60_000, 400, 100));
+
+		this.world.run(15_000);
+
+		assertThat(Shop.finished(healthy)).isLessThan(healthy.size());
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).singleElement()
+			.matches((finding) -> finding.text().contains("more than the 64"));
+		repairAndFinish();
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).isEmpty();
+	}
+
+	@Test
+	void busyKeysLeaveRoomForAFailingOne() {
+		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		this.world.send(26_000, (trip, number) -> {
+			trip.key = "busy-" + number % 64;
+			trip.millis = 1_000;
+		});
+		send(26_000, 1, 1);
+		poison(true);
+
+		Ledgers.await(this.world, sendHealthy(100), 5_000);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 20, 200 })
+	void quickOrEvenlySpreadBacklogIsNotDeferred(int accounts) {
+		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		this.world.send(40_000, (trip, number) -> {
+			trip.key = "account-" + number % accounts;
+			trip.millis = (accounts > 20) ? 200 : 0;
+		});
+
+		for (int look = 0; look < 10; look++) {
+			this.world.run(600);
+			assertThat(Ledgers.deferred(this.world)).isEmpty();
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(longs = { 1, 15_000 })
+	void scheduledRecordWaitsForTheBacklogBeforeIt(long due) {
+		deferOneKey(Ledgers.strict("2027b"));
+		List<Trip> before = Ledgers.ofTenant(this.world.trips, BAD);
+		Trip scheduled = this.world.send(1, (trip, number) -> {
+			trip.key = "account-0";
+			trip.due = due;
+		}).get(0);
+		this.world.run(20_000);
+		before.forEach((trip) -> trip.millis = 10);
+
+		repairAndFinish();
+
+		assertThat(this.world.started.indexOf(scheduled))
+			.isGreaterThan(this.world.started.indexOf(before.get(before.size() - 1)));
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void keyWithASkippedLaterRecordIsNotDeferred(boolean isDeployed) {
+		Setup setup = Ledgers.strict("2027b").withReports();
+		this.world = Ledgers.start(setup);
+		Trip skipped = send(10, 1, 1).get(5);
+		poison(true);
+		this.world.run(1_000);
+		this.world.operator.command(Command.Action.SKIP, skipped);
+		this.world.run(6_000);
+		if (isDeployed) {
+			this.world.deploy(setup);
+		}
+
+		send(30_000, 20, 1);
+		poison(true);
+		this.world.run(15_000);
+
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).singleElement()
+			.matches((finding) -> finding.text().contains("was skipped"));
+		poison(false);
+		this.world.runUntil(120_000, () -> this.world.kafka.lag() == 0);
+		assertThat(this.world.trips).allMatch((trip) -> (trip.successes == 0) == (trip == skipped));
+	}
+
+	@Test
+	void operatorSkipsOnlyTheFirstRecordOfADeferredKey() {
+		deferOneKey(Ledgers.strict("2027b"));
+		List<Trip> backlog = Ledgers.ofTenant(this.world.trips, BAD);
+
+		this.world.operator.command(Command.Action.SKIP, backlog.get(1_000));
+		this.world.operator.command(Command.Action.SKIP, backlog.get(0));
+		this.world.run(6_000);
+
+		assertThat(QueueControl.of(owner().queue).commands().oneTimeCommands().results().values()).containsExactly(1);
+		assertThat(Ledgers.deferred(this.world)).singleElement().matches((key) -> key.from() == backlog.get(1).offset);
+	}
+
+	@Test
+	void figuresCountTheBacklogAndNotTheLag() {
+		deferOneKey(Ledgers.strict("2027b").withReports());
+		this.world.step = 1_000;
+		this.world.run(6 * Shop.MINUTE);
+
+		PartitionView view = owner().queue.partitions().get(0);
+		assertThat(view.lag()).isEqualTo(30_000);
+		assertThat(view.backlog()).isEqualTo(1_500);
+		assertThat(view.head().offset()).isZero();
+		assertThat(Ledgers.findings(this.world, Finding.Kind.WATERMARK_STUCK)).singleElement()
+			.matches((finding) -> finding.text()
+				.endsWith("the other keys continue. A rollback or a reset would repeat up to 30,000 records"));
+	}
+
+	@Test
+	void deadlyRecordInTheBacklogIsFound() {
+		this.world = Ledgers.start(Ledgers.strict("2027b").with("dlq.enabled", true));
+		this.world.down.add(BAD);
+		Ledgers.await(this.world, healthyOf(send(30_000, 20, 2)), 60_000);
+		Trip deadly = Ledgers.ofTenant(this.world.trips, BAD).get(501);
+		deadly.isDeadly = true;
+		this.world.step = 50;
+
+		this.world.down.clear();
+		Ledgers.await(this.world, this.world.trips, 600_000);
+
+		assertThat(this.world.trips).allMatch((trip) -> (trip.letter != null) == (trip == deadly));
+		assertThat(this.world.crashes).isLessThanOrEqualTo(7);
+		Ledgers.assertInOrder(this.world);
+	}
+
+	@Test
+	void oldRecordsExpireOnce() {
+		deferOneKey(Ledgers.strict("2027b")
+			.with("dlq.enabled", true)
+			.withReports()
+			.with("max-age", "60s")
+			.with("retry.max-attempts", 1_000));
+		this.world.step = 50;
+
+		Ledgers.await(this.world, this.world.trips, 240_000);
+
+		assertThat(this.world.kafka.records("trips-dlq")).hasSize(1_500);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void onlyRetentionCountsAsALoss(boolean isRetention) {
+		deferOneKey(Ledgers.strict("2027b"));
+		this.world.leave(owner());
+		for (ConsumerRecord<byte[], byte[]> record : this.world.kafka.records(World.TOPIC)) {
+			if (isRetention ? record.offset() < 10_000 : record.offset() % 3 == 1) {
+				this.world.kafka.removed.add(record);
+				this.world.tripOf(record.value()).processed = 0;
+			}
+		}
+		this.world.join();
+
+		poison(false);
+		Ledgers.await(this.world, this.world.trips, 60_000);
+
+		assertThat(owner().queue.intakeCounts().lostToRetention()).isEqualTo(isRetention ? 500 : 0);
+	}
+
+	@Test
+	void backlogThatCannotBeReadIsAFindingUntilItCan() {
+		Setup setup = Ledgers.strict("2027b").withReports();
+		deferOneKey(setup);
+		this.world.kafka.isFetchDenied = true;
+		this.world.deploy(setup);
+
+		this.world.run(3_000);
+		assertThat(owner().queue.findings().all())
+			.anyMatch((finding) -> finding.text().contains("deferred keys cannot be read"));
+		this.world.kafka.isFetchDenied = false;
+
+		repairAndFinish();
+		assertThat(owner().queue.findings().all()).noneMatch((finding) -> finding.text().contains("deferred keys"));
+	}
+
+	@Test
+	void interceptorForBytesPreventsRereading() {
+		this.world = Ledgers.start(Ledgers.strict("2027b").withReports());
+		owner().queue.setHasByteInterceptors(true);
+		send(30_000, 20, 1).forEach((trip) -> trip.millis = 0);
+		poison(true);
+
+		this.world.run(10_000);
+
+		assertThat(Ledgers.deferred(this.world)).isEmpty();
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).singleElement()
+			.matches((finding) -> finding.text().contains("ConsumerInterceptor"));
+	}
+
+	/** One of 20 accounts fails, and all records of the others have run. */
+	private void deferOneKey(Setup setup) {
+		this.world = Ledgers.start(setup);
+		List<Trip> trips = send(30_000, 20, 1);
+		trips.forEach((trip) -> trip.millis = 0);
+		poison(true);
+		Ledgers.await(this.world, healthyOf(trips), 60_000);
+		this.world.run(1_000);
+		assertThat(Ledgers.deferred(this.world)).hasSize(1);
+	}
+
+	private List<Trip> send(int records, int accounts, int failing) {
+		return this.world.send(records, (trip, number) -> {
+			trip.key = "account-" + number % accounts;
+			trip.tenant = (number % accounts < failing) ? BAD : "good";
+			trip.millis = (accounts > 20) ? 50 : 10;
+		});
+	}
+
+	private List<Trip> sendHealthy(int records) {
+		return this.world.send(records, (trip, number) -> trip.key = "new-" + number);
+	}
+
+	private static List<Trip> healthyOf(List<Trip> trips) {
+		return Ledgers.ofTenant(trips, "good");
+	}
+
+	private void poison(boolean isPoison) {
+		Ledgers.ofTenant(this.world.trips, BAD).forEach((trip) -> trip.isPoison = isPoison);
+	}
+
+	private Instance owner() {
+		return this.world.instances.stream()
+			.max(Comparator.comparingInt((instance) -> instance.queue.partitions().size()))
+			.orElseThrow();
+	}
+
+	private void repairAndFinish() {
+		poison(false);
+		this.world.down.clear();
+		Ledgers.await(this.world, this.world.trips, 180_000);
+		this.world.run(2_000);
+		Ledgers.assertInOrder(this.world);
+		assertThat(this.world.kafka.lag()).isZero();
+	}
+
+}

@@ -1,0 +1,46 @@
+package io.queuestarter.pairwise;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Defers keys long before a window is full, which the few records of a life could never
+ * fill.
+ */
+final class EarlyDeferral {
+
+	private static final int MIN_RECORDS = 3;
+
+	private EarlyDeferral() {
+	}
+
+	/** Returns the number of keys that it has deferred. */
+	static int deferKeys(Queue queue) {
+		Map<Object, List<Delivery>> byKey = new LinkedHashMap<>();
+		queue.records().forEach((open) -> open.forEach((delivery) -> {
+			if (delivery.isDeferrable() && !delivery.isDeferred() && !delivery.isEnded()) {
+				byKey.computeIfAbsent(delivery.orderKey(), (key) -> new ArrayList<>()).add(delivery);
+			}
+		}));
+		int deferred = 0;
+		for (List<Delivery> records : byKey.values()) {
+			PartitionRange range = records.get(0).range();
+			if (records.size() >= MIN_RECORDS && !range.ranges().isRevoked() && !range.suspects().exist()
+					&& range.ledger().restoredRangesAhead() == 0 && range.deferred().all().size() < 64
+					&& !range.deferred().hasFinishedOutOfTurn(records.get(0))) {
+				range.deferred().defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
+				deferred++;
+			}
+		}
+		return deferred;
+	}
+
+}
