@@ -105,6 +105,31 @@ kafka-queue:
         tenant-header: provider
 
 ---
+# --ledger activates this profile
+spring:
+  config:
+    activate:
+      on-profile: ledger
+
+demo:
+  rate: 1000
+  tick: 3s
+
+kafka-queue:
+  defaults:
+    retry:
+      max-interval: 2s
+  listeners:
+    ledger-plain:
+      ledger:
+        defer-keys: false
+
+# The table shows what the failures of the locked account do
+logging:
+  level:
+    io.queuestarter.failures: off
+
+---
 # --page activates this profile
 spring:
   config:

@@ -30,9 +30,12 @@ import io.queuestarter.internal.view.search.DecodedContent;
  * @param instance the instance that reads the partition
  * @param age age of these figures
  * @param silent whether that instance has stopped reporting
+ * @param finished settled records above the watermark
+ * @param deferredKeys keys whose backlogs wait in the topic
  */
 public record PartitionRecords(String partition, long committed, long next, long end, List<OpenRecords.Cell> cells,
-		List<UnfinishedRecord> records, long unfinished, String instance, String age, boolean silent) {
+		List<UnfinishedRecord> records, long unfinished, String instance, String age, boolean silent, int finished,
+		int deferredKeys) {
 
 	private static final int MAX_RECORDS = 50;
 
@@ -56,7 +59,8 @@ public record PartitionRecords(String partition, long committed, long next, long
 		long from = (view.committed() >= 0) ? view.committed() : view.watermark();
 		return new PartitionRecords(partition, from, view.next(), view.end(), open.cells(from, view.next()),
 				open.first(MAX_RECORDS).stream().map((record) -> UnfinishedRecord.of(record, contents)).toList(),
-				view.unfinished(), group.nameOf(group.reports().get(0)), Duration.ZERO.toString(), false);
+				view.unfinished(), group.nameOf(group.reports().get(0)), Duration.ZERO.toString(), false,
+				view.finished(), view.deferred().keys());
 	}
 
 	private static @Nullable PartitionRecords fromReport(Group group, Group.@Nullable Owned owned) {
@@ -67,7 +71,7 @@ public record PartitionRecords(String partition, long committed, long next, long
 		return new PartitionRecords(status.name(), status.committed(), status.next(), status.end(), status.row(),
 				status.records().stream().map((record) -> new UnfinishedRecord(record, null, null, null)).toList(),
 				status.unfinished(), group.nameOf(owned.report()), owned.report().age().toString(),
-				!owned.report().isFresh());
+				!owned.report().isFresh(), status.finished(), status.deferredKeys());
 	}
 
 	/**

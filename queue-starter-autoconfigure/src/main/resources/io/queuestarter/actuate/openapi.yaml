@@ -646,7 +646,7 @@ components:
       description: Offsets and records of a partition
       x-java: GroupDetail.Progress
       type: object
-      required: [name, paused, committed, unfinished, scheduled, outstanding, finished, stuck, delayedUntil, head]
+      required: [name, paused, committed, unfinished, scheduled, outstanding, finished, stuck, delayedUntil, head, deferredKeys]
       properties:
         name: { type: string, x-right: read }
         paused: { type: boolean, x-right: read, description: "Whether this partition is paused: by an operator, by the application, or because its consumer has lost contact with the group" }
@@ -658,6 +658,7 @@ components:
         stuck: { type: string, x-right: read, description: Time for which a fault has held the watermark }
         delayedUntil: { type: [string, 'null'], format: date-time, x-right: read, description: "When the next record may run, or null if it need not wait" }
         head: { anyOf: [{ $ref: '#/components/schemas/OpenRecord' }, { type: 'null' }], x-right: read, description: "The record at the watermark, or null" }
+        deferredKeys: { type: integer, x-right: read, description: Keys whose backlogs wait in the topic }
     Notice:
       description: A finding or error
       x-java: GroupDetail.Notice
@@ -691,7 +692,7 @@ components:
       description: The records of a partition from the last commit on
       x-java: PartitionRecords
       type: object
-      required: [partition, committed, next, end, cells, records, unfinished, instance, age, silent]
+      required: [partition, committed, next, end, cells, records, unfinished, instance, age, silent, finished, deferredKeys]
       properties:
         partition: { type: string, x-right: read, description: Name of the partition }
         committed: { type: integer, format: int64, x-right: read, description: "Committed offset, where the row of cells begins" }
@@ -703,6 +704,8 @@ components:
         instance: { type: string, x-right: read, description: The instance that reads the partition }
         age: { type: string, x-right: read, description: Age of these figures }
         silent: { type: boolean, x-right: read, description: Whether that instance has stopped reporting }
+        finished: { type: integer, x-right: read, description: Settled records above the watermark }
+        deferredKeys: { type: integer, x-right: read, description: Keys whose backlogs wait in the topic }
     UnfinishedRecord:
       description: "An unfinished record with its content, masked for the user"
       x-java: PartitionRecords.UnfinishedRecord

@@ -91,8 +91,8 @@ class PresetTests {
 			assertThat(fromPreset(settings(context, "billing"))).map((key) -> "defaults." + key)
 				.containsExactlyInAnyOrderElementsOf(rowsOfQueues());
 			assertThat(fromPreset(settings(context, "billing-letters"))).containsExactlyInAnyOrder(
-					"retry.initial-interval", "retry.multiplier", "retry.jitter", "startup.ready-timeout",
-					"takeover-time");
+					"retry.initial-interval", "retry.multiplier", "retry.jitter", "ledger.defer-keys",
+					"startup.ready-timeout", "takeover-time");
 		});
 	}
 

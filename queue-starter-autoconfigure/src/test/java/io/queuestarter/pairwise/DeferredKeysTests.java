@@ -265,7 +265,7 @@ class DeferredKeysTests {
 		assertThat(view.head().offset()).isZero();
 		assertThat(Ledgers.findings(this.world, Finding.Kind.WATERMARK_STUCK)).singleElement()
 			.matches((finding) -> finding.text()
-				.endsWith("the other keys continue. A rollback or a reset would repeat up to 30,000 records"));
+				.endsWith("the other keys continue. A rollback or a reset would repeat about 28,500 finished records"));
 	}
 
 	@Test

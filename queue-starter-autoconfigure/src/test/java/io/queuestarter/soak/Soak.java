@@ -52,7 +52,7 @@ public final class Soak {
 			FileSystemUtils.deleteRecursively(folder);
 			logToFile(Files.createDirectories(folder).resolve("controller.log"));
 			System.out.printf(
-					"Soak of %d min with seed %d, the %s group protocol, preset %s, and %d records a second for each of %d queues%nLogs and history: %s%nStarting three brokers, PostgreSQL and three instances%n",
+					"Soak of %d min with seed %d, the %s group protocol, preset %s, and %d records a second for each of %d queues, ten times as many for the ledger%nLogs and history: %s%nStarting three brokers, PostgreSQL and three instances%n",
 					options.minutes(), options.seed(), options.groupProtocol(), options.preset(), options.rate(),
 					Workload.QUEUES.size(), folder);
 			try (SoakSystem system = new SoakSystem(folder)) {
@@ -112,7 +112,8 @@ public final class Soak {
 		FaultInjector injector = new FaultInjector(this.system);
 		String target = injector.targetOf(step);
 		progress(step.kind().label() + " (" + target + ")"
-				+ ((step.seconds() > 0) ? " for " + step.seconds() + " s" : ""));
+				+ ((step.seconds() > 0) ? " for " + step.seconds() + " s" : "")
+				+ (this.system.hasDeferredKeys() ? ", with deferred keys" : ""));
 		long start = System.currentTimeMillis();
 		injector.inject(step);
 		faults.write(step.kind(), target, start, System.currentTimeMillis());

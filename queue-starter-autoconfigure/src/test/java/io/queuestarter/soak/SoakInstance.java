@@ -56,6 +56,8 @@ final class SoakInstance implements AutoCloseable {
 				"--kafka-queue.listeners.pushed.group=" + Workload.PUSHED,
 				"--kafka-queue.listeners.pushed.push.topics=" + Workload.PUSHED,
 				"--kafka-queue.listeners.pushed.push.url=" + pushUrl,
+				"--kafka-queue.listeners.ledger.ledger.defer-keys=true",
+				"--kafka-queue.listeners.ledger.retry.max-interval=5s",
 				"--kafka-queue.listeners.unordered.dispatch.tenant-header=tenant");
 	}
 

@@ -3,6 +3,7 @@ package io.queuestarter.soak;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Properties;
+import java.util.Set;
 
 import io.queuestarter.soak.service.Workload;
 
@@ -11,7 +12,7 @@ import io.queuestarter.soak.service.Workload;
  *
  * @param minutes how long records are sent
  * @param seed chooses the faults, the group protocol and the preset
- * @param rate records a second for each queue
+ * @param rate records a second for each queue but the ledger
  */
 record SoakOptions(int minutes, long seed, int rate) {
 
@@ -25,7 +26,7 @@ record SoakOptions(int minutes, long seed, int rate) {
 		SoakOptions options = new SoakOptions((int) number(properties, "soak.minutes", 1, 10_000),
 				number(properties, "soak.seed", 0, 999_999_999_999_999_999L),
 				(int) number(properties, "soak.rate", 1, 10_000));
-		long records = 60L * options.minutes * options.rate * Workload.QUEUES.size();
+		long records = 60L * options.minutes * options.rate * (Workload.QUEUES.size() - 1 + Workload.LEDGER_FACTOR);
 		long mostRecords = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_RECORD;
 		if (records > mostRecords) {
 			throw new IllegalArgumentException(String.format(Locale.ROOT,
@@ -61,7 +62,7 @@ record SoakOptions(int minutes, long seed, int rate) {
 	 */
 	long sessionMillis(String queue) {
 		boolean isShort = !preset().equals("none") && groupProtocol().equals("classic")
-				&& !queue.equals(Workload.ORDERED) && !queue.equals(Workload.ADOPTED);
+				&& !Set.of(Workload.ORDERED, Workload.LEDGER, Workload.ADOPTED).contains(queue);
 		return isShort ? 8_000 : 45_000;
 	}
 

@@ -24,7 +24,7 @@ class SoakOptionsTests {
 	void runWhoseHistoryWouldNotFitIntoMemoryIsRefused() {
 		assertThatIllegalArgumentException()
 			.isThrownBy(() -> read(Map.of("soak.minutes", "10000", "soak.rate", "10000")))
-			.withMessageContaining("would send 48,000,000,000 records");
+			.withMessageContaining("would send 108,000,000,000 records");
 	}
 
 	@ParameterizedTest

@@ -82,7 +82,7 @@ final class SoakSystem implements AutoCloseable {
 		this.cluster.ask(
 				(admin) -> admin
 					.createTopics(Stream.concat(Workload.QUEUES.stream(), Stream.of(Workload.RELAYED))
-						.map((topic) -> new NewTopic(topic, PARTITIONS, (short) BROKERS))
+						.map((topic) -> new NewTopic(topic, partitionsOf(topic), (short) BROKERS))
 						.toList())
 					.all());
 		this.instances.forEach(SoakInstance::start);
@@ -118,10 +118,23 @@ final class SoakSystem implements AutoCloseable {
 			Awaitility.await("all processed records are committed")
 				.atMost(Duration.ofMinutes(2))
 				.pollInterval(Duration.ofSeconds(2))
-				.untilAsserted(() -> assertThat(Workload.QUEUES)
-					.allSatisfy((group) -> assertThat(Broker.lag(admin, group)).hasSizeGreaterThanOrEqualTo(PARTITIONS)
-						.allSatisfy((partition, lag) -> assertThat(lag).as("lag of %s", partition).isZero())));
+				.untilAsserted(() -> assertThat(Workload.QUEUES).allSatisfy(
+						(group) -> assertThat(Broker.lag(admin, group)).hasSizeGreaterThanOrEqualTo(partitionsOf(group))
+							.allSatisfy((partition, lag) -> assertThat(lag).as("lag of %s", partition).isZero())));
 		}
+	}
+
+	private static int partitionsOf(String topic) {
+		return topic.equals(Workload.LEDGER) ? 1 : PARTITIONS;
+	}
+
+	/** Whether the ledger's commit names deferred keys, by its documented prefix. */
+	boolean hasDeferredKeys() {
+		return this.cluster
+			.ask((admin) -> admin.listConsumerGroupOffsets(Workload.LEDGER).partitionsToOffsetAndMetadata())
+			.values()
+			.stream()
+			.anyMatch((commit) -> commit != null && commit.metadata().startsWith("qs5"));
 	}
 
 	Set<String> topics() {

@@ -36,11 +36,12 @@ public final class Traffic {
 		Path settings = Files.writeString(folder.resolve("producer.properties"),
 				"retries=1000000\nenable.idempotence=true\nlinger.ms=200\ninterceptor.classes="
 						+ AddHeaders.class.getName());
-		return ChildJvm.start(List.of("-Dtest.kafka-log=OFF", "-Dsoak.folder=" + folder,
-				"-Dsoak.end=" + Instant.now().plus(options.duration()).toEpochMilli(), "-cp",
-				System.getProperty("java.class.path"), Traffic.class.getName(), "--bootstrap-server", bootstrap,
-				"--command-config", settings.toString(), "--throughput", Integer.toString(options.rate()),
-				"--repeating-keys", "41"), folder.resolve("producer.log"));
+		return ChildJvm.start(
+				List.of("-Dtest.kafka-log=OFF", "-Dsoak.folder=" + folder, "-Dsoak.rate=" + options.rate(),
+						"-Dsoak.end=" + Instant.now().plus(options.duration()).toEpochMilli(), "-cp",
+						System.getProperty("java.class.path"), Traffic.class.getName(), "--bootstrap-server", bootstrap,
+						"--command-config", settings.toString(), "--repeating-keys", "41"),
+				folder.resolve("producer.log"));
 	}
 
 	public static void main(String[] args) throws ReflectiveOperationException {
@@ -48,7 +49,10 @@ public final class Traffic {
 		// By reflection, because only the profile "soak" downloads the tool.
 		Method tool = Class.forName("org.apache.kafka.tools.VerifiableProducer").getMethod("main", String[].class);
 		for (String topic : Workload.QUEUES) {
-			Object arguments = Stream.concat(Stream.of(args), Stream.of("--topic", topic)).toArray(String[]::new);
+			int rate = Integer.getInteger("soak.rate") * (topic.equals(Workload.LEDGER) ? Workload.LEDGER_FACTOR : 1);
+			Object arguments = Stream
+				.concat(Stream.of(args), Stream.of("--topic", topic, "--throughput", Integer.toString(rate)))
+				.toArray(String[]::new);
 			Thread producer = new Thread(() -> ReflectionUtils.invokeMethod(tool, null, arguments), topic);
 			producer.setUncaughtExceptionHandler((thread, failure) -> {
 				failure.printStackTrace();
@@ -58,7 +62,9 @@ public final class Traffic {
 		}
 	}
 
-	/** Adds the tenant and the due time, because the tool cannot send headers. */
+	/**
+	 * Adds the tenant, the due time and the ledger's keys, which the tool cannot send.
+	 */
 	public static final class AddHeaders implements ProducerInterceptor<String, String> {
 
 		private final HistoryFile dueTimes = ThrowingSupplier
@@ -68,6 +74,9 @@ public final class Traffic {
 		@Override
 		public ProducerRecord<String, String> onSend(ProducerRecord<String, String> record) {
 			long number = Long.parseLong(record.value());
+			if (record.topic().equals(Workload.LEDGER)) {
+				return new ProducerRecord<>(record.topic(), Workload.ledgerKey(number), record.value());
+			}
 			record.headers().add("tenant", Workload.tenant(number).getBytes(StandardCharsets.UTF_8));
 			if (record.topic().equals(Workload.SCHEDULED)) {
 				long due = dueTime(number);

@@ -40,6 +40,8 @@ export function partition(id, name) {
       pause(id, pauses, pauses.some((each) => each.target === '') ? '' : name)),
     h('ul', { className: 'problems', ariaLabel: 'Problems' }, pauses.filter((each) => ['', name].includes(each.target)).map((each) => h('li', {},
       `${each.target || 'The queue'} is paused by ${each.by}${each.until ? ' until ' + time(each.until) : ''}: ${each.reason}`))),
+    found.deferredKeys > 0 && h('p', { id: 'deferred-keys' }, `${some(found.deferredKeys, 'deferred key')}: the records of such a key wait in Kafka, and the other keys continue. `,
+      `A rollback to a version without deferred keys would repeat about ${some(found.finished, 'finished record')}.`),
     offsets(found), h('h2', {}, 'Unfinished records'),
     table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail }) => [describe(detail, name), contents.get(detail.offset), recordControls(id, `${name}@${detail.offset}`)]),
       more > 0 ? `${some(more, 'record')} in Kafka: not read yet, or not due.` : 'None'),

@@ -76,10 +76,10 @@ function partitionRow(id, { name, instance, silent, progress, side }, committed)
     const known = committed.find((each) => `${each.topic}-${each.partition}` === name);
     return [name, known?.reader ?? '', '', known ? number(Math.max(0, known.end - Math.max(0, known.committed) - known.finished)) : '?', '?', quiet('No instance reports on it.')];
   }
-  const { finished, outstanding, unfinished, head: first, delayedUntil, paused } = progress;
+  const { finished, outstanding, unfinished, head: first, delayedUntil, paused, deferredKeys } = progress;
   const rest = unfinished - outstanding;
   const held = seconds(progress.stuck) >= 10;
-  return [[h('a', { href: link('queue', id, name), id: 'partition-' + name, className: 'name' }, name), paused && quiet('paused')], [instance, silent && h('p', { className: 'bad' }, 'silent; these figures are old')],
+  return [[h('a', { href: link('queue', id, name), id: 'partition-' + name, className: 'name' }, name), paused && quiet('paused'), deferredKeys > 0 && quiet(some(deferredKeys, 'deferred key'))], [instance, silent && h('p', { className: 'bad' }, 'silent; these figures are old')],
     unfinished === 0 ? quiet('all finished') : bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [[held ? 'failed' : 'busy', outstanding], ['done', finished], ['rest', rest]]),
     number(unfinished), moved, first ? describe(first, name) : delayedUntil && 'Waits until ' + time(delayedUntil)];
 }

@@ -75,12 +75,13 @@ public final class Checker {
 	}
 
 	/**
-	 * The ordered queue keeps the order of each key, and the adopted listener that of
+	 * The ordered queues keep the order of each key, and the adopted listener that of
 	 * each partition.
 	 */
 	private Check nothingIsOutOfOrder() {
 		List<List<Sent>> sequences = new ArrayList<>();
 		sequences.addAll(sentTo(Workload.ORDERED).stream().collect(Collectors.groupingBy(Sent::key)).values());
+		sequences.addAll(sentTo(Workload.LEDGER).stream().collect(Collectors.groupingBy(Sent::key)).values());
 		sequences.addAll(sentTo(Workload.ADOPTED).stream().collect(Collectors.groupingBy(Sent::partition)).values());
 		List<String> violations = new ArrayList<>();
 		for (List<Sent> sequence : sequences) {
@@ -153,13 +154,20 @@ public final class Checker {
 		long longest = 0;
 		for (Sent sent : this.history.sent()) {
 			// A record without any call is reported as lost.
-			long wait = (firstStart(sent) != Long.MAX_VALUE) ? firstStart(sent) - sent.ready() : 0;
+			long wait = (firstStart(sent) != Long.MAX_VALUE && !waitsAsPlanned(sent)) ? firstStart(sent) - sent.ready()
+					: 0;
 			longest = Math.max(longest, wait);
 			if (wait > LONGEST_WAIT_MILLIS) {
 				violations.add(describe(sent, "waited " + wait / 1000 + " s for its first call"));
 			}
 		}
 		return new Check("Nothing is stuck", "the longest wait was " + longest / 1000 + " s", violations);
+	}
+
+	/** The other keys of the ledger must not wait with these. */
+	private static boolean waitsAsPlanned(Sent sent) {
+		return sent.id().queue().equals(Workload.LEDGER)
+				&& Set.of(Workload.FAILING_KEY, Workload.BUSY_KEY).contains(sent.key());
 	}
 
 	private Check noEffectHappensTwice() {

@@ -64,8 +64,10 @@ public final class HistoryReader {
 				Id id = new Id(send.get("topic").asString().intern(), Long.parseLong(send.get("value").asString()));
 				long due = id.queue().equals(Workload.SCHEDULED)
 						? Objects.requireNonNull(dueTimes.get(id.number()), () -> "due.txt lacks " + id) : 0;
-				return new Sent(id, send.get("key").asString().intern(), send.get("partition").asInt(),
-						send.get("offset").asLong(), send.get("timestamp").asLong(), due);
+				String key = id.queue().equals(Workload.LEDGER) ? Workload.ledgerKey(id.number())
+						: send.get("key").asString();
+				return new Sent(id, key.intern(), send.get("partition").asInt(), send.get("offset").asLong(),
+						send.get("timestamp").asLong(), due);
 			}).toList();
 		}
 	}

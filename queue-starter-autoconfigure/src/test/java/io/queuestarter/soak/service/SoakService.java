@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.core.env.Environment;
@@ -77,6 +78,18 @@ public class SoakService {
 				(parsed) -> failAsPlanned(Workload.ORDERED, parsed, context));
 	}
 
+	@QueueListener(id = Workload.LEDGER, topics = Workload.LEDGER, groupId = Workload.LEDGER, ordering = "key",
+			dlq = "none")
+	void ledger(ConsumerRecord<String, String> record) throws InterruptedException {
+		long ageMillis = System.currentTimeMillis() - record.timestamp();
+		call(Workload.LEDGER, record.value(), 0,
+				Workload.extraMillisInLedger(Long.parseLong(record.value()), ageMillis), (number) -> {
+					if (Workload.failsInLedger(number, ageMillis)) {
+						throw new IllegalStateException("Planned failure of a key");
+					}
+				});
+	}
+
 	@QueueListener(id = Workload.SCHEDULED, topics = Workload.SCHEDULED, groupId = Workload.SCHEDULED)
 	void scheduled(String number) throws InterruptedException {
 		call(Workload.SCHEDULED, number, 0, (parsed) -> {
@@ -129,12 +142,17 @@ public class SoakService {
 	}
 
 	private void call(String queue, String value, int merges, LongConsumer work) throws InterruptedException {
+		call(queue, value, merges, 0, work);
+	}
+
+	private void call(String queue, String value, int merges, long extraMillis, LongConsumer work)
+			throws InterruptedException {
 		long number = Long.parseLong(value);
 		long id = this.callIds.incrementAndGet();
 		this.calls.write(System.currentTimeMillis(), id, "STARTED", this.instance, queue, number, merges);
 		String result = "INTERRUPTED";
 		try {
-			Thread.sleep(Workload.callMillis(queue, number));
+			Thread.sleep(Workload.callMillis(queue, number) + extraMillis);
 			result = "FAILED";
 			work.accept(number);
 			result = "SUCCEEDED";

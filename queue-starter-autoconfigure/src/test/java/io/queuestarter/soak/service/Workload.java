@@ -29,8 +29,21 @@ public final class Workload {
 	/** Gets no traffic of its own, and writes the effects of {@link #OUTBOX}. */
 	public static final String RELAYED = "relayed";
 
+	/** Strict order in one partition, with a failing and a busy key. */
+	public static final String LEDGER = "ledger";
+
+	/**
+	 * The ledger gets so many times the records of other queues, so that its window
+	 * fills.
+	 */
+	public static final int LEDGER_FACTOR = 10;
+
+	public static final String FAILING_KEY = "failing";
+
+	public static final String BUSY_KEY = "busy";
+
 	public static final List<String> QUEUES = List.of(UNORDERED, ORDERED, SCHEDULED, FAILING, ADOPTED, INBOX, OUTBOX,
-			PUSHED);
+			PUSHED, LEDGER);
 
 	/** Each of their records must leave exactly one row in the database. */
 	public static final List<String> QUEUES_WITH_EFFECTS = List.of(INBOX, OUTBOX);
@@ -53,6 +66,21 @@ public final class Workload {
 		return number % 19 == 3;
 	}
 
+	/** The failing and the busy key of the ledger each have a tenth of its records. */
+	public static String ledgerKey(long number) {
+		return (number % 10 == 0) ? FAILING_KEY : (number % 10 == 1) ? BUSY_KEY : Long.toString(number % 41);
+	}
+
+	/** A few records of the failing key fail until they are four minutes old. */
+	static boolean failsInLedger(long number, long ageMillis) {
+		return number % 20_000 == 0 && ageMillis < 240_000;
+	}
+
+	/** The busy key is too slow for its traffic until it is three minutes behind. */
+	static long extraMillisInLedger(long number, long ageMillis) {
+		return (ledgerKey(number).equals(BUSY_KEY) && ageMillis < 180_000) ? 500 : 0;
+	}
+
 	public static String tenant(long number) {
 		return (number % 3 == 0) ? "slow" : "quick-" + number % 7;
 	}
@@ -65,7 +93,7 @@ public final class Workload {
 		if (queue.equals(UNORDERED) && tenant(number).equals("slow")) {
 			return (number % 100 == 0) ? 15_000 : 2_000;
 		}
-		return queue.equals(ADOPTED) ? 2 : 5 + number * 7 % 31;
+		return (queue.equals(ADOPTED) || queue.equals(LEDGER)) ? 2 : 5 + number * 7 % 31;
 	}
 
 }

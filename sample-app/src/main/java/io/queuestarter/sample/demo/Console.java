@@ -126,6 +126,15 @@ final class Console {
 				+ cells.stream().map((waits) -> " " + lane(waits, window)).collect(Collectors.joining(" |")));
 	}
 
+	void ledgerColumns() {
+		this.out.println("       |  ledger.defer-keys: false  |      with preset 2027b");
+		this.out.println("  time | locked importing   others  | locked importing   others");
+	}
+
+	void ledgerLine(Duration time, List<Long> waiting) {
+		this.out.println(String.format("%6s |", time(time)) + String.format(Locale.ROOT, "%,7d %,9d %,8d  |%,7d %,9d %,8d", waiting.toArray()));
+	}
+
 	void promises(List<Promise> promises) {
 		this.out.println("   kept   promise");
 		for (Promise promise : promises) {

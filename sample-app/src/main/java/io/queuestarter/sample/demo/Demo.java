@@ -17,7 +17,7 @@ import io.queuestarter.sample.SampleApplication;
 
 /**
  * Plays a demo as soon as the example service has started: {@code --orders},
- * {@code --outage}, {@code --rush}, {@code --lanes}, {@code --page}, or else the
+ * {@code --outage}, {@code --rush}, {@code --ledger}, {@code --lanes}, {@code --page}, or else the
  * comparison of three listeners, after which the service keeps running unless there is
  * {@code --once}. The exit code is 0 if the demo succeeded.
  * <p>
@@ -38,12 +38,15 @@ final class Demo implements SpringApplicationRunListener {
 
 	private final boolean rush;
 
+	private final boolean ledger;
+
 	Demo(SpringApplication application, String[] args) {
 		this.application = application;
 		this.enabled = application.getMainApplicationClass() == SampleApplication.class;
 		this.lanes = new DefaultApplicationArguments(args).containsOption("lanes");
 		this.page = new DefaultApplicationArguments(args).containsOption("page");
 		this.rush = new DefaultApplicationArguments(args).containsOption("rush");
+this.ledger = new DefaultApplicationArguments(args).containsOption("ledger");
 	}
 
 	@Override
@@ -57,8 +60,11 @@ final class Demo implements SpringApplicationRunListener {
 			if (this.rush) {
 				profiles.add("rush");
 			}
-			if (this.page) {
-				profiles.add("page");
+			if (this.ledger) {
+profiles.add("ledger");
+}
+if (this.page) {
+profiles.add("page");
 			}
 			this.application.setAdditionalProfiles(profiles.toArray(String[]::new));
 		}
@@ -82,7 +88,10 @@ final class Demo implements SpringApplicationRunListener {
 			if (this.rush) {
 				exit(context, context.getBean(RushStory.class).tell());
 			}
-			String port = context.getEnvironment().getProperty("local.server.port");
+			if (this.ledger) {
+exit(context, context.getBean(LedgerStory.class).tell());
+}
+String port = context.getEnvironment().getProperty("local.server.port");
 			if (this.page) {
 				context.getBean(StoryController.class).begin();
 				context.getBean(Narrator.class).inviteToPage(port);

@@ -94,8 +94,8 @@ final class PartitionCheck {
 	private static String consequence(PartitionView view, boolean isOrdered) {
 		if (view.deferred().keys() > 0 && view.deferred().refusal() == null) {
 			return String.format(Locale.ROOT,
-					". Its key is deferred, so the other keys continue. A rollback or a reset would repeat up to %,d records",
-					view.next() - view.watermark());
+					". Its key is deferred, so the other keys continue. A rollback or a reset would repeat about %,d finished records",
+					view.finished());
 		}
 		return (isOrdered && isStoppedByFailure(view)) ? ORDERED_STOP : "";
 	}

@@ -138,9 +138,11 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	 * @param delayedUntil when the next record may run, or {@code null} if it need not
 	 * wait
 	 * @param head the record at the watermark, or {@code null}
+	 * @param deferredKeys keys whose backlogs wait in the topic
 	 */
 	public record Progress(String name, boolean paused, long committed, long unfinished, long scheduled,
-			int outstanding, int finished, String stuck, @Nullable Instant delayedUntil, @Nullable RecordDetail head) {
+			int outstanding, int finished, String stuck, @Nullable Instant delayedUntil, @Nullable RecordDetail head,
+			int deferredKeys) {
 
 		/**
 		 * The first unsettled record is the head only if no unread gap comes before it.
@@ -154,7 +156,8 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 						.limit(1)
 						.filter((first) -> status.gaps().stream().allMatch((gap) -> gap.first() > first.offset()))
 						.findAny()
-						.orElse(null));
+						.orElse(null),
+					status.deferredKeys());
 		}
 
 	}

@@ -33,11 +33,12 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param listedTo offset up to which the spans are complete
  * @param gaps offsets below {@code next} that are not polled yet, because {@code
  * fresh-first} has jumped over them
+ * @param deferredKeys number of keys whose backlogs wait in the log
  */
 public record PartitionStatus(String name, String source, boolean isScheduled, boolean isPaused, long committed,
 		long next, long end, long unfinished, long scheduled, int outstanding, int finished, Duration stuck,
 		@Nullable Instant delayedUntil, String cells, List<RecordDetail> records, List<Span> spans, long listedTo,
-		List<Gap> gaps) {
+		List<Gap> gaps, int deferredKeys) {
 
 	boolean isSource() {
 		return this.name.equals(this.source);

@@ -140,9 +140,10 @@ final class PartitionStatuses {
 		listedTo = open.hasJumped() ? view.watermark()
 				: unread.isEmpty() ? listedTo : Math.min(listedTo, unread.first(0));
 		return new PartitionStatus(partition.toString(), sourceOf(partition), view.scheduled(), view.held(),
-				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(), view.settled(),
-				view.stuckFor(this.now), view.delayedUntil(), cells, records, List.copyOf(spans.subList(0, listed)),
-				Math.min(Math.min(listedTo, deferredFrom), open.firstUnacknowledged()), gaps);
+				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(),
+				view.finished(), view.stuckFor(this.now), view.delayedUntil(), cells, records,
+				List.copyOf(spans.subList(0, listed)),
+				Math.min(Math.min(listedTo, deferredFrom), open.firstUnacknowledged()), gaps, view.deferred().keys());
 	}
 
 	/** The name of the source partition whose owner reads this partition. */

@@ -71,7 +71,7 @@ class ReportTextTests {
 				Map.of("a.b", 2),
 				List.of(new PartitionStatus("a.b-0", "a.b-0", false, true, -1, 0, 9, 9, 0, 1, 0, Duration.ofSeconds(3),
 						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1,
-						List.of(new PartitionStatus.Gap(0, 5)))),
+						List.of(new PartitionStatus.Gap(0, 5)), 2)),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
 				List.of(new TenantStatus("0a1b2c3d", "test", 235)),

@@ -149,7 +149,9 @@ public final class OpenRecords {
 		int number = (int) Math.min(Math.max(0, end - from), MAX_CELLS);
 		Cell[] cells = new Cell[number];
 		Arrays.fill(cells, Cell.FINISHED);
-		OffsetRanges gaps = this.unread.between(from, end);
+		// Which offsets the backlogs of deferred keys have is unknown.
+		OffsetRanges gaps = (deferredFrom() < end) ? OffsetRanges.EMPTY.missing(Math.max(from, deferredFrom()), end)
+				: this.unread.between(from, end);
 		for (int gap = 0; gap < gaps.size(); gap++) {
 			Arrays.fill(cells, (int) ((gaps.first(gap) - from) * number / (end - from)),
 					(int) ((gaps.last(gap) - from) * number / (end - from)) + 1, Cell.WAITING);

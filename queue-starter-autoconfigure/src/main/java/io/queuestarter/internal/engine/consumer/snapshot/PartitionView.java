@@ -96,6 +96,15 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
+	 * Number of settled records above the watermark. With deferred keys, it is estimated
+	 * from the offsets, and is what a release without them would repeat.
+	 */
+	public int finished() {
+		return (this.deferred.keys() == 0) ? this.settled : (int) Math.min(Integer.MAX_VALUE, Math.max(0,
+				this.next + this.settledAhead - this.watermark - this.outstanding - this.deferred.recordsInLog()));
+	}
+
+	/**
 	 * Whether an offset was polled, so that it is neither in a gap nor beyond the last
 	 * polled record.
 	 */

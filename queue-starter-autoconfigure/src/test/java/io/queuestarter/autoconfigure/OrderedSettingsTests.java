@@ -1,0 +1,73 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.stream.Stream;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.NestedExceptionUtils;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.consumer.intake.Deferring;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.testkit.SpringCaches;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Which settings an ordered queue takes. No queue starts. */
+class OrderedSettingsTests {
+
+	private static final String OWN = "kafka-queue.listeners.ledger.";
+
+	private final ApplicationContextRunner runner = SpringCaches.newRunner()
+		.withUserConfiguration(ExistingBeansTests.Application.class, StartupAdviceTests.Stopped.class)
+		.withBean(Ledger.class);
+
+	@ParameterizedTest
+	@CsvSource({ "ordering=partition,UNSUPPORTED", "ordering=unordered,UNSUPPORTED", "lanes.header=lane,UNSUPPORTED",
+			"ledger.capacity=100,OFF" })
+	void deferringIsRefusedWhereItCannotWorkUnlessItIsADefault(String setting, Deferring result) {
+		ApplicationContextRunner other = this.runner.withPropertyValues(OWN + setting);
+
+		other.withPropertyValues(OWN + "ledger.defer-keys=true")
+			.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
+				.hasMessageContainingAll("ledger.defer-keys is true, set by", "needs 'ordering: key'"));
+		Stream.of("kafka-queue.preset=2027b", "kafka-queue.defaults.ledger.defer-keys=true")
+			.forEach((shared) -> other.withPropertyValues(shared)
+				.run((context) -> assertThat(settings(context).deferring()).isEqualTo(result)));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "none,OFF", "2027,OFF", "2027b,ON" })
+	void onlyTheNewestPresetDefers(String preset, Deferring result) {
+		this.runner.withPropertyValues("kafka-queue.preset=" + preset)
+			.run((context) -> assertThat(settings(context).deferring()).isEqualTo(result));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "'',", "provider,customer" })
+	void tenantHeaderOfALaneAppliesOnlyIfTheQueueHasOne(String ofQueue, String ofLane) {
+		this.runner
+			.withPropertyValues(OWN + "dispatch.tenant-header=" + ofQueue, OWN + "lanes.header=lane",
+					OWN + "lanes.named.test.values=test", OWN + "lanes.named.test.dispatch.tenant-header=customer",
+					OWN + "retry.side-topic=none")
+			.run((context) -> assertThat(
+					settings(context).lanes().served().get("test").properties().dispatch().tenantHeader())
+				.isEqualTo(ofLane));
+	}
+
+	private static QueueSettings settings(ApplicationContext context) {
+		return context.getBean(Queues.class).all().iterator().next().settings();
+	}
+
+	static class Ledger {
+
+		@QueueListener(id = "ledger", topics = "entries", groupId = "ledger", ordering = "key")
+		void book(String entry) {
+		}
+
+	}
+
+}
