@@ -200,18 +200,20 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 15_000 })
 	void scheduledRecordWaitsForTheBacklogBeforeIt(long due) {
-		deferOneKey(Ledgers.strict("2027b"));
+		// Only a part of the backlog fits into this memory.
+		deferOneKey(Ledgers.strict("2027b").with("buffer.max-size", "2MB"));
 		List<Trip> before = Ledgers.ofTenant(this.world.trips, BAD);
-		Trip scheduled = this.world.send(1, (trip, number) -> {
+		List<Trip> scheduled = this.world.send(40, (trip, number) -> {
 			trip.key = "account-0";
-			trip.due = due;
-		}).get(0);
+			trip.due = (number % 2 == 0) ? due : 0;
+		}).stream().filter((trip) -> trip.due > 0).toList();
 		this.world.run(20_000);
 		before.forEach((trip) -> trip.millis = 10);
 
 		repairAndFinish();
 
-		assertThat(this.world.started.indexOf(scheduled))
+		assertThat(this.world.started).filteredOn(scheduled::contains).isEqualTo(scheduled);
+		assertThat(this.world.started.indexOf(scheduled.get(0)))
 			.isGreaterThan(this.world.started.indexOf(before.get(before.size() - 1)));
 	}
 
@@ -268,35 +270,109 @@ class DeferredKeysTests {
 				.endsWith("the other keys continue. A rollback or a reset would repeat about 28,500 finished records"));
 	}
 
-	@Test
-	void deadlyRecordInTheBacklogIsFound() {
+	/**
+	 * Each owner reads the backlogs late. A waiting record can keep the ledger behind the
+	 * deadly one.
+	 */
+	@ParameterizedTest
+	@ValueSource(ints = { 0, 1 })
+	void deadlyRecordInTheBacklogIsFound(int waiting) {
 		this.world = Ledgers.start(Ledgers.strict("2027b").with("dlq.enabled", true));
+		this.world.send(waiting, (trip, number) -> {
+			trip.key = "waiting";
+			trip.retryAfter = 600_000;
+			trip.retries = 100;
+		});
 		this.world.down.add(BAD);
-		Ledgers.await(this.world, healthyOf(send(30_000, 20, 2)), 60_000);
-		Trip deadly = Ledgers.ofTenant(this.world.trips, BAD).get(501);
+		List<Trip> trips = send(30_000, 20, 2);
+		trips.forEach((trip) -> trip.millis = 0);
+		Ledgers.await(this.world, healthyOf(trips), 60_000);
+		Trip deadly = Ledgers.ofTenant(trips, BAD).get(501);
 		deadly.isDeadly = true;
 		this.world.step = 50;
 
 		this.world.down.clear();
-		Ledgers.await(this.world, this.world.trips, 600_000);
+		for (int round = 0; deadly.letter == null; round++) {
+			int crashes = this.world.crashes;
+			assertThat(crashes).as("crashes").isLessThanOrEqualTo(7);
+			assertThat(round).as("rounds").isLessThan(2_000);
+			sendHealthy(1);
+			this.world.run(200);
+			if (this.world.crashes > crashes) {
+				this.world.kafka.isFetchDenied = true;
+				this.world.later(12_000, () -> this.world.kafka.isFetchDenied = false);
+			}
+		}
 
-		assertThat(this.world.trips).allMatch((trip) -> (trip.letter != null) == (trip == deadly));
-		assertThat(this.world.crashes).isLessThanOrEqualTo(7);
+		Ledgers.await(this.world, trips, 120_000);
+		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip == deadly));
+		assertThat(this.world.crashes).isBetween(5, 7);
 		Ledgers.assertInOrder(this.world);
 	}
 
 	@Test
-	void oldRecordsExpireOnce() {
-		deferOneKey(Ledgers.strict("2027b")
-			.with("dlq.enabled", true)
-			.withReports()
-			.with("max-age", "60s")
-			.with("retry.max-attempts", 1_000));
+	void keyOfADeadlyRecordWithoutALetterStopsNoOther() {
+		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		send(1, 1, 1).get(0).isDeadly = true;
 		this.world.step = 50;
+		this.world.run(60_000);
 
-		Ledgers.await(this.world, this.world.trips, 240_000);
+		send(30_000, 1, 1);
 
-		assertThat(this.world.kafka.records("trips-dlq")).hasSize(1_500);
+		Ledgers.await(this.world, sendHealthy(100), 10_000);
+	}
+
+	@Test
+	void keyThatHasLostDroppedRecordsToCompactionIsDeferred() {
+		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		List<Trip> large = this.world.send(3_000, (trip, number) -> {
+			trip.key = "account-" + number % 2;
+			trip.bytes = 5_000;
+			trip.isPoison = number < 2;
+		});
+		this.world.run(2_000);
+		this.world.kafka.removed.add(this.world.kafka.records(World.TOPIC).get(2_500));
+		large.get(1).isPoison = false;
+		this.world.run(10_000);
+		assertThat(owner().queue.intakeCounts().lostToRetention()).isOne();
+
+		send(30_000, 1, 1);
+
+		Ledgers.await(this.world, sendHealthy(100), 10_000);
+	}
+
+	@Test
+	void scheduledRecordsThatFillTheWindowAreAFinding() {
+		this.world = Ledgers.start(Ledgers.strict("2027b").withReports());
+		this.world.send(30_000, (trip, number) -> {
+			trip.key = "account-0";
+			trip.due = 1;
+			trip.isPoison = true;
+		});
+
+		this.world.run(5_000);
+
+		assertThat(Ledgers.findings(this.world, Finding.Kind.KEYS_BLOCKING)).singleElement()
+			.matches((finding) -> finding.text().contains("schedule header"));
+	}
+
+	@Test
+	void oldRecordsExpireOnce() {
+		this.world = Ledgers
+			.start(Ledgers.strict("2027b").with("dlq.enabled", true).withReports().with("max-age", "1h"));
+		this.world.run(10_000);
+		this.world.down.add(BAD);
+		this.world.send(40_000, (trip, number) -> {
+			trip.key = "account-" + number % 20;
+			trip.tenant = (number % 20 == 0) ? BAD : "good";
+			trip.age = (number % 200 == 20) ? 120 * Shop.MINUTE : 0;
+		});
+		Ledgers.await(this.world, healthyOf(this.world.trips), 10_000);
+
+		this.world.down.clear();
+		Ledgers.await(this.world, this.world.trips, 120_000);
+
+		assertThat(this.world.kafka.records("trips-dlq")).hasSize(200);
 	}
 
 	@ParameterizedTest

@@ -119,7 +119,7 @@ public final class MaxAgeRule implements RecordHolder {
 	 * each when it has a slot.
 	 */
 	private static boolean mustEndInTurn(Delivery delivery) {
-		return delivery.isDeferred() || delivery.isDeferrable();
+		return delivery.isDeferrable();
 	}
 
 	/** Ends a record that has a slot if it is too old, or lets it wait for the inbox. */

@@ -76,7 +76,7 @@ final class DeadLetterPhase implements CrashSearchPhase {
 		}
 		if (!this.mayOthersRun && this.partition.isStored(this.culpritMark)) {
 			this.mayOthersRun = true;
-			this.suspects.suspect(this::isCulprit);
+			this.suspects.suspectOnly(this.culpritMark.offset());
 		}
 		return this;
 	}

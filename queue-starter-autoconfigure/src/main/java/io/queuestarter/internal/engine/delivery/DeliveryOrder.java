@@ -51,6 +51,12 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 		return delivery.isEndedInLedger() || delivery.awaitsResult() || delivery.awaitsBacklog();
 	}
 
+	/** Consumer thread only. */
+	@Override
+	public boolean wouldRepeat(Delivery delivery) {
+		return delivery.isDeferrable() && delivery.isEnded();
+	}
+
 	@Override
 	public boolean mayOvertake(Delivery delivery) {
 		return delivery.goesBeforeWaiting();

@@ -256,8 +256,8 @@ public abstract class PolledRecord {
 		return this.isDeferrable;
 	}
 
-	public void markDeferrable() {
-		this.isDeferrable = true;
+	public void setDeferrable(boolean isCovered) {
+		this.isDeferrable = isCovered;
 	}
 
 	/** When the record was polled, in {@link TimeSource#nanoTime()}. */

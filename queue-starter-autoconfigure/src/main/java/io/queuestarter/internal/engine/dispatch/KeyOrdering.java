@@ -289,7 +289,7 @@ final class KeyOrdering<T> {
 		while (left > 0 && newestFirst.hasNext()) {
 			Follower<T> follower = newestFirst.next();
 			boolean isNext = follower.task() == tasks.get(left - 1);
-			if (isNext ? !claim.test(follower.task()) : this.order.isFinished(follower.task())) {
+			if (isNext ? !claim.test(follower.task()) : this.order.wouldRepeat(follower.task())) {
 				break;
 			}
 			if (isNext) {
@@ -303,7 +303,7 @@ final class KeyOrdering<T> {
 
 	/** Whether a task with this one's key has finished before its turn. */
 	boolean hasFinishedFollower(T task) {
-		return followersOf(task).stream().anyMatch((follower) -> this.order.isFinished(follower.task()));
+		return followersOf(task).stream().anyMatch((follower) -> this.order.wouldRepeat(follower.task()));
 	}
 
 	private ArrayDeque<Follower<T>> followersOf(T task) {

@@ -33,4 +33,12 @@ public interface TaskOrder<T> {
 		return 0;
 	}
 
+	/**
+	 * Whether a task has finished, but would be submitted again if the earlier tasks of
+	 * its key were withdrawn.
+	 */
+	default boolean wouldRepeat(T task) {
+		return isFinished(task);
+	}
+
 }

@@ -52,13 +52,18 @@ final class KeyDeferrer {
 
 	private int failingKeys;
 
+	/** Records of failing and busy keys that deferring would not cover. */
+	private int scheduled;
+
 	private KeyDeferrer(PartitionRange range, List<Backlog> backlogs) {
 		this.range = range;
 		this.keys = range.deferred();
 		for (Backlog backlog : backlogs) {
 			List<Delivery> covered = backlog.records().stream().filter(Delivery::isDeferrable).toList();
 			this.failingKeys += backlog.isFailing() ? 1 : 0;
-			if (covered.size() >= MIN_RECORDS && (backlog.isFailing() || backlog.needsOver(BUSY))) {
+			boolean isInTrouble = backlog.isFailing() || backlog.needsOver(BUSY);
+			this.scheduled += isInTrouble ? backlog.records().size() - covered.size() : 0;
+			if (isInTrouble && covered.size() >= MIN_RECORDS) {
 				(backlog.isFailing() ? this.failing : this.busy).add(new Backlog(covered, backlog.nanosNeeded()));
 			}
 		}
@@ -95,7 +100,10 @@ final class KeyDeferrer {
 		if (hasOutOfTurn) {
 			return Refusal.FINISHED_OUT_OF_TURN;
 		}
-		return (stopping > 0 && stopping + deferred > MAX_KEYS) ? Refusal.TOO_MANY_KEYS : null;
+		if (stopping > 0 && stopping + deferred > MAX_KEYS) {
+			return Refusal.TOO_MANY_KEYS;
+		}
+		return (this.scheduled > this.range.outstandingInLedger() / 2) ? Refusal.SCHEDULED_RECORDS : null;
 	}
 
 	private boolean hasFinishedOutOfTurn(Backlog backlog) {

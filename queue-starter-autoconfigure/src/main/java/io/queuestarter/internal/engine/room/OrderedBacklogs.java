@@ -153,7 +153,7 @@ public final class OrderedBacklogs {
 		 */
 		void defer(PartitionRange range, boolean isShortOfMemory) {
 			if (range.deferred().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
-					&& !range.suspects().exist() && range.ledger().restoredRangesAhead() == 0) {
+					&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
 				KeyDeferrer.defer(range, keysOf(range), OrderedBacklogs.this.mayReread.getAsBoolean(),
 						OrderedBacklogs.this.lanes.get(0).dispatcher().waiting() == 0);
 			}

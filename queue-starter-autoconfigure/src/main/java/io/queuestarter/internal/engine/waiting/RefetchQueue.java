@@ -221,6 +221,9 @@ final class RefetchQueue {
 		List<Delivery> gone = List.copyOf(this.dropped.subMap(from, to).values());
 		int lost = 0;
 		for (Delivery delivery : gone) {
+			// It cannot be read again, so its early end does not keep its key from being
+			// deferred.
+			delivery.setDeferrable(false);
 			lost += (delivery.isDropped() && delivery.claimWaiting(false) && delivery.settle(DeliveryState.DECIDING))
 					? 1 : 0;
 		}

@@ -74,7 +74,7 @@ public final class KeyTroubleRun {
 	public static void main(String[] args) throws Exception {
 		KeyTroubleRun run = new KeyTroubleRun();
 		try (Cluster cluster = new Cluster(args[1]); KafkaProducer<byte[], byte[]> producer = cluster.producer();
-				AutoCloseable arm = args[0].equals("parallel-key") ? run.startParallel(args[1], args[2]) : run.startSpring(args[0], args[1], args[2])) {
+				AutoCloseable arm = args[0].startsWith("parallel-key") ? run.startParallel(args[0].endsWith("large") ? 200_000 : 24_000, args[1], args[2]) : run.startSpring(args[0], args[1], args[2])) {
 			JsonMapper.shared().writeValue(Path.of(args[3]), run.measure(producer, args[2], args[0].equals("queue")));
 		}
 	}
@@ -89,14 +89,14 @@ public final class KeyTroubleRun {
 			.run();
 	}
 
-	private AutoCloseable startParallel(String address, String topic) {
+	private AutoCloseable startParallel(int buffer, String address, String topic) {
 		KafkaConsumer<String, byte[]> consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", address, "group.id", topic, "auto.offset.reset", "earliest", "enable.auto.commit", false),
 				new StringDeserializer(), new ByteArrayDeserializer());
 		ParallelStreamProcessor<String, byte[]> processor = ParallelStreamProcessor.createEosStreamProcessor(ParallelConsumerOptions.<String, byte[]>builder()
 			.consumer(consumer)
 			.ordering(ProcessingOrder.KEY)
 			.maxConcurrency(250)
-			.messageBufferSize(Integer.getInteger("buffer", 24_000))
+			.messageBufferSize(buffer)
 			.ignoreReflectiveAccessExceptionsForAutoCommitDisabledCheck(true)
 			.build());
 		processor.subscribe(List.of(topic));

@@ -3,18 +3,13 @@ package io.queuestarter.internal.engine.delivery.range;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.StartRequest;
-import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 
 /**
@@ -35,7 +30,7 @@ public final class DeferredBacklog {
 	/** The records in memory, by offset. Other threads may read them. */
 	private final Deque<Delivery> inMemory = new ConcurrentLinkedDeque<>();
 
-	private final Queue<Awaiting> awaiting = new ConcurrentLinkedQueue<>();
+	private final AwaitedBacklog awaited;
 
 	/** Each record of the key before this offset is finished or in memory. */
 	private long cursor;
@@ -49,9 +44,6 @@ public final class DeferredBacklog {
 
 	/** Volatile; no unfinished record lies before this offset. */
 	private volatile long from;
-
-	/** Volatile; set once. */
-	private volatile boolean isClosed;
 
 	/** The offset at which a former owner has left the key, or -1. */
 	private final long inheritedFrom;
@@ -70,6 +62,7 @@ public final class DeferredBacklog {
 		this.inheritedFrom = -1;
 		unfinished.forEach(this::add);
 		this.from = unfinished.get(0).offset();
+		this.awaited = new AwaitedBacklog(this.from);
 	}
 
 	/**
@@ -85,6 +78,7 @@ public final class DeferredBacklog {
 		this.from = stored.from();
 		this.inheritedFrom = stored.from();
 		this.isUntried = true;
+		this.awaited = new AwaitedBacklog(this.from);
 	}
 
 	long digest() {
@@ -228,7 +222,8 @@ public final class DeferredBacklog {
 			this.inLog = 0;
 		}
 		this.from = (first != null) ? first.offset() : this.cursor;
-		dispatchAwaiting();
+		this.awaited
+			.reached((isEmpty() && this.range.ledger().restoredRangesAhead() == 0) ? Long.MAX_VALUE : this.from);
 	}
 
 	/** Whether all records that the reader has passed are finished. */
@@ -249,52 +244,9 @@ public final class DeferredBacklog {
 		}
 	}
 
-	/**
-	 * Parks a scheduled or merged record of the key until the backlog has passed its
-	 * position in the source partition. Thread-safe.
-	 * @return whether it may start now
-	 */
-	boolean admitOrPark(StartRequest request) {
-		Delivery delivery = request.delivery();
-		Origin original = delivery.copiedFrom();
-		long position = (original != null) ? original.offset() : delivery.offset();
-		if (hasPassed(position)) {
-			return true;
-		}
-		delivery.setAwaitsBacklog(true);
-		delivery.onRelease(() -> delivery.setAwaitsBacklog(false));
-		if (delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN)) {
-			this.awaiting.add(new Awaiting(delivery, position, request.dispatch()));
-			// The consumer thread may have just closed the backlog.
-			if (this.isClosed) {
-				dispatchAwaiting();
-			}
-		}
-		return false;
-	}
-
-	private boolean hasPassed(long position) {
-		return this.isClosed || this.from > position;
-	}
-
-	private void dispatchAwaiting() {
-		for (Awaiting each : this.awaiting) {
-			boolean isParked = each.delivery().awaitsBacklog();
-			if ((!isParked || hasPassed(each.position())) && this.awaiting.remove(each) && isParked) {
-				each.delivery().runReleaseAction();
-				each.dispatch().accept(each.delivery());
-			}
-		}
-	}
-
-	/** Lets no record wait for this backlog any more. */
-	void close() {
-		this.isClosed = true;
-		dispatchAwaiting();
-	}
-
-	private record Awaiting(Delivery delivery, long position, Consumer<Delivery> dispatch) {
-
+	/** The scheduled and merged records that wait for this backlog. Thread-safe. */
+	AwaitedBacklog awaited() {
+		return this.awaited;
 	}
 
 }

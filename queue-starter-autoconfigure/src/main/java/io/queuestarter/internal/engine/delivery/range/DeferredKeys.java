@@ -120,6 +120,7 @@ public final class DeferredKeys {
 		Delivery delivery = this.range.admitDeferred(record, context, nowNanos);
 		// The key is cached while the content is there.
 		delivery.orderKey();
+		delivery.setDeferrable(true);
 		backlog.addNext(delivery);
 		this.recordsTaken++;
 		return delivery;
@@ -128,7 +129,7 @@ public final class DeferredKeys {
 	/** Notes a record that no key covers, and that has entered the ledger unsettled. */
 	public void noteAdmitted(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
 		if (this.isEnabled && isDeferrable(record)) {
-			delivery.markDeferrable();
+			delivery.setDeferrable(true);
 			if (this.range.ledger().restoredRangesAhead() > 0) {
 				this.unfinishedBeforeRestored.add(Digests.ofKey(record.key()));
 			}
@@ -166,7 +167,7 @@ public final class DeferredKeys {
 		this.range.ledger().forEachOutstanding((delivery) -> {
 			Object key = delivery.isDeferrable() ? delivery.orderKey() : null;
 			Long digest = (key != null) ? known.computeIfAbsent(key, (same) -> DeliveryOrder.digestOf(delivery)) : null;
-			if (digest != null && digests.contains(digest)) {
+			if (digest != null && digests.contains(digest) && !this.byDigest.containsKey(digest)) {
 				records.computeIfAbsent(digest, (same) -> new ArrayList<>()).add(delivery);
 			}
 		});
@@ -195,10 +196,10 @@ public final class DeferredKeys {
 		}
 		for (DeferredBacklog backlog : this.all) {
 			backlog.advance();
-			if (backlog.isEmpty() && this.range.ledger().restoredRangesAhead() == 0) {
+			if (backlog.isEmpty() && this.range.ledger().restoredRangesAhead() == 0
+					&& backlog.awaited().closeIfEmpty()) {
 				this.byDigest.remove(backlog.digest());
 				this.all = this.all.stream().filter((other) -> other != backlog).toList();
-				backlog.close();
 			}
 		}
 	}
@@ -292,7 +293,8 @@ public final class DeferredKeys {
 			return true;
 		}
 		long digest = Digests.ofKey(request.record().key());
-		return this.all.stream().allMatch((backlog) -> backlog.digest() != digest || backlog.admitOrPark(request));
+		return this.all.stream()
+			.allMatch((backlog) -> backlog.digest() != digest || backlog.awaited().admitOrPark(request));
 	}
 
 	/** Visits the unsettled records in memory, key by key. Thread-safe. */
@@ -305,7 +307,7 @@ public final class DeferredKeys {
 	}
 
 	void close() {
-		this.all.forEach(DeferredBacklog::close);
+		this.all.forEach((backlog) -> backlog.awaited().close());
 	}
 
 	/** Why keys that stop the partition are not deferred, or null. */
@@ -325,6 +327,9 @@ public final class DeferredKeys {
 
 		/** See {@link DeferredKeys#hasFinishedOutOfTurn}. */
 		FINISHED_OUT_OF_TURN,
+
+		/** Scheduled records stay in the window. */
+		SCHEDULED_RECORDS,
 
 		/** The broker allows less commit metadata than by default. */
 		SMALL_METADATA,

@@ -39,6 +39,8 @@ public final class Suspects implements RecordHolder {
 	/** Volatile; set by workers. */
 	private volatile boolean hasStarted;
 
+	private boolean isSearching;
+
 	private OwnerMark mark;
 
 	Suspects(OwnerMark mark) {
@@ -76,7 +78,22 @@ public final class Suspects implements RecordHolder {
 	 */
 	public void suspect(@Nullable LongPredicate suspected) {
 		this.offsets = suspected;
+		this.isSearching = suspected != null;
 		List.copyOf(this.parked).stream().filter((suspect) -> !isSuspect(suspect.delivery())).forEach(this::wake);
+	}
+
+	/** Holds back only the record that the search has found, and wakes all others. */
+	public void suspectOnly(long offset) {
+		suspect((other) -> other == offset);
+		this.isSearching = false;
+	}
+
+	/**
+	 * Whether there are suspects, and it is still unknown which of them crashes the
+	 * process.
+	 */
+	public boolean isSearching() {
+		return this.isSearching;
 	}
 
 	/**

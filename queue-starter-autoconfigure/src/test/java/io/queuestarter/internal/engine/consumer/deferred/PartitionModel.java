@@ -185,9 +185,9 @@ final class PartitionModel {
 	}
 
 	/**
-	 * A commit calls only finished records finished, and a prefix of each key. Records of
-	 * a newer leader epoch are left out, because the next owner distrusts the commit for
-	 * those.
+	 * A commit calls only finished records finished, and a prefix of each key. A deferred
+	 * key covers all of its other records. Records of a newer leader epoch are left out,
+	 * because the next owner distrusts the commit for those.
 	 */
 	private void checkCommit(OffsetAndMetadata candidate) {
 		AckedSet set = decode(candidate);
@@ -202,6 +202,9 @@ final class PartitionModel {
 					|| (set.settled().contains(offset) && (entry.key == null || !set.covers(entry.digest, offset)));
 			if (isListed && (entry.runs == 0 || open.contains(entry.key))) {
 				throw new AssertionError(set + " at " + candidate.offset() + " wrongly calls " + entry + " finished");
+			}
+			if (!isListed && set.covers(entry.digest, Long.MAX_VALUE) && !set.covers(entry.digest, offset)) {
+				throw new AssertionError(set + " has " + entry + " before the backlog of its key");
 			}
 			if (!isListed && entry.key != null) {
 				open.add(entry.key);
