@@ -370,6 +370,9 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 		}
 		for (OpenRecords records : queue.records()) {
 			if (records.partition().equals(partition)) {
+				if (records.mayWaitBehindDeferred(command.offset())) {
+					return behindDeferredKey(command);
+				}
 				return (records.find(command.offset()) != null) ? null : noSuchRecord(command,
 						"It is finished, has left this partition, or was not read yet." + MOVED_HINT);
 			}
@@ -395,6 +398,13 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
 		return (commit != null && command.offset() < commit.offset())
 				? noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT) : null;
+	}
+
+	private static Problem behindDeferredKey(Command command) {
+		return Problem.of("queue/no-such-record", "No such record", 404,
+				"Record " + command.target()
+						+ " is finished, was not read yet, or waits behind the first record of a deferred key.",
+				"Of a deferred key, only the first record can be skipped, retried or dead-lettered.");
 	}
 
 	private static Problem noSuchRecord(Command command, String hint) {

@@ -26,14 +26,15 @@ class OrderedSettingsTests {
 		.withBean(Ledger.class);
 
 	@ParameterizedTest
-	@CsvSource({ "ordering=partition,UNSUPPORTED", "ordering=unordered,UNSUPPORTED", "lanes.header=lane,UNSUPPORTED",
-			"ledger.capacity=100,OFF" })
-	void deferringIsRefusedWhereItCannotWorkUnlessItIsADefault(String setting, Deferring result) {
+	@CsvSource({ "ordering=partition,UNSUPPORTED,needs 'ordering: key'",
+			"ordering=unordered,UNSUPPORTED,needs 'ordering: key'", "lanes.header=lane,UNSUPPORTED,not work with lanes",
+			"ledger.capacity=100,OFF,not work with ledger.capacity" })
+	void deferringIsRefusedWhereItCannotWorkUnlessItIsADefault(String setting, Deferring result, String cause) {
 		ApplicationContextRunner other = this.runner.withPropertyValues(OWN + setting);
 
 		other.withPropertyValues(OWN + "ledger.defer-keys=true")
 			.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
-				.hasMessageContainingAll("ledger.defer-keys is true, set by", "needs 'ordering: key'"));
+				.hasMessageContainingAll("ledger.defer-keys is true, set by", cause));
 		Stream.of("kafka-queue.preset=2027b", "kafka-queue.defaults.ledger.defer-keys=true")
 			.forEach((shared) -> other.withPropertyValues(shared)
 				.run((context) -> assertThat(settings(context).deferring()).isEqualTo(result)));

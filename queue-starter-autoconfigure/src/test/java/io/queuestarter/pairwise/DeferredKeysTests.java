@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -208,6 +209,7 @@ class DeferredKeysTests {
 			trip.due = (number % 2 == 0) ? due : 0;
 		}).stream().filter((trip) -> trip.due > 0).toList();
 		this.world.run(20_000);
+		List<Trip> later = this.world.send(5, (trip, number) -> trip.key = "account-0");
 		before.forEach((trip) -> trip.millis = 10);
 
 		repairAndFinish();
@@ -215,6 +217,29 @@ class DeferredKeysTests {
 		assertThat(this.world.started).filteredOn(scheduled::contains).isEqualTo(scheduled);
 		assertThat(this.world.started.indexOf(scheduled.get(0)))
 			.isGreaterThan(this.world.started.indexOf(before.get(before.size() - 1)));
+		assertThat(this.world.started.indexOf(scheduled.get(scheduled.size() - 1)))
+			.isLessThan(this.world.started.indexOf(later.get(0)));
+	}
+
+	@Test
+	void scheduledRecordKeepsItsPlaceWhenItsKeyIsDeferred() {
+		this.world = Ledgers.start(Ledgers.strict("2027b").with("buffer.max-size", "2MB"));
+		this.world.down.add(BAD);
+		List<Trip> first = new ArrayList<>(Ledgers.ofTenant(send(200, 20, 1), BAD));
+		this.world.run(1_000);
+		first.addAll(this.world.send(1, (trip, number) -> {
+			trip.key = "account-0";
+			trip.due = 1;
+		}));
+		this.world.run(3_000);
+		List<Trip> later = send(30_000, 20, 1);
+		Ledgers.await(this.world, healthyOf(later), 120_000);
+		assertThat(Ledgers.deferred(this.world)).hasSize(1);
+		first.add(Ledgers.ofTenant(later, BAD).get(0));
+
+		repairAndFinish();
+
+		assertThat(this.world.started.stream().filter(first::contains).distinct()).containsExactlyElementsOf(first);
 	}
 
 	@ParameterizedTest
@@ -289,6 +314,8 @@ class DeferredKeysTests {
 		Ledgers.await(this.world, healthyOf(trips), 60_000);
 		Trip deadly = Ledgers.ofTenant(trips, BAD).get(501);
 		deadly.isDeadly = true;
+		// The deferred key must be in a commit before the first crash.
+		this.world.run(6_000);
 		this.world.step = 50;
 
 		this.world.down.clear();
@@ -304,7 +331,7 @@ class DeferredKeysTests {
 			}
 		}
 
-		Ledgers.await(this.world, trips, 120_000);
+		Ledgers.await(this.world, this.world.trips.stream().skip(waiting).toList(), 120_000);
 		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip == deadly));
 		assertThat(this.world.crashes).isBetween(5, 7);
 		Ledgers.assertInOrder(this.world);

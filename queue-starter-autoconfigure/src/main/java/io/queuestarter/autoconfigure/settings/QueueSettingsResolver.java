@@ -159,10 +159,18 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	private static void checkDeferKeys(SettingLookup lookup, QueueSettings queue) {
 		if (queue.properties().ledger().deferKeys() && queue.deferring() != Deferring.ON
 				&& !lookup.isFromDefaults(DEFER_KEYS)) {
-			throw lookup.superfluous(DEFER_KEYS,
-					"it needs 'ordering: key', and works neither with lanes, nor with ledger.capacity, nor for an adopted listener",
-					"Remove the setting.");
+			throw lookup.superfluous(DEFER_KEYS, obstacleToDeferring(queue), "Remove the setting.");
 		}
+	}
+
+	private static String obstacleToDeferring(QueueSettings queue) {
+		if (queue.properties().ordering() != Ordering.KEY) {
+			return "it needs 'ordering: key'";
+		}
+		if (queue.deferring() == Deferring.OFF) {
+			return "it does not work with ledger.capacity";
+		}
+		return (queue.adopted() != null) ? "it does not work for an adopted listener" : "it does not work with lanes";
 	}
 
 	/**

@@ -134,7 +134,8 @@ public final class Admission {
 				return false;
 			}
 		}
-		return true;
+		return !delivery.range().ranges().holdBehindBacklogOr(delivery, () -> {
+		});
 	}
 
 	/**

@@ -76,9 +76,6 @@ public final class Delivery extends DeliveryHistory {
 	/** Any thread, atomically. */
 	private volatile Tracking tracking = Tracking.LEDGER;
 
-	/** Volatile; see {@link #awaitsBacklog()}. */
-	private volatile boolean awaitsBacklog;
-
 	/** Cancels the current wait or copy; removed by the thread that runs it. */
 	private volatile @Nullable Runnable releaseAction;
 
@@ -500,18 +497,6 @@ public final class Delivery extends DeliveryHistory {
 	/** Notes the end of the record, and returns who has tracked it. */
 	public Tracking endTracking() {
 		return TRACKING.getAndSet(this, Tracking.ENDED);
-	}
-
-	/**
-	 * Whether it is a scheduled or merged record that is parked until the backlog of its
-	 * deferred key has reached its position. Meanwhile it does not hold that key.
-	 */
-	public boolean awaitsBacklog() {
-		return this.awaitsBacklog && this.state == DeliveryState.WAITING;
-	}
-
-	public void setAwaitsBacklog(boolean awaits) {
-		this.awaitsBacklog = awaits;
 	}
 
 }

@@ -43,12 +43,11 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	/**
 	 * Whether the next record of the key may start. It need not wait for a record whose
-	 * listener has returned and finishes the work on another thread, or for one that must
-	 * itself wait for the backlog of its key.
+	 * listener has returned and finishes the work on another thread.
 	 */
 	@Override
 	public boolean isFinished(Delivery delivery) {
-		return delivery.isEndedInLedger() || delivery.awaitsResult() || delivery.awaitsBacklog();
+		return delivery.isEndedInLedger() || delivery.awaitsResult();
 	}
 
 	/** Consumer thread only. */
@@ -62,9 +61,13 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 		return delivery.goesBeforeWaiting();
 	}
 
-	/** The offset in the source partition. */
 	@Override
 	public long positionOf(Delivery delivery) {
+		return sourceOffsetOf(delivery);
+	}
+
+	/** The offset in the source partition. */
+	public static long sourceOffsetOf(Delivery delivery) {
 		Origin original = delivery.copiedFrom();
 		return (original != null) ? original.offset() : delivery.offset();
 	}

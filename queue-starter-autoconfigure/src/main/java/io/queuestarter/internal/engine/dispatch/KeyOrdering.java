@@ -279,7 +279,7 @@ final class KeyOrdering<T> {
 	/**
 	 * Removes the newest tasks of a key, as long as they are followers and can be
 	 * claimed. It stops at a finished follower, so that no finished task lies between
-	 * them.
+	 * them. Other followers among them are removed, too, if they can be claimed.
 	 * @param tasks tasks of one key, in order of arrival
 	 * @return the number of tasks that were removed from the end of that list
 	 */
@@ -289,13 +289,13 @@ final class KeyOrdering<T> {
 		while (left > 0 && newestFirst.hasNext()) {
 			Follower<T> follower = newestFirst.next();
 			boolean isNext = follower.task() == tasks.get(left - 1);
-			if (isNext ? !claim.test(follower.task()) : this.order.wouldRepeat(follower.task())) {
-				break;
-			}
-			if (isNext) {
+			if (claim.test(follower.task())) {
 				newestFirst.remove();
 				uncountWaiting(follower.queue());
-				left--;
+				left -= isNext ? 1 : 0;
+			}
+			else if (isNext || this.order.wouldRepeat(follower.task())) {
+				break;
 			}
 		}
 		return tasks.size() - left;

@@ -131,7 +131,8 @@ public final class TaskQueue<T> {
 	 * Takes the newest tasks of a key back, as far as they only wait for that key.
 	 * @param tasks tasks of one key, in the order in which they were submitted; at least
 	 * one
-	 * @param claim is asked for each task, and may refuse; called under the lock
+	 * @param claim is asked for each task, also for other followers among them, and may
+	 * refuse; called under the lock
 	 * @return the number of tasks that were taken from the end of that list
 	 */
 	public int withdrawFollowers(List<T> tasks, Predicate<T> claim) {

@@ -10,6 +10,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
@@ -30,6 +32,8 @@ final class KeyDeferrer {
 
 	/** The number of failing or busy keys that a partition can defer. */
 	static final int MAX_KEYS = 64;
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(KeyDeferrer.class);
 
 	/**
 	 * Further room for failing keys, because any backlog with few keys makes all of them
@@ -75,7 +79,8 @@ final class KeyDeferrer {
 	/**
 	 * Defers the keys that stop a full range, or notes why it cannot.
 	 * @param mayReread whether a record is certainly the same when it is read again
-	 * @param hasFreeSlots whether further records could run now
+	 * @param hasFreeSlots whether further records could run now; with tenants, that is
+	 * assumed
 	 */
 	static void defer(PartitionRange range, List<Backlog> backlogs, boolean mayReread, boolean hasFreeSlots) {
 		range.deferred().setRefusal(new KeyDeferrer(range, backlogs).defer(mayReread, hasFreeSlots));
@@ -150,6 +155,10 @@ final class KeyDeferrer {
 			this.keys.defer(chosen.stream()
 				.map((backlog) -> DeliveryOrder.digestOf(backlog.first()))
 				.collect(Collectors.toSet()));
+			LOGGER.info(
+					"Deferred {} failing or busy key(s) of '{}', so that the other keys continue; their records from offset {} on wait in the topic",
+					chosen.size(), this.range.partition(),
+					chosen.stream().mapToLong((backlog) -> backlog.first().offset()).min().orElseThrow());
 		}
 		return fits;
 	}

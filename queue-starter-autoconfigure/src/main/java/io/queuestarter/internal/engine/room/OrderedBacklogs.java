@@ -155,7 +155,8 @@ public final class OrderedBacklogs {
 			if (range.deferred().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
 					&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
 				KeyDeferrer.defer(range, keysOf(range), OrderedBacklogs.this.mayReread.getAsBoolean(),
-						OrderedBacklogs.this.lanes.get(0).dispatcher().waiting() == 0);
+						OrderedBacklogs.this.hasTenants
+								|| OrderedBacklogs.this.lanes.get(0).dispatcher().waiting() == 0);
 			}
 			else {
 				range.deferred().setRefusal(null);

@@ -147,7 +147,14 @@ public final class ParkedRecords {
 			// In the task queue of its partition, a retry would join a batch. So if an
 			// operator has paused its source partition, StartCheck parks it instead.
 			boolean usesPartitionQueue = isFirst || (isPaused && !isPaused(delivery.source()));
-			((partitionQueue != null && usesPartitionQueue) ? partitionQueue : this.retryQueue).resubmit(delivery);
+			TaskQueue<Delivery> queue = (partitionQueue != null && usesPartitionQueue) ? partitionQueue
+					: this.retryQueue;
+			if (isFirst && delivery.waitedFor(WaitReason.SCHEDULE)) {
+				delivery.range().ranges().holdBehindBacklogOr(delivery, () -> queue.resubmit(delivery));
+			}
+			else {
+				queue.resubmit(delivery);
+			}
 		}
 		return !isPaused && !isPaused(delivery.source());
 	}

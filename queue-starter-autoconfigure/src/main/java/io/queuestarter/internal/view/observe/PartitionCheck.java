@@ -28,6 +28,9 @@ final class PartitionCheck {
 			+ "Set ledger.defer-keys if only a few keys fail. To keep one provider from stopping the others, give each its own queue and group: "
 			+ "https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/ordering-and-batches.md#one-queue-for-each-provider";
 
+	/** The share of the window from which the other keys may have stopped, too. */
+	private static final double NEARLY_FULL = 0.9;
+
 	private PartitionCheck() {
 	}
 
@@ -92,7 +95,7 @@ final class PartitionCheck {
 	}
 
 	private static String consequence(PartitionView view, boolean isOrdered) {
-		if (view.deferred().keys() > 0 && view.deferred().refusal() == null) {
+		if (view.deferred().keys() > 0 && view.deferred().refusal() == null && view.fill() < NEARLY_FULL) {
 			return String.format(Locale.ROOT,
 					". Its key is deferred, so the other keys continue. A rollback or a reset would repeat about %,d finished records",
 					view.finished());

@@ -20,8 +20,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.delivery.RecordHolder;
-import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
@@ -57,8 +55,8 @@ public final class Intake {
 	private Deferring deferring = Deferring.UNSUPPORTED;
 
 	/**
-	 * The deferred keys of each source partition, if the queue supports them. Workers
-	 * read this map.
+	 * The deferred keys of each source partition, if the queue supports them. Other
+	 * threads read this map.
 	 */
 	private final Map<TopicPartition, DeferredKeys> deferredKeys = new ConcurrentHashMap<>();
 
@@ -88,14 +86,6 @@ public final class Intake {
 	private final Set<OwnedPartition> splitPartitions = new LinkedHashSet<>();
 
 	private final Set<TopicPartition> awaitingSeek = new HashSet<>();
-
-	private final RecordHolder awaitedBacklogs = new RecordHolder() {
-		@Override
-		public boolean admitOrPark(StartRequest request) {
-			DeferredKeys keys = Intake.this.deferredKeys.get(request.delivery().source());
-			return keys == null || keys.admitOrPark(request);
-		}
-	};
 
 	private final FetchFlowControl flowControl;
 
@@ -158,7 +148,7 @@ public final class Intake {
 		ranges.markCopiesWith(() -> this.copyMarks.apply(partition.topic()));
 		openRanges(partition, progress, ranges);
 		if (this.deferring != Deferring.UNSUPPORTED) {
-			ranges.setAwaitedBacklogs(this.awaitedBacklogs);
+			ranges.setDeferredOfSources(this.deferredKeys);
 		}
 		if (supportsKeys) {
 			this.deferredKeys.put(partition, ranges.deferred());

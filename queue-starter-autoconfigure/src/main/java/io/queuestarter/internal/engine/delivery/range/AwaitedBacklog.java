@@ -1,96 +1,114 @@
 package io.queuestarter.internal.engine.delivery.range;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.function.Consumer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.RecordHolder;
-import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.Origin;
 
 /**
- * Holds the scheduled and merged records of a deferred key until its backlog has passed
- * their position in the source partition. They give up their key meanwhile, and keep the
- * order in which they have come. <em>Thread-safe.</em>
+ * Holds the scheduled and merged records of a deferred key while earlier records of that
+ * key are in the log. Each enters the dispatcher at the place in the key's order that it
+ * would have had without deferring: behind the records that were read before it came.
+ * <em>Thread-safe.</em>
  */
-final class AwaitedBacklog implements RecordHolder {
+/*
+ * Records enter and leave the dispatcher under this object's lock, so that none can slip
+ * in between.
+ */
+final class AwaitedBacklog {
 
-	/** The records that are parked, or were woken and have not come back yet. */
+	private static final long NONE = -1;
+
+	/** The records in their order. */
 	@GuardedBy("this")
-	private final Map<Delivery, Consumer<Delivery>> held = new LinkedHashMap<>();
+	private final Deque<Held> held = new ArrayDeque<>();
 
-	/** The backlog has no unfinished record before this offset. */
+	/** The last offset of the key that has not entered the dispatcher, or NONE. */
 	@GuardedBy("this")
-	private long reached;
+	private long last = NONE;
 
-	@GuardedBy("this")
-	private boolean isClosed;
-
-	AwaitedBacklog(long from) {
-		this.reached = from;
+	/** Notes that records of the key up to an offset may be in the log. */
+	synchronized void awaitUpTo(long offset) {
+		this.last = Math.max(this.last, Math.max(offset, 0));
 	}
 
-	/** A merged letter does not wait for scheduled records. */
-	@Override
-	public synchronized boolean admitOrPark(StartRequest request) {
-		Delivery delivery = request.delivery();
-		boolean isInTurn = this.held.isEmpty() || delivery.history().merges() > 0;
-		if (this.isClosed || this.held.remove(delivery) != null || (isInTurn && positionOf(delivery) < this.reached)) {
+	synchronized boolean isEmpty() {
+		return this.held.isEmpty();
+	}
+
+	/**
+	 * Holds a queued record that has not entered the dispatcher, if it must wait.
+	 * @param enter runs if it need not wait
+	 * @return whether it must wait
+	 */
+	synchronized boolean holdOr(Delivery delivery, Runnable enter) {
+		if (this.last == NONE) {
+			enter.run();
+			return false;
+		}
+		if (park(delivery)) {
+			this.held.addLast(new Held(delivery, Math.max(this.last, DeliveryOrder.sourceOffsetOf(delivery))));
+		}
+		return true;
+	}
+
+	private static boolean park(Delivery delivery) {
+		return delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN);
+	}
+
+	/**
+	 * Takes the newest records of the backlog out of the dispatcher, as far as they only
+	 * wait for their key. The scheduled and merged records among them are held here.
+	 * @return how many were taken from the end of the list
+	 */
+	synchronized int withdrawFollowers(List<Delivery> backlog) {
+		List<Delivery> taken = new ArrayList<>();
+		return Objects.requireNonNull(backlog.get(0).queue()).withdrawFollowers(backlog, (follower) -> {
+			Delivery newest = backlog.get(backlog.size() - 1 - taken.size());
+			if (follower == newest && follower.move(DeliveryState.QUEUED, DeliveryState.DECIDING)) {
+				taken.add(follower);
+			}
+			else if (follower != newest && !follower.isDeferred() && park(follower)) {
+				this.held.addFirst(new Held(follower, newest.offset()));
+			}
+			else {
+				return false;
+			}
+			awaitUpTo(newest.offset());
 			return true;
-		}
-		delivery.setAwaitsBacklog(true);
-		delivery.onRelease(() -> delivery.setAwaitsBacklog(false));
-		if (delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN)) {
-			this.held.put(delivery, request.dispatch());
-		}
-		return false;
-	}
-
-	private static long positionOf(Delivery delivery) {
-		Origin original = delivery.copiedFrom();
-		return (original != null) ? original.offset() : delivery.offset();
-	}
-
-	/** Wakes the records whose turn has come. Consumer thread only. */
-	void reached(long offset) {
-		takeReady(offset).forEach((delivery, dispatch) -> {
-			delivery.runReleaseAction();
-			dispatch.accept(delivery);
 		});
 	}
 
-	private synchronized Map<Delivery, Consumer<Delivery>> takeReady(long offset) {
-		this.reached = offset;
-		this.held.keySet().removeIf(Delivery::isEnded);
-		Map<Delivery, Consumer<Delivery>> ready = new LinkedHashMap<>();
-		for (Map.Entry<Delivery, Consumer<Delivery>> each : this.held.entrySet()) {
-			if (each.getKey().awaitsBacklog()) {
-				if (positionOf(each.getKey()) >= offset) {
-					break;
-				}
-				ready.put(each.getKey(), each.getValue());
+	/** Dispatches the records that go before the backlog's record at an offset. */
+	synchronized void dispatchBefore(long offset) {
+		while (!this.held.isEmpty() && this.held.getFirst().after() < offset) {
+			Delivery delivery = this.held.removeFirst().delivery();
+			if (delivery.waitedFor(WaitReason.KEY) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
+				Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 			}
 		}
-		return ready;
 	}
 
-	/** Ends all waits for good, unless a later record could then overtake a held one. */
-	synchronized boolean closeIfEmpty() {
-		this.isClosed |= this.held.isEmpty();
-		return this.isClosed;
+	/** Ends all waits, because no record of the key is in the log any more. */
+	synchronized void dispatchAll() {
+		this.last = NONE;
+		dispatchBefore(Long.MAX_VALUE);
 	}
 
-	/** Ends all waits for good. Consumer thread only. */
-	void close() {
-		synchronized (this) {
-			this.isClosed = true;
-		}
-		reached(Long.MAX_VALUE);
+	/**
+	 * A record that is held.
+	 *
+	 * @param after the offset up to which the backlog goes first
+	 */
+	private record Held(Delivery delivery, long after) {
 	}
 
 }

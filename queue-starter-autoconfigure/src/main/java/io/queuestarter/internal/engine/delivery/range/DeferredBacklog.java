@@ -2,7 +2,6 @@ package io.queuestarter.internal.engine.delivery.range;
 
 import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Consumer;
 
@@ -30,7 +29,7 @@ public final class DeferredBacklog {
 	/** The records in memory, by offset. Other threads may read them. */
 	private final Deque<Delivery> inMemory = new ConcurrentLinkedDeque<>();
 
-	private final AwaitedBacklog awaited;
+	private final AwaitedBacklog awaited = new AwaitedBacklog();
 
 	/** Each record of the key before this offset is finished or in memory. */
 	private long cursor;
@@ -62,7 +61,6 @@ public final class DeferredBacklog {
 		this.inheritedFrom = -1;
 		unfinished.forEach(this::add);
 		this.from = unfinished.get(0).offset();
-		this.awaited = new AwaitedBacklog(this.from);
 	}
 
 	/**
@@ -78,7 +76,7 @@ public final class DeferredBacklog {
 		this.from = stored.from();
 		this.inheritedFrom = stored.from();
 		this.isUntried = true;
-		this.awaited = new AwaitedBacklog(this.from);
+		this.awaited.awaitUpTo(this.last);
 	}
 
 	long digest() {
@@ -136,14 +134,15 @@ public final class DeferredBacklog {
 	/**
 	 * Notes a record that the partition's reader has met.
 	 * @param isNew whether no former owner has counted it
-	 * @return whether it is the next record of the key
+	 * @return whether it is the next record of the key, and no held record goes first
 	 */
 	boolean pass(long offset, boolean isNew) {
 		boolean isNext = !hasRecordsInLog();
 		this.cursor = isNext ? offset : this.cursor;
 		this.last = offset;
 		this.inLog += isNew ? 1 : 0;
-		return isNext;
+		this.awaited.awaitUpTo(offset);
+		return isNext && this.awaited.isEmpty();
 	}
 
 	/** Notes that the log has no further record of the key before an offset. */
@@ -168,6 +167,7 @@ public final class DeferredBacklog {
 
 	/** Adds the next record of the key, which has just been read. */
 	void addNext(Delivery delivery) {
+		this.awaited.dispatchBefore(delivery.offset());
 		add(delivery);
 		this.cursor = delivery.offset() + 1;
 		this.inLog = Math.max(0, this.inLog - 1);
@@ -188,8 +188,7 @@ public final class DeferredBacklog {
 	 */
 	public void returnFollowersToLog() {
 		List<Delivery> records = List.copyOf(this.inMemory);
-		int count = records.isEmpty() ? 0 : Objects.requireNonNull(records.get(0).queue())
-			.withdrawFollowers(records, (follower) -> follower.move(DeliveryState.QUEUED, DeliveryState.DECIDING));
+		int count = records.isEmpty() ? 0 : this.awaited.withdrawFollowers(records);
 		for (int left = count; left > 0; left--) {
 			Delivery follower = this.inMemory.removeLast();
 			this.bytes -= bytesOf(follower);
@@ -220,10 +219,9 @@ public final class DeferredBacklog {
 		if (!hasRecordsInLog() && this.range.ledger().restoredRangesAhead() == 0) {
 			// Compaction may have deleted records that were counted.
 			this.inLog = 0;
+			this.awaited.dispatchAll();
 		}
 		this.from = (first != null) ? first.offset() : this.cursor;
-		this.awaited
-			.reached((isEmpty() && this.range.ledger().restoredRangesAhead() == 0) ? Long.MAX_VALUE : this.from);
 	}
 
 	/** Whether all records that the reader has passed are finished. */

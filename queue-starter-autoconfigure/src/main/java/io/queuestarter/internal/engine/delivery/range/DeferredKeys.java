@@ -22,7 +22,6 @@ import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.Digests;
-import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 
 /**
@@ -196,8 +195,7 @@ public final class DeferredKeys {
 		}
 		for (DeferredBacklog backlog : this.all) {
 			backlog.advance();
-			if (backlog.isEmpty() && this.range.ledger().restoredRangesAhead() == 0
-					&& backlog.awaited().closeIfEmpty()) {
+			if (backlog.isEmpty() && this.range.ledger().restoredRangesAhead() == 0) {
 				this.byDigest.remove(backlog.digest());
 				this.all = this.all.stream().filter((other) -> other != backlog).toList();
 			}
@@ -283,18 +281,24 @@ public final class DeferredKeys {
 	}
 
 	/**
-	 * Returns whether a record of this partition may start, and parks it if it would
-	 * overtake the backlog of its key. That applies to scheduled and merged records.
-	 * Thread-safe.
+	 * Holds a scheduled or merged record of this partition if it would overtake the
+	 * backlog of its key. Thread-safe.
+	 * @param delivery a queued record that has not entered the dispatcher
+	 * @param enter runs if it is not held
+	 * @return whether it is held
 	 */
-	public boolean admitOrPark(StartRequest request) {
-		if (isEmpty() || request.delivery().isDeferred() || request.record().key() == null
-				|| (request.delivery().copiedFrom() == null && isDeferrable(request.record()))) {
-			return true;
+	boolean holdOr(Delivery delivery, Runnable enter) {
+		if (!isEmpty() && !delivery.isDeferred() && !delivery.isDeferrable() && delivery.orderKey() != null) {
+			long digest = DeliveryOrder.digestOf(delivery);
+			for (DeferredBacklog backlog : this.all) {
+				if (backlog.digest() == digest
+						&& !(delivery.goesBeforeWaiting() && DeliveryOrder.sourceOffsetOf(delivery) < backlog.from())) {
+					return backlog.awaited().holdOr(delivery, enter);
+				}
+			}
 		}
-		long digest = Digests.ofKey(request.record().key());
-		return this.all.stream()
-			.allMatch((backlog) -> backlog.digest() != digest || backlog.awaited().admitOrPark(request));
+		enter.run();
+		return false;
 	}
 
 	/** Visits the unsettled records in memory, key by key. Thread-safe. */
@@ -307,7 +311,7 @@ public final class DeferredKeys {
 	}
 
 	void close() {
-		this.all.forEach((backlog) -> backlog.awaited().close());
+		this.all.forEach((backlog) -> backlog.awaited().dispatchAll());
 	}
 
 	/** Why keys that stop the partition are not deferred, or null. */

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.delivery.range;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -90,10 +92,9 @@ public final class PartitionRanges implements RecordHolder {
 	private volatile String topicId = "";
 
 	/**
-	 * Volatile; set before the first record; knows the deferred keys of the source
-	 * partitions.
+	 * Volatile; set before the first record; the deferred keys of the source partitions.
 	 */
-	private volatile @Nullable RecordHolder awaitedBacklogs;
+	private volatile Map<TopicPartition, DeferredKeys> deferredOfSources = Map.of();
 
 	private Supplier<CopyMark> copies = () -> CopyMark.NONE;
 
@@ -136,8 +137,24 @@ public final class PartitionRanges implements RecordHolder {
 		return last().deferred();
 	}
 
-	public void setAwaitedBacklogs(RecordHolder holder) {
-		this.awaitedBacklogs = holder;
+	public void setDeferredOfSources(Map<TopicPartition, DeferredKeys> keys) {
+		this.deferredOfSources = keys;
+	}
+
+	/**
+	 * Holds a scheduled or merged record if it would overtake the backlog of its deferred
+	 * key. Thread-safe.
+	 * @param delivery a queued record that has not entered the dispatcher
+	 * @param enter runs if it is not held
+	 * @return whether it is held
+	 */
+	public boolean holdBehindBacklogOr(Delivery delivery, Runnable enter) {
+		DeferredKeys keys = this.deferredOfSources.get(delivery.source());
+		if (keys != null) {
+			return keys.holdOr(delivery, enter);
+		}
+		enter.run();
+		return false;
 	}
 
 	AckedSetCodec codec() {
@@ -160,7 +177,7 @@ public final class PartitionRanges implements RecordHolder {
 	@Override
 	public boolean admitOrPark(StartRequest request) {
 		return admits(this.awaitedLetters, request) && admits(this.awaitedCalls, request)
-				&& admits(this.awaitedBacklogs, request) && admits(this.suspects, request);
+				&& admits(this.suspects, request);
 	}
 
 	private static boolean admits(@Nullable RecordHolder holder, StartRequest request) {
