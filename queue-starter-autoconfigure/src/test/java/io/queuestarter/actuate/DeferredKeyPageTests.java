@@ -15,8 +15,6 @@ import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 /**
  * A failing account on the secured cluster, and what the page of the other instance says
  * of it.

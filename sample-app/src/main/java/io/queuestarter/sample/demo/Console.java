@@ -132,7 +132,8 @@ final class Console {
 	}
 
 	void ledgerLine(Duration time, List<Long> waiting) {
-		this.out.println(String.format("%6s |", time(time)) + String.format(Locale.ROOT, "%,7d %,9d %,8d  |%,7d %,9d %,8d", waiting.toArray()));
+		this.out.println(String.format("%6s |", time(time))
+				+ String.format(Locale.ROOT, "%,7d %,9d %,8d  |%,7d %,9d %,8d", waiting.toArray()));
 	}
 
 	void promises(List<Promise> promises) {

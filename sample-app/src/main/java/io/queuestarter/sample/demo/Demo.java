@@ -17,9 +17,9 @@ import io.queuestarter.sample.SampleApplication;
 
 /**
  * Plays a demo as soon as the example service has started: {@code --orders},
- * {@code --outage}, {@code --rush}, {@code --ledger}, {@code --lanes}, {@code --page}, or else the
- * comparison of three listeners, after which the service keeps running unless there is
- * {@code --once}. The exit code is 0 if the demo succeeded.
+ * {@code --outage}, {@code --rush}, {@code --ledger}, {@code --lanes}, {@code --page}, or
+ * else the comparison of three listeners, after which the service keeps running unless
+ * there is {@code --once}. The exit code is 0 if the demo succeeded.
  * <p>
  * Registered in {@code META-INF/spring.factories}, so that the service does not know of
  * it. Does nothing in tests.
@@ -46,7 +46,7 @@ final class Demo implements SpringApplicationRunListener {
 		this.lanes = new DefaultApplicationArguments(args).containsOption("lanes");
 		this.page = new DefaultApplicationArguments(args).containsOption("page");
 		this.rush = new DefaultApplicationArguments(args).containsOption("rush");
-this.ledger = new DefaultApplicationArguments(args).containsOption("ledger");
+		this.ledger = new DefaultApplicationArguments(args).containsOption("ledger");
 	}
 
 	@Override
@@ -61,10 +61,10 @@ this.ledger = new DefaultApplicationArguments(args).containsOption("ledger");
 				profiles.add("rush");
 			}
 			if (this.ledger) {
-profiles.add("ledger");
-}
-if (this.page) {
-profiles.add("page");
+				profiles.add("ledger");
+			}
+			if (this.page) {
+				profiles.add("page");
 			}
 			this.application.setAdditionalProfiles(profiles.toArray(String[]::new));
 		}
@@ -89,9 +89,9 @@ profiles.add("page");
 				exit(context, context.getBean(RushStory.class).tell());
 			}
 			if (this.ledger) {
-exit(context, context.getBean(LedgerStory.class).tell());
-}
-String port = context.getEnvironment().getProperty("local.server.port");
+				exit(context, context.getBean(LedgerStory.class).tell());
+			}
+			String port = context.getEnvironment().getProperty("local.server.port");
 			if (this.page) {
 				context.getBean(StoryController.class).begin();
 				context.getBean(Narrator.class).inviteToPage(port);

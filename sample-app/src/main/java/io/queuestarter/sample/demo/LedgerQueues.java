@@ -12,8 +12,8 @@ import org.springframework.stereotype.Component;
 import io.queuestarter.QueueListener;
 
 /**
- * Two queues that book the same entries with strict order. Only the second defers keys; see
- * application-demo.yml. <em>Thread-safe.</em>
+ * Two queues that book the same entries with strict order. Only the second defers keys;
+ * see application-demo.yml. <em>Thread-safe.</em>
  */
 @Component
 @Profile("ledger")
@@ -82,7 +82,8 @@ class LedgerQueues {
 		private final AtomicLong outOfOrder = new AtomicLong();
 
 		private void add(Entry entry) {
-			if (Objects.requireNonNullElse(this.lastNumbers.put(entry.account(), entry.number()), 0L) != entry.number() - 1) {
+			if (Objects.requireNonNullElse(this.lastNumbers.put(entry.account(), entry.number()), 0L) != entry.number()
+					- 1) {
 				this.outOfOrder.incrementAndGet();
 			}
 		}

@@ -16,8 +16,8 @@ import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.stereotype.Component;
 
 /**
- * Demo {@code --ledger}. One account always fails, and another imports more entries than a window
- * holds. The other accounts continue only in the queue that defers keys.
+ * Demo {@code --ledger}. One account always fails, and another imports more entries than
+ * a window holds. The other accounts continue only in the queue that defers keys.
  */
 @Component
 @Profile("ledger")
@@ -50,7 +50,8 @@ final class LedgerStory {
 
 	private int lines;
 
-	LedgerStory(KafkaListenerEndpointRegistry listeners, KafkaTemplate<String, LedgerQueues.Entry> kafka, LedgerQueues queues, Console console, DemoProperties demo) {
+	LedgerStory(KafkaListenerEndpointRegistry listeners, KafkaTemplate<String, LedgerQueues.Entry> kafka,
+			LedgerQueues queues, Console console, DemoProperties demo) {
 		this.listeners = listeners;
 		this.kafka = kafka;
 		this.queues = queues;
@@ -61,8 +62,10 @@ final class LedgerStory {
 	/** Runs the demo, and returns whether the promises were kept. */
 	boolean tell() throws InterruptedException {
 		this.console.title("A ledger with strict order");
-		this.console.say("%d entries a second go to one partition, for %d accounts. One account is locked, so its entries always fail. "
-				+ "Two queues book all entries, each account in order. The table counts the entries that wait.", this.demo.rate(), ACCOUNTS);
+		this.console.say(
+				"%d entries a second go to one partition, for %d accounts. One account is locked, so its entries always fail. "
+						+ "Two queues book all entries, each account in order. The table counts the entries that wait.",
+				this.demo.rate(), ACCOUNTS);
 		this.console.gap();
 		QUEUES.forEach((id) -> Objects.requireNonNull(this.listeners.getListenerContainer(id)).start());
 		this.console.ledgerColumns();
@@ -71,8 +74,9 @@ final class LedgerStory {
 		IntStream.range(0, IMPORT_ENTRIES).forEach((entry) -> send(LedgerQueues.IMPORTING));
 		play(LINES_AFTER_IMPORT);
 		long deferring = waiting(LedgerQueues.DEFERRING, LedgerStory::isHealthy);
-		Promise continues = new Promise(deferring < this.demo.rate(), String.format(Locale.ROOT,
-				"The other accounts continue: %,d of their entries wait, instead of %,d", deferring, waiting(LedgerQueues.PLAIN, LedgerStory::isHealthy)));
+		Promise continues = new Promise(deferring < this.demo.rate(),
+				String.format(Locale.ROOT, "The other accounts continue: %,d of their entries wait, instead of %,d",
+						deferring, waiting(LedgerQueues.PLAIN, LedgerStory::isHealthy)));
 		this.console.note("The account is unlocked, and the import becomes quick");
 		this.queues.repair();
 		List<Promise> promises = List.of(continues, catchUp());
@@ -84,7 +88,8 @@ final class LedgerStory {
 	private void play(int count) throws InterruptedException {
 		for (int line = 0; line < count; line++) {
 			Timetable timetable = Timetable.fromNow(this.demo.rate());
-			for (long entry = 0; entry < timetable.firstFrom(timetable.startNanos() + this.demo.tick().toNanos()); entry++) {
+			for (long entry = 0; entry < timetable
+				.firstFrom(timetable.startNanos() + this.demo.tick().toNanos()); entry++) {
 				TimeUnit.NANOSECONDS.sleep(timetable.dueNanos(entry) - System.nanoTime());
 				int account = (int) (this.number++ % ACCOUNTS);
 				send((account == 0) ? LedgerQueues.LOCKED : "account-" + account);
@@ -101,12 +106,15 @@ final class LedgerStory {
 		}
 		long waiting = waiting(LedgerQueues.DEFERRING, (account) -> true);
 		long outOfOrder = this.queues.of(LedgerQueues.DEFERRING).outOfOrder();
-		return new Promise(waiting == 0 && outOfOrder == 0, String.format(Locale.ROOT,
-				"Both accounts catch up: %,d entries wait, and %,d were repeated or out of order", waiting, outOfOrder));
+		return new Promise(waiting == 0 && outOfOrder == 0,
+				String.format(Locale.ROOT,
+						"Both accounts catch up: %,d entries wait, and %,d were repeated or out of order", waiting,
+						outOfOrder));
 	}
 
 	private void send(String account) {
-		this.kafka.send(LedgerQueues.TOPIC, account, new LedgerQueues.Entry(account, this.sent.merge(account, 1L, Long::sum)));
+		this.kafka.send(LedgerQueues.TOPIC, account,
+				new LedgerQueues.Entry(account, this.sent.merge(account, 1L, Long::sum)));
 	}
 
 	private void printLine() {

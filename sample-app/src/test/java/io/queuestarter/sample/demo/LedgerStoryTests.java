@@ -13,17 +13,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /** Only counts are judged here; the story judges how many entries may wait. */
 @Tag("slow")
-@SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT, properties = { "demo.rate=200", "demo.tick=500ms", "demo.patience=2m" })
+@SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
+		properties = { "demo.rate=200", "demo.tick=500ms", "demo.patience=2m" })
 @ActiveProfiles({ "demo", "ledger" })
 @DirtiesContext
 class LedgerStoryTests {
 
 	@Test
-	void lockedAndImportingAccountsCatchUpInOrder(@Autowired LedgerStory story, @Autowired LedgerQueues queues) throws InterruptedException {
+	void lockedAndImportingAccountsCatchUpInOrder(@Autowired LedgerStory story, @Autowired LedgerQueues queues)
+			throws InterruptedException {
 		story.tell();
 
 		LedgerQueues.Book book = queues.of(LedgerQueues.DEFERRING);
-		assertThat(book.waiting(Map.of(LedgerQueues.LOCKED, 5L, LedgerQueues.IMPORTING, 30_000L), (account) -> true)).isZero();
+		assertThat(book.waiting(Map.of(LedgerQueues.LOCKED, 5L, LedgerQueues.IMPORTING, 30_000L), (account) -> true))
+			.isZero();
 		assertThat(book.outOfOrder()).isZero();
 	}
 

@@ -155,7 +155,8 @@ public final class LedgerRaces {
 	 */
 	@JCStressTest
 	@Outcome(id = "false, true", expect = Expect.FORBIDDEN, desc = "The second without the first")
-	@Outcome(id = { "false, false", "true, false", "true, true" }, expect = Expect.ACCEPTABLE, desc = "A prefix of the key")
+	@Outcome(id = { "false, false", "true, false", "true, true" }, expect = Expect.ACCEPTABLE,
+			desc = "A prefix of the key")
 	@State
 	public static class CommitListsAPrefixOfEachKey {
 

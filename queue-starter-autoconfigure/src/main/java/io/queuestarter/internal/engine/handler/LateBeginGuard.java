@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.handler;
 
 import org.jspecify.annotations.Nullable;
-
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;

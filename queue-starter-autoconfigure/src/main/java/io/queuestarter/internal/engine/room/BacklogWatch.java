@@ -82,6 +82,12 @@ final class BacklogWatch {
 		return backlogs;
 	}
 
+	/** Whether a record has failed, or waits for the end of an outage. */
+	static boolean isFailing(Delivery first) {
+		return first.hasFailed() || (first.state() == DeliveryState.WAITING
+				&& (first.waitedFor(WaitReason.OUTAGE) || first.waitedFor(WaitReason.RETRY_AFTER)));
+	}
+
 	/**
 	 * The unfinished records of one group.
 	 *
@@ -111,12 +117,6 @@ final class BacklogWatch {
 				.sum();
 		}
 
-	}
-
-	/** Whether a record has failed, or waits for the end of an outage. */
-	static boolean isFailing(Delivery first) {
-		return first.hasFailed() || (first.state() == DeliveryState.WAITING
-				&& (first.waitedFor(WaitReason.OUTAGE) || first.waitedFor(WaitReason.RETRY_AFTER)));
 	}
 
 	private record Look(long nanos, Map<Object, Start> starts) {

@@ -180,9 +180,9 @@ final class RefetchQueue {
 		if ((this.followers != null) ? this.followers.tryRestore(delivery, isWanted, this.bytesPerKey)
 				: (isWanted || fitsAhead(delivery, allowance))) {
 			remove(delivery);
-			if (!isWanted) {
+			if (!isWanted && delivery.state() == DeliveryState.QUEUED) {
 				// This mark keeps the record from being dropped again to make way for
-				// other tenants or lanes.
+				// other tenants or lanes. A parked record needs its reason to be woken.
 				delivery.noteWait(WaitReason.FETCH, Delivery.NOT_KNOWN);
 			}
 			delivery.restore(record);

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.spring.adopt;
 
 import org.jspecify.annotations.Nullable;
-
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 

@@ -19,8 +19,9 @@ import org.springframework.util.Assert;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * How long the records of healthy accounts wait in a partition with key order, while one account
- * fails and another imports. The system property {@code arms} chooses among the arms.
+ * How long the records of healthy accounts wait in a partition with key order, while one
+ * account fails and another imports. The system property {@code arms} chooses among the
+ * arms.
  */
 public final class KeyTroubleLoad {
 
@@ -52,18 +53,29 @@ public final class KeyTroubleLoad {
 	 * @throws Exception if a process or the chart fails
 	 */
 	public static void main(String[] args) throws Exception {
-		XYChart chart = new XYChartBuilder().width(760).height(360).xAxisTitle("second in which a healthy record was sent").yAxisTitle("longest wait, ms").build();
+		XYChart chart = new XYChartBuilder().width(760)
+			.height(360)
+			.xAxisTitle("second in which a healthy record was sent")
+			.yAxisTitle("longest wait, ms")
+			.build();
 		chart.getStyler().setChartBackgroundColor(Color.WHITE);
 		chart.getStyler().setYAxisLogarithmic(true).setYAxisDecimalPattern("#,###");
-		System.out.printf("| arm | healthy records started | median wait | p99 | longest | read again to catch up |%n|---|---|---|---|---|---|%n");
+		System.out.printf(
+				"| arm | healthy records started | median wait | p99 | longest | read again to catch up |%n|---|---|---|---|---|---|%n");
 		try (BrokerProcess broker = BrokerProcess.start(); Cluster cluster = new Cluster(broker.address())) {
-			for (String arm : System.getProperty("arms", "queue,queue-2027,parallel-key,parallel-key-large,listener").split(",")) {
+			for (String arm : System.getProperty("arms", "queue,queue-2027,parallel-key,parallel-key-large,listener")
+				.split(",")) {
 				KeyTroubleRun.Figures figures = run(cluster, arm);
 				print(arm, figures);
 				int perSecond = figures.waits().length / SECONDS;
-				chart.addSeries(arm, IntStream.range(0, SECONDS).boxed().toList(), IntStream.range(0, SECONDS)
-					.mapToObj((second) -> Arrays.stream(figures.waits(), second * perSecond, (second + 1) * perSecond).reduce(1, Math::max))
-					.toList()).setMarker(SeriesMarkers.NONE);
+				chart
+					.addSeries(arm, IntStream.range(0, SECONDS).boxed().toList(),
+							IntStream.range(0, SECONDS)
+								.mapToObj((second) -> Arrays
+									.stream(figures.waits(), second * perSecond, (second + 1) * perSecond)
+									.reduce(1, Math::max))
+								.toList())
+					.setMarker(SeriesMarkers.NONE);
 			}
 		}
 		BitmapEncoder.saveBitmap(chart, "key-trouble.png", BitmapEncoder.BitmapFormat.PNG);
@@ -72,9 +84,11 @@ public final class KeyTroubleLoad {
 	private static void print(String arm, KeyTroubleRun.Figures figures) {
 		long[] waits = Arrays.stream(figures.waits()).sorted().toArray();
 		String limit = (figures.started() < waits.length) ? "over " : "";
-		String reread = (figures.rereadBytes() > 0) ? String.format(Locale.ROOT, "%.0f MB, in %.0f s", figures.rereadBytes() / 1e6, figures.catchUpMillis() / 1e3) : "";
-		System.out.printf(Locale.ROOT, "| %s | %,d of %,d | %s | %s | %s | %s |%n", arm, figures.started(), waits.length,
-				((figures.started() < waits.length / 2) ? limit : "") + time(waits[waits.length / 2]), limit + time(waits[waits.length / 100 * 99]), limit + time(waits[waits.length - 1]), reread);
+		String reread = (figures.rereadBytes() > 0) ? String.format(Locale.ROOT, "%.0f MB, in %.0f s",
+				figures.rereadBytes() / 1e6, figures.catchUpMillis() / 1e3) : "";
+		System.out.printf(Locale.ROOT, "| %s | %,d of %,d | %s | %s | %s | %s |%n", arm, figures.started(),
+				waits.length, ((figures.started() < waits.length / 2) ? limit : "") + time(waits[waits.length / 2]),
+				limit + time(waits[waits.length / 100 * 99]), limit + time(waits[waits.length - 1]), reread);
 	}
 
 	private static String time(long millis) {
@@ -86,27 +100,36 @@ public final class KeyTroubleLoad {
 		cluster.create(topic, 1);
 		Path figures = Path.of(topic + ".json").toAbsolutePath();
 		Path log = Path.of(topic + ".log").toAbsolutePath();
-		Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx256m",
-				"-XX:+ExitOnOutOfMemoryError", "-classpath", System.getProperty("java.class.path"), KeyTroubleRun.class.getName(), arm,
-				cluster.address(), topic, figures.toString()).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+		Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+				"-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-classpath", System.getProperty("java.class.path"),
+				KeyTroubleRun.class.getName(), arm, cluster.address(), topic, figures.toString())
+			.redirectErrorStream(true)
+			.redirectOutput(log.toFile())
+			.start();
 		Assert.state(process.waitFor() == 0, "An arm has failed; see " + log);
 		return JsonMapper.shared().readValue(figures, KeyTroubleRun.Figures.class);
 	}
 
-	/** Sends the traffic at its pace. A healthy record's value begins with its number among those. */
-	static void send(KafkaProducer<byte[], byte[]> producer, String topic, long startMillis) throws InterruptedException {
+	/**
+	 * Sends the traffic at its pace. A healthy record's value begins with its number
+	 * among those.
+	 */
+	static void send(KafkaProducer<byte[], byte[]> producer, String topic, long startMillis)
+			throws InterruptedException {
 		int healthy = 0;
 		for (int number = 0; number < SECONDS * RATE; number++) {
 			Thread.sleep(Math.max(0, startMillis + 1_000L * number / RATE - System.currentTimeMillis()));
 			for (int left = (number == IMPORT_SECOND * RATE) ? IMPORT_RECORDS : 0; left > 0; left--) {
 				producer.send(record(topic, IMPORTING, -1));
 			}
-			producer.send((number % FAILING_SHARE == 0) ? record(topic, FAILING, -1) : record(topic, "account-" + healthy % ACCOUNTS, healthy++));
+			producer.send((number % FAILING_SHARE == 0) ? record(topic, FAILING, -1)
+					: record(topic, "account-" + healthy % ACCOUNTS, healthy++));
 		}
 	}
 
 	static ProducerRecord<byte[], byte[]> record(String topic, String key, int number) {
-		return new ProducerRecord<>(topic, key.getBytes(StandardCharsets.UTF_8), ByteBuffer.allocate(BYTES).putInt(number).array());
+		return new ProducerRecord<>(topic, key.getBytes(StandardCharsets.UTF_8),
+				ByteBuffer.allocate(BYTES).putInt(number).array());
 	}
 
 }

@@ -73,32 +73,39 @@ public final class KeyTroubleRun {
 	 */
 	public static void main(String[] args) throws Exception {
 		KeyTroubleRun run = new KeyTroubleRun();
-		try (Cluster cluster = new Cluster(args[1]); KafkaProducer<byte[], byte[]> producer = cluster.producer();
-				AutoCloseable arm = args[0].startsWith("parallel-key") ? run.startParallel(args[0].endsWith("large") ? 200_000 : 24_000, args[1], args[2]) : run.startSpring(args[0], args[1], args[2])) {
+		try (Cluster cluster = new Cluster(args[1]);
+				KafkaProducer<byte[], byte[]> producer = cluster.producer();
+				AutoCloseable arm = args[0].startsWith("parallel-key")
+						? run.startParallel(args[0].endsWith("large") ? 200_000 : 24_000, args[1], args[2])
+						: run.startSpring(args[0], args[1], args[2])) {
 			JsonMapper.shared().writeValue(Path.of(args[3]), run.measure(producer, args[2], args[0].equals("queue")));
 		}
 	}
 
 	private AutoCloseable startSpring(String arm, String address, String topic) {
-		return new SpringApplicationBuilder(arm.equals("listener") ? Plain.class : Ordered.class).web(WebApplicationType.NONE)
-			.properties(Map.of("logging.config", "classpath:logback.xml", "spring.kafka.bootstrap-servers", address, "compared.topic", topic,
-					"spring.kafka.consumer.auto-offset-reset", "earliest", "spring.kafka.consumer.value-deserializer", ByteArrayDeserializer.class.getName(),
-					"kafka-queue.enabled", !arm.equals("listener"), "kafka-queue.preset", arm.equals("queue") ? "2027b" : "2027",
-					"kafka-queue.defaults.retry.max-interval", "2s"))
+		return new SpringApplicationBuilder(arm.equals("listener") ? Plain.class : Ordered.class)
+			.web(WebApplicationType.NONE)
+			.properties(Map.of("logging.config", "classpath:logback.xml", "spring.kafka.bootstrap-servers", address,
+					"compared.topic", topic, "spring.kafka.consumer.auto-offset-reset", "earliest",
+					"spring.kafka.consumer.value-deserializer", ByteArrayDeserializer.class.getName(),
+					"kafka-queue.enabled", !arm.equals("listener"), "kafka-queue.preset",
+					arm.equals("queue") ? "2027b" : "2027", "kafka-queue.defaults.retry.max-interval", "2s"))
 			.initializers((context) -> context.getBeanFactory().registerSingleton("run", this))
 			.run();
 	}
 
 	private AutoCloseable startParallel(int buffer, String address, String topic) {
-		KafkaConsumer<String, byte[]> consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", address, "group.id", topic, "auto.offset.reset", "earliest", "enable.auto.commit", false),
-				new StringDeserializer(), new ByteArrayDeserializer());
-		ParallelStreamProcessor<String, byte[]> processor = ParallelStreamProcessor.createEosStreamProcessor(ParallelConsumerOptions.<String, byte[]>builder()
-			.consumer(consumer)
-			.ordering(ProcessingOrder.KEY)
-			.maxConcurrency(250)
-			.messageBufferSize(buffer)
-			.ignoreReflectiveAccessExceptionsForAutoCommitDisabledCheck(true)
-			.build());
+		KafkaConsumer<String, byte[]> consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", address, "group.id",
+				topic, "auto.offset.reset", "earliest", "enable.auto.commit", false), new StringDeserializer(),
+				new ByteArrayDeserializer());
+		ParallelStreamProcessor<String, byte[]> processor = ParallelStreamProcessor
+			.createEosStreamProcessor(ParallelConsumerOptions.<String, byte[]>builder()
+				.consumer(consumer)
+				.ordering(ProcessingOrder.KEY)
+				.maxConcurrency(250)
+				.messageBufferSize(buffer)
+				.ignoreReflectiveAccessExceptionsForAutoCommitDisabledCheck(true)
+				.build());
 		processor.subscribe(List.of(topic));
 		processor.poll((context) -> book(context.getSingleConsumerRecord()));
 		return processor::closeDontDrainFirst;
@@ -125,23 +132,26 @@ public final class KeyTroubleRun {
 		}
 	}
 
-	private Figures measure(KafkaProducer<byte[], byte[]> producer, String topic, boolean catchesUp) throws InterruptedException, JMException {
+	private Figures measure(KafkaProducer<byte[], byte[]> producer, String topic, boolean catchesUp)
+			throws InterruptedException, JMException {
 		for (int number = 0; number < WARM_UP_RECORDS; number++) {
 			producer.send(KeyTroubleLoad.record(topic, WARM_UP + number, -1));
 		}
 		Assert.state(this.warmUp.await(LONGEST_SECONDS, TimeUnit.SECONDS), "The arm has not started");
 		Set<String> members = readersOf(topic);
-long start = System.currentTimeMillis();
+		long start = System.currentTimeMillis();
 		KeyTroubleLoad.send(producer, topic, start);
 		Thread.sleep(GRACE_MILLIS);
 		long end = System.currentTimeMillis();
 		int started = (int) IntStream.range(0, HEALTHY).filter((number) -> this.waits.get(number) > 0).count();
 		long[] all = IntStream.range(0, HEALTHY)
-			.mapToLong((number) -> (this.waits.get(number) > 0) ? this.waits.get(number) : end - start - 1_000L * KeyTroubleLoad.SECONDS * number / HEALTHY)
+			.mapToLong((number) -> (this.waits.get(number) > 0) ? this.waits.get(number)
+					: end - start - 1_000L * KeyTroubleLoad.SECONDS * number / HEALTHY)
 			.toArray();
 		this.isRepaired = true;
 		long reread = 0;
-		// The consumers that read again close when they are done, and their meters with them.
+		// The consumers that read again close when they are done, and their meters with
+		// them.
 		Map<String, Long> bytes = new HashMap<>();
 		while (catchesUp && !this.troubled.await(10, TimeUnit.MILLISECONDS)) {
 			Assert.state(System.currentTimeMillis() - end < 1_000 * LONGEST_SECONDS, "The accounts have not caught up");
@@ -154,7 +164,8 @@ long start = System.currentTimeMillis();
 	/** The client ids of the consumers that have read a topic. */
 	private static Set<String> readersOf(String topic) throws JMException {
 		return ManagementFactory.getPlatformMBeanServer()
-			.queryNames(new ObjectName("kafka.consumer:type=consumer-fetch-manager-metrics,client-id=*,topic=" + topic), null)
+			.queryNames(new ObjectName("kafka.consumer:type=consumer-fetch-manager-metrics,client-id=*,topic=" + topic),
+					null)
 			.stream()
 			.map((name) -> name.getKeyProperty("client-id"))
 			.collect(Collectors.toSet());
@@ -165,7 +176,9 @@ long start = System.currentTimeMillis();
 		readers.removeAll(members);
 		for (String reader : readers) {
 			try {
-				Object total = ManagementFactory.getPlatformMBeanServer().getAttribute(new ObjectName("kafka.consumer:type=consumer-metrics,client-id=" + reader), "incoming-byte-total");
+				Object total = ManagementFactory.getPlatformMBeanServer()
+					.getAttribute(new ObjectName("kafka.consumer:type=consumer-metrics,client-id=" + reader),
+							"incoming-byte-total");
 				bytes.put(reader, ((Number) total).longValue());
 			}
 			catch (InstanceNotFoundException | AttributeNotFoundException ex) {
@@ -177,7 +190,8 @@ long start = System.currentTimeMillis();
 	/**
 	 * What came of a run.
 	 *
-	 * @param waits milliseconds of each healthy record; until the end of the run if it has not started
+	 * @param waits milliseconds of each healthy record; until the end of the run if it
+	 * has not started
 	 * @param rereadBytes fetched for deferred keys until they had caught up
 	 */
 	record Figures(long[] waits, int started, long rereadBytes, long catchUpMillis) {
@@ -193,14 +207,18 @@ long start = System.currentTimeMillis();
 			this.run = run;
 		}
 
-		@QueueListener(id = "compared", topics = "${compared.topic}", groupId = "${compared.topic}", ordering = "key", dlq = "none")
+		@QueueListener(id = "compared", topics = "${compared.topic}", groupId = "${compared.topic}", ordering = "key",
+				dlq = "none")
 		void book(ConsumerRecord<String, byte[]> entry) {
 			this.run.book(entry);
 		}
 
 	}
 
-	/** It skips a failing record after ten quick attempts, as Spring Kafka does by default. */
+	/**
+	 * It skips a failing record after ten quick attempts, as Spring Kafka does by
+	 * default.
+	 */
 	@EnableAutoConfiguration
 	static class Plain {
 

@@ -77,7 +77,7 @@ final class AwaitedBacklog {
 				taken.add(follower);
 			}
 			else if (follower != newest && !follower.isDeferred() && park(follower)) {
-				this.held.addFirst(new Held(follower, newest.offset()));
+				holdFirst(new Held(follower, newest.offset()));
 			}
 			else {
 				return false;
@@ -87,11 +87,15 @@ final class AwaitedBacklog {
 		});
 	}
 
+	private synchronized void holdFirst(Held first) {
+		this.held.addFirst(first);
+	}
+
 	/** Dispatches the records that go before the backlog's record at an offset. */
 	synchronized void dispatchBefore(long offset) {
 		while (!this.held.isEmpty() && this.held.getFirst().after() < offset) {
 			Delivery delivery = this.held.removeFirst().delivery();
-			if (delivery.waitedFor(WaitReason.KEY) && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
+			if (delivery.attempt() == null && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
 				Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 			}
 		}
