@@ -37,8 +37,8 @@ function isOrdered(id) {
  */
 async function beforeWaitingBox(id) {
   /** @type {QueueDetail} */
-  const { settings, state, all } = await get(['queues', id]);
-  return !/^(none|false|off)$/i.test(settings['retry.side-topic'].value) && h('input', { id: 'before-waiting', type: 'checkbox', checked: state === 'PAUSED' || all.toGiveUp > 0 });
+  const { settings, summary, all } = await get(['queues', id]);
+  return !/^(none|false|off)$/i.test(settings['retry.side-topic'].value) && h('input', { id: 'before-waiting', type: 'checkbox', checked: summary.state === 'PAUSED' || all.toGiveUp > 0 });
 }
 
 /**
