@@ -20,7 +20,7 @@ import io.queuestarter.soak.check.History.Sent;
 final class SoakPlot {
 
 	private static final List<String> COLOURS = List.of("#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9",
-			"#d55e00", "#555555", "#882255");
+			"#d55e00", "#555555", "#882255", "#999933");
 
 	private static final int LEFT = 130;
 
