@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class PresetRetryTests {
 
 	@ParameterizedTest
-	@ValueSource(strings = { "plain", "batches", "ordered", "lanes", "small window" })
+	@ValueSource(strings = { "plain", "batches", "ordered with 2027", "lanes", "small window" })
 	void attemptsSpanTenSeconds(String kind) {
 		World world = start(kind);
 		List<Trip> bad = world.send(20, (trip, number) -> {
@@ -86,6 +86,8 @@ class PresetRetryTests {
 		Setup changed = switch (kind) {
 			case "batches" -> setup.withBatches(50);
 			case "ordered" -> setup.with("ordering", "key");
+			// With 2027b, twenty failing keys start a pause: see FailingKeysTests.
+			case "ordered with 2027" -> setup.with("ordering", "key").with("preset", "2027");
 			case "lanes" -> setup.withLanes();
 			case "small window" -> setup.with("ledger.capacity", 100);
 			case "tenants" -> setup.with("dispatch.tenant-header", "tenant");

@@ -88,10 +88,16 @@ public final class RepeatedMerges {
 		this.repeated += count;
 		this.shownUntil = now.plus(SHOWN_FOR);
 		this.queue.findings()
-			.report(CHECK, List.of(Finding.of(Finding.Kind.MERGES_REPEATED, null, now, ((this.repeated > 1)
-					? "up to " + this.repeated + " merged dead letters run" : "merged dead letters may run")
+			.report(CHECK, List.of(Finding.of(Finding.Kind.MERGES_REPEATED, null, now, describe(this.repeated)
 					+ " after a reset of the offsets, and may overwrite newer changes of their keys. " + why
 					+ ". Check the keys of the resolved letters, and send their current state again if necessary")));
+	}
+
+	private static String describe(long count) {
+		if (count == 1) {
+			return "1 merged dead letter may run";
+		}
+		return (count > 1) ? "up to " + count + " merged dead letters run" : "merged dead letters may run";
 	}
 
 	/** Ends the finding after an hour. */
