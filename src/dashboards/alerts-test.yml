@@ -159,6 +159,19 @@ tests:
         exp_samples:
           - { labels: '{alertname="QueueStuck"}', value: 1 }
 
+  - name: a failing key opens a ticket, unless the queue is paused
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_keys_failing_age_seconds{queue="ledger"}', values: 0+60x80 }
+      - { series: 'kafka_queue_keys_failing_age_seconds{queue="brief"}', values: 15x80 }
+      - { series: 'kafka_queue_keys_failing_age_seconds{queue="paused"}', values: 0+60x80 }
+      - { series: 'kafka_queue_operator_paused{queue="paused"}', values: 1x80 }
+    promql_expr_test:
+      - expr: group by (queue) (ALERTS{alertstate="firing", alertname="QueueKeyFailing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{queue="ledger"}', value: 1 }
+
   - name: records that could run but do not page once
     interval: 1m
     input_series:

@@ -201,6 +201,16 @@ groups:
         annotations:
           summary: "The outbox of {{ $labels.job }} has rows that no instance sends"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/outbox.md#rename-the-application
+      # If the key holds its partition, QueueStuck pages.
+      - alert: QueueKeyFailing
+        expr: |
+          max by (cluster, namespace, job, app, application, queue) (kafka_queue_keys_failing_age_seconds) > 300
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker|operator|outage|dead_letters"}[5m])
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A key of {{ $labels.queue }} has failed for more than five minutes, and its later records wait"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueFinding
         expr: |
           sum by (cluster, namespace, job, app, application, queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind|outbox_stranded"}) > 0

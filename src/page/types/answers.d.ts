@@ -4,11 +4,14 @@ type Schemas = import('./openapi').components['schemas'];
 
 type BacklogFigures = Schemas['BacklogFigures'];
 type Command = Schemas['Command'];
+type CommandResult = Schemas['CommandResult'];
 type CommittedPartition = Schemas['CommittedPartition'];
 type ContentRights = Schemas['ContentRights'];
 type FoundRecord = Schemas['FoundRecord'];
 type Instance = Schemas['Instance'];
 type Job = Schemas['Job'];
+type Key = Schemas['Key'];
+type KeyList = Schemas['KeyList'];
 type Letter = Schemas['Letter'];
 type LetterHeader = Schemas['LetterHeader'];
 type LetterOverview = Schemas['LetterOverview'];

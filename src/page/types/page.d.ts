@@ -10,8 +10,8 @@ type Field = [string, HTMLInputElement | HTMLSelectElement];
 /** The elements of a view, and what refreshes them. */
 interface View { content: Content; update?: () => Promise<void>; focus?: HTMLElement }
 
-/** Also whether the user may control a queue, and act on its dead letters. */
-interface Rights extends Omit<ContentRights, 'anonymous'> { control: boolean; letters: boolean; isReadOnly: boolean }
+/** Also whether the user may control a queue, and act on its dead letters, and which views the queue has. */
+interface Rights extends Omit<ContentRights, 'anonymous'> { control: boolean; letters: boolean; isReadOnly: boolean; hasLetters: boolean; hasKeys: boolean }
 
 /** A search in a queue, by its parameters or the name of a list. */
 interface RecordQuery { id: string; list?: string; query?: Record<string, string>; none?: string; isByDueTime?: boolean }

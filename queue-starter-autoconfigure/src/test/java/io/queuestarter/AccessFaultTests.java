@@ -36,6 +36,7 @@ import io.queuestarter.actuate.QueueAudit;
 import io.queuestarter.actuate.QueueDetail;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;
@@ -237,7 +238,7 @@ class AccessFaultTests {
 			QueueDetail detail = Objects.requireNonNull(new QueuesEndpoint(app.bean(Queues.class),
 					app.bean(Doctor.class), app.bean(DeadLetterWatch.class), new QueueAudit((event) -> {
 					}), new PayloadAccess(Show.NEVER, Set.of(), List.of(), Show.NEVER, Set.of()),
-					app.bean(Reports.class), null, false)
+					app.bean(Reports.class), app.bean(DeadLetterBrowser.class), null, false)
 				.detail(queue, null));
 			assertThat(detail.pollProblem()).contains(problem);
 		});

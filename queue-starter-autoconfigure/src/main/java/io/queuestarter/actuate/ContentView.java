@@ -11,6 +11,7 @@ import org.slf4j.event.Level;
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.internal.control.browse.ContentReader;
 import io.queuestarter.internal.control.browse.ContentSearch;
+import io.queuestarter.internal.engine.delivery.ErrorMessage;
 
 /**
  * Decides what one user sees of the keys, payloads and headers of records. Without the
@@ -55,6 +56,11 @@ record ContentView(String queue, boolean shown, List<QueuePayloadMask> masks, in
 		}
 		String masked = masked(part, text, Level.WARN);
 		return (masked != null) ? Excerpt.ofText(masked, this.maxLength) : Excerpt.HIDDEN;
+	}
+
+	/** A message that was cut is hidden if masks exist, which may need its end. */
+	Excerpt of(ErrorMessage message) {
+		return (message.isCut() && !this.masks.isEmpty()) ? Excerpt.HIDDEN : of("exception", message.text());
 	}
 
 	/**

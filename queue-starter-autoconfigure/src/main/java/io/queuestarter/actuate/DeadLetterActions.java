@@ -38,6 +38,7 @@ import io.queuestarter.internal.control.jobs.plan.Plan;
 import io.queuestarter.internal.control.jobs.plan.Planner;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.JournalMergeResults;
 
 /**
  * Handles the write requests of the endpoint {@code queuedlq}. All parameters are checked
@@ -56,8 +57,6 @@ public final class DeadLetterActions {
 	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterActions.class);
 
 	private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
-
-	private static final Duration PLAN_VALIDITY = Duration.ofMinutes(10);
 
 	private static final String GIVE_UP = "give-up";
 
@@ -164,10 +163,11 @@ public final class DeadLetterActions {
 		if (!undecoded.isEmpty()) {
 			parameters.put(UNDECODED, String.join(",", undecoded));
 		}
-		Instant expires = queue.time().brokerNow().plus(PLAN_VALIDITY);
+		Instant expires = queue.time().brokerNow().plus(PlanId.VALIDITY);
 		PlanId id = new PlanId(queue.id(), expires, parameters, Objects.requireNonNull(plan.request().ends()));
 		return new WebEndpointResponse<>(Planned.of(warningOf(queue, request), plan, id.text(), expires,
-				needsConfirmation(request) ? confirmation(queue, request) : null));
+				needsConfirmation(request) ? confirmation(queue, request) : null,
+				JournalMergeResults.areKnown(queue, request.target(), this.reports)));
 	}
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
@@ -307,7 +307,7 @@ public final class DeadLetterActions {
 			}
 		}
 		JobRequest request = request(queue, action, new ActionParameters(planned), user)
-			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_VALIDITY)))
+			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PlanId.VALIDITY)))
 			.by(nameOf(user), parameters.text("reason"));
 		request.filter()
 			.content()
@@ -406,11 +406,15 @@ public final class DeadLetterActions {
 	 * @param expiresAt when the plan expires
 	 * @param confirm the text that its execution needs as {@code confirm}, or
 	 * {@code null}
+	 * @param seesResults whether a merge learns if its letters succeed. If not, it always
+	 * pauses after those of {@code tryFirst}
 	 */
 	public record Planned(@Nullable String warning, String action, Map<String, Object> filter, @Nullable String target,
-			boolean deletes, int rate, Counts plan, String planId, Instant expiresAt, @Nullable String confirm) {
+			boolean deletes, int rate, Counts plan, String planId, Instant expiresAt, @Nullable String confirm,
+			boolean seesResults) {
 
-		static Planned of(@Nullable String warning, Plan plan, String id, Instant expires, @Nullable String confirm) {
+		static Planned of(@Nullable String warning, Plan plan, String id, Instant expires, @Nullable String confirm,
+				boolean seesResults) {
 			JobRequest request = plan.request();
 			return new Planned(warning, request.action().name().toLowerCase(Locale.ROOT),
 					request.filter().parsedValues(),
@@ -419,7 +423,7 @@ public final class DeadLetterActions {
 					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.scanned(), plan.toScan(),
 							plan.complete(), plan.perException(), plan.perTarget(), plan.old(), plan.skipped(),
 							plan.estimated(), plan.obstacles(), plan.unseenByListener()),
-					id, expires, confirm);
+					id, expires, confirm, seesResults);
 		}
 
 	}

@@ -53,6 +53,16 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 	 */
 	private static final Set<String> NON_BLANK_PARAMETERS = Set.of("target", "duration");
 
+	private static final ThreadLocal<@Nullable SecurityContext> USER = new ThreadLocal<>();
+
+	/**
+	 * The user of the operation that runs on this thread, or null. A parameter for the
+	 * user would change the signature of a released JMX operation.
+	 */
+	static @Nullable SecurityContext currentUser() {
+		return USER.get();
+	}
+
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
 			OperationInvoker invoker) {
@@ -100,6 +110,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 				return new WebEndpointResponse<>(ALLOWED);
 			}
 			try {
+				USER.set(context.resolveArgument(SecurityContext.class));
 				return this.invoker.invoke(context);
 			}
 			catch (InvalidParameterException ex) {
@@ -116,6 +127,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 					.of("queue/broker", "Broker request failed", 503, String.valueOf(ex.getMessage()),
 							"Try again. If it keeps failing, check the broker and the ACLs of this application.")
 					.response();
+			}
+			finally {
+				USER.remove();
 			}
 		}
 

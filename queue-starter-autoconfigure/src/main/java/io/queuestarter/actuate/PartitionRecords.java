@@ -3,6 +3,7 @@ package io.queuestarter.actuate;
 import java.time.Duration;
 import java.util.List;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
@@ -24,8 +25,8 @@ import io.queuestarter.internal.view.search.DecodedContent;
  * @param next offset after the last polled record, where the row ends
  * @param end end offset, -1 if unknown
  * @param cells state of the offsets in between, in up to 200 cells of equal length
- * @param records the first unsettled records: at most 50, or 10 without content if
- * another instance reads them
+ * @param records the first unsettled records: at most 50, or 10 if another instance reads
+ * them
  * @param unfinished number of records that are not settled, polled or not
  * @param instance the instance that reads the partition
  * @param age age of these figures
@@ -39,7 +40,8 @@ public record PartitionRecords(String partition, long committed, long next, long
 
 	private static final int MAX_RECORDS = 50;
 
-	static @Nullable PartitionRecords of(Queue queue, String partition, ContentView contents, Group group) {
+	static @Nullable PartitionRecords of(Queue queue, String partition, GroupContents contents) {
+		Group group = contents.group();
 		OpenRecords open = queue.records()
 			.stream()
 			.filter((records) -> records.partition().toString().equals(partition))
@@ -51,26 +53,35 @@ public record PartitionRecords(String partition, long committed, long next, long
 			.findAny()
 			.orElse(null);
 		if (open == null || view == null) {
-			return fromReport(group, group.partitions().get(partition));
+			return fromReport(queue, contents, group.partitions().get(partition));
 		}
 		// Decode nothing while a record of the partition is suspected of killing the
 		// process.
-		contents.reader().leaveOut((record) -> open.hasSuspects());
+		contents.view().reader().leaveOut((record) -> open.hasSuspects());
 		long from = (view.committed() >= 0) ? view.committed() : view.watermark();
 		return new PartitionRecords(partition, from, view.next(), view.end(), open.cells(from, view.next()),
-				open.first(MAX_RECORDS).stream().map((record) -> UnfinishedRecord.of(record, contents)).toList(),
+				open.first(MAX_RECORDS)
+					.stream()
+					.map((record) -> UnfinishedRecord.of(queue, partition, record, contents))
+					.toList(),
 				view.unfinished(), group.nameOf(group.reports().get(0)), Duration.ZERO.toString(), false,
 				view.finished(), view.deferred().keys());
 	}
 
-	private static @Nullable PartitionRecords fromReport(Group group, Group.@Nullable Owned owned) {
+	private static @Nullable PartitionRecords fromReport(Queue queue, GroupContents contents,
+			Group.@Nullable Owned owned) {
 		if (owned == null) {
 			return null;
 		}
 		PartitionStatus status = owned.status();
 		return new PartitionRecords(status.name(), status.committed(), status.next(), status.end(), status.row(),
-				status.records().stream().map((record) -> new UnfinishedRecord(record, null, null, null)).toList(),
-				status.unfinished(), group.nameOf(owned.report()), owned.report().age().toString(),
+				status.records()
+					.stream()
+					.map((record) -> UnfinishedRecord.of(queue, status.name(), record,
+							contents.record(status.name(), record.offset()),
+							contents.message(owned.report(), status.name() + "@" + record.offset()), contents.view()))
+					.toList(),
+				status.unfinished(), contents.group().nameOf(owned.report()), owned.report().age().toString(),
 				!owned.report().isFresh(), status.finished(), status.deferredKeys());
 	}
 
@@ -81,14 +92,28 @@ public record PartitionRecords(String partition, long committed, long next, long
 	 * @param key its key, or {@code null}
 	 * @param payload its payload, or {@code null}
 	 * @param decoded both as the deserializers read them, or {@code null}
+	 * @param message message of its last failure; {@code null} without one, or if only
+	 * the owner knows it
+	 * @param actions the actions that would have an effect on it
 	 */
 	public record UnfinishedRecord(RecordDetail detail, @Nullable String key, @Nullable String payload,
-			@Nullable DecodedContent decoded) {
+			@Nullable DecodedContent decoded, @Nullable String message, List<String> actions) {
 
-		static UnfinishedRecord of(OpenRecord open, ContentView contents) {
-			ShownRecord shown = ShownRecord.of(open.record(), contents);
-			return new UnfinishedRecord(RecordDetail.of(open, Integer.MAX_VALUE), shown.key().text(),
-					shown.payload().text(), shown.decoded());
+		static UnfinishedRecord of(Queue queue, String partition, OpenRecord open, GroupContents contents) {
+			return of(queue, partition, RecordDetail.of(open, Integer.MAX_VALUE),
+					open.isDropped() ? contents.record(partition, open.offset()) : open.record(),
+					contents.message(open.message()), contents.view());
+		}
+
+		static UnfinishedRecord of(Queue queue, String partition, RecordDetail detail,
+				@Nullable ConsumerRecord<byte[], byte[]> record, Excerpt message, ContentView contents) {
+			List<String> actions = RecordActions.of(queue, partition, detail, record == null || record.key() != null);
+			if (record == null) {
+				return new UnfinishedRecord(detail, null, null, null, message.text(), actions);
+			}
+			ShownRecord shown = ShownRecord.of(record, contents);
+			return new UnfinishedRecord(detail, shown.key().text(), shown.payload().text(), shown.decoded(),
+					message.text(), actions);
 		}
 
 	}

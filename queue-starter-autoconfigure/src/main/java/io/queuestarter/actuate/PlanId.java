@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.HashMap;
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 
 /**
- * The id that a dry run of a merge, purge or replay returns, and with which an operator
- * starts the job. Its text is the whole plan, deflated and in base64. So nothing is
- * stored, and any instance can execute the plan.
+ * The id that a dry run of a merge, purge, replay or action on a key returns, and with
+ * which an operator starts it. Its text is the whole plan, deflated and in base64. So
+ * nothing is stored, and any instance can execute the plan.
  *
  * @param queue id of the queue
  * @param expires when the plan expires
@@ -33,6 +34,8 @@ import io.queuestarter.internal.control.jobs.model.PlanEnds;
  * @param ends the offsets at which the job stops, and the ids of their topics
  */
 record PlanId(String queue, Instant expires, Map<String, String> parameters, PlanEnds ends) {
+
+	static final Duration VALIDITY = Duration.ofMinutes(10);
 
 	/**
 	 * Maximum number of bytes that are inflated, because the text comes from a request.

@@ -8,6 +8,7 @@ import org.springframework.boot.actuate.audit.AuditEvent;
 import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
 
+import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.JobListener;
 import io.queuestarter.internal.control.jobs.model.JobOptions;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
@@ -24,6 +25,8 @@ import io.queuestarter.internal.control.jobs.model.JobView;
  * dead-lettered.</li>
  * <li>Commands for a record: {@code QUEUE_RETRIED}, {@code QUEUE_DEAD_LETTERED} and
  * {@code QUEUE_SKIPPED}.</li>
+ * <li>Commands for a key: {@code QUEUE_KEY_SKIPPED}, {@code QUEUE_KEY_DEAD_LETTERED} and
+ * {@code QUEUE_KEY_CANCELLED}.</li>
  * </ul>
  */
 public final class QueueAudit implements JobListener {
@@ -79,6 +82,17 @@ public final class QueueAudit implements JobListener {
 		putIfKnown(data, "reason", reason);
 		putIfKnown(data, "duration", duration);
 		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent(by, type, data)));
+	}
+
+	/** Leaves out the key, because audit events have other readers than payloads. */
+	void publishKeyAction(String type, String queue, KeyPlan plan, Command command) {
+		Map<String, @Nullable Object> data = new LinkedHashMap<>();
+		data.put("queue", queue);
+		data.put("target", plan.partition() + "@" + plan.firstOffset() + "-" + plan.lastOffset());
+		data.put("records", plan.records());
+		data.put("estimated", plan.estimated());
+		data.put("reason", command.reason());
+		publish(type, command.by(), data);
 	}
 
 	/**

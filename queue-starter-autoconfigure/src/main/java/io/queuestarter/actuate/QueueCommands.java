@@ -27,6 +27,7 @@ import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Command.Action;
 import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.control.commands.OneTimeCommands;
 import io.queuestarter.internal.control.commands.RetryAll;
 import io.queuestarter.internal.control.commands.UnconfirmedException;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
@@ -64,7 +65,9 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP,
 			Action.END_SEARCH, Action.RETRY_ALL);
 
-	private static final List<String> ACTIONS = Stream.concat(Stream.of(RESUME), OFFERED.stream().map(Action::id))
+	private static final List<String> ACTIONS = Stream
+		.of(Stream.of(RESUME), OFFERED.stream().map(Action::id), KeyActions.NAMES.stream())
+		.flatMap(Function.identity())
 		.sorted()
 		.toList();
 
@@ -158,6 +161,11 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 				command.target(), command.by(), command.reason(), null);
 		Group asked = auditedIfUnconfirmed(() -> this.groupCommands.askOne(queue, command), event);
 		List<Integer> results = GroupCommands.results(asked, command);
+		if (results.contains(OneTimeCommands.STILL_WAITS)) {
+			QueueControl.of(queue).commands().end(command.target());
+			return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
+					"The record is not retried, because it waits for an earlier record of its key or partition, or for the end of a pause or outage.")));
+		}
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.
 			QueueControl.of(queue).commands().end(command.target());
@@ -174,7 +182,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 						answer.apply(new CommandResult(true, "The instance that has the record has carried it out.")));
 	}
 
-	private static void audited(Runnable command, Runnable event) {
+	static void audited(Runnable command, Runnable event) {
 		auditedIfUnconfirmed(() -> {
 			command.run();
 			return true;
@@ -365,8 +373,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 			throw new InvalidParameterException("target", command.target(), List.of("a record, such as trips-0@1042"));
 		}
 		if (command.action() == Action.DEAD_LETTER && !queue.topics().writesDeadLetters()) {
-			return Problem.of("queue/no-dead-letters", "No dead-letter topic", 409,
-					"Queue '" + queue.id() + "' writes no dead letters.", "Use action 'skip' to drop the record.");
+			return noDeadLetters(queue, "Use action 'skip' to drop the record.");
 		}
 		for (OpenRecords records : queue.records()) {
 			if (records.partition().equals(partition)) {
@@ -395,16 +402,28 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 				&& !owner.status().isPolled(command.offset())) {
 			return noSuchRecord(command, "It was not read yet.");
 		}
+		if (owner != null && owner.report().isFresh()
+				&& owner.status()
+					.records()
+					.stream()
+					.anyMatch((record) -> record.offset() == command.offset() && record.waitsBehindDeferred())) {
+			return behindDeferredKey(command);
+		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
 		return (commit != null && command.offset() < commit.offset())
 				? noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT) : null;
+	}
+
+	static Problem noDeadLetters(Queue queue, String hint) {
+		return Problem.of("queue/no-dead-letters", "No dead-letter topic", 409,
+				"Queue '" + queue.id() + "' writes no dead letters.", hint);
 	}
 
 	private static Problem behindDeferredKey(Command command) {
 		return Problem.of("queue/no-such-record", "No such record", 404,
 				"Record " + command.target()
 						+ " is finished, was not read yet, or waits behind the first record of a deferred key.",
-				"Of a deferred key, only the first record can be skipped, retried or dead-lettered.");
+				"Of a deferred key, only the first record can be skipped, retried or dead-lettered. For all of them, use the action skip-key or dead-letter-key.");
 	}
 
 	private static Problem noSuchRecord(Command command, String hint) {

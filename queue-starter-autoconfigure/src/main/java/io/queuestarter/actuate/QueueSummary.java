@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.GroupSummary;
 
 /**
@@ -40,13 +39,14 @@ import io.queuestarter.internal.view.report.GroupSummary;
  * lane
  * @param all the queue on all instances
  * @param readsLetters whether it runs the dead-letter listener of another queue
+ * @param writesLetters whether it has a dead-letter topic
  */
 public record QueueSummary(String id, Collection<String> topics, String group, String state, int partitions, long lag,
 		long scheduled, int outstanding, int inFlight, int limit, LimitReason limitReason, int buffered,
 		int waitingForTurn, int retryWaiting, int deadLettersWaiting, @Nullable Long dlqDepth, String headAge,
-		long acked, long deadLettered, long skipped, GroupSummary all, boolean readsLetters) {
+		long acked, long deadLettered, long skipped, GroupSummary all, boolean readsLetters, boolean writesLetters) {
 
-	static QueueSummary of(Queue queue, @Nullable Long dlqDepth, Group group) {
+	static QueueSummary of(Queue queue, @Nullable Long dlqDepth, GroupSummary all) {
 		List<PartitionView> partitions = queue.partitions();
 		return new QueueSummary(queue.id(), queue.topics().subscription(), queue.group(), queue.state().name(),
 				partitions.size(), partitions.stream().mapToLong(PartitionView::backlog).sum(),
@@ -55,8 +55,8 @@ public record QueueSummary(String id, Collection<String> topics, String group, S
 				queue.figures().limit(), queue.figures().limitReason(), queue.figures().buffered(),
 				queue.figures().waitingForTurn(), queue.figures().retryWaiting(), queue.copyWriter().counts().waiting(),
 				dlqDepth, queue.figures().headAge().toString(), queue.outcomes().acknowledgedCount(),
-				queue.copyWriter().counts().published(), queue.admission().skipped(), GroupSummary.of(group, queue),
-				queue.settings().readsLetters());
+				queue.copyWriter().counts().published(), queue.admission().skipped(), all,
+				queue.settings().readsLetters(), queue.topics().writesDeadLetters());
 	}
 
 }

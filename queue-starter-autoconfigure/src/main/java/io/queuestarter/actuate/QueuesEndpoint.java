@@ -2,6 +2,7 @@ package io.queuestarter.actuate;
 
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 import org.springframework.boot.actuate.endpoint.Access;
@@ -12,9 +13,13 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
+import org.springframework.util.StringUtils;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.RecordLookup;
 import io.queuestarter.internal.control.topics.GroupPartition;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.outbox.OutboxStatus;
@@ -23,6 +28,8 @@ import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.GroupDetail;
+import io.queuestarter.internal.view.report.GroupSummary;
+import io.queuestarter.internal.view.report.KeyVerdict;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
@@ -46,6 +53,10 @@ public class QueuesEndpoint {
 
 	private final QueueCommands commands;
 
+	private final KeyActions keyActions;
+
+	private final RecordLookup lookup;
+
 	private final PayloadAccess access;
 
 	private final Reports reports;
@@ -60,11 +71,13 @@ public class QueuesEndpoint {
 	 * @param audit publishes audit events
 	 * @param access who may see keys and payloads
 	 * @param reports the reports of all instances
+	 * @param browser reads the records of other instances
 	 * @param outbox has the state of the outbox, or {@code null} without one
 	 * @param requiresUnits whether the duration of a command must have a unit
 	 */
 	public QueuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports, @Nullable OutboxWatch outbox, boolean requiresUnits) {
+			PayloadAccess access, Reports reports, DeadLetterBrowser browser, @Nullable OutboxWatch outbox,
+			boolean requiresUnits) {
 		this.outbox = outbox;
 		this.reports = reports;
 		this.queues = queues;
@@ -72,6 +85,8 @@ public class QueuesEndpoint {
 		this.deadLetters = deadLetters;
 		this.commands = new QueueCommands(audit, new GroupCommands(reports), requiresUnits);
 		this.access = access;
+		this.keyActions = new KeyActions(audit, reports, browser);
+		this.lookup = browser.records();
 	}
 
 	/**
@@ -82,8 +97,11 @@ public class QueuesEndpoint {
 	public QueueList list() {
 		List<Queue> all = List.copyOf(this.queues.all());
 		List<Group> groups = this.reports.of(all);
+		Deadline deadline = this.lookup.deadline();
 		return new QueueList(INSTANCE, "instance",
-				IntStream.range(0, all.size()).mapToObj((index) -> summary(all.get(index), groups.get(index))).toList(),
+				IntStream.range(0, all.size())
+					.mapToObj((index) -> summary(all.get(index), groups.get(index), deadline))
+					.toList(),
 				(this.outbox != null) ? this.outbox.status() : null);
 	}
 
@@ -103,12 +121,12 @@ public class QueuesEndpoint {
 	}
 
 	/**
-	 * Shows the polled and unsettled records of a partition. Three other names select
+	 * Shows the polled and unsettled records of a partition. Four other names select
 	 * other views of the queue.
 	 * @param id id of the queue
-	 * @param partition name of the partition, such as {@code trips-0}; or {@code tenants}
-	 * for the largest tenants, {@code history} for the last hour, or {@code access} for
-	 * what the user may see
+	 * @param partition name of the partition, such as {@code trips-0}; or {@code keys}
+	 * for the keys that wait, {@code tenants} for the largest tenants, {@code history}
+	 * for the last hour, or {@code access} for what the user may see
 	 * @param securityContext the user
 	 * @return the {@link PartitionRecords} or the other view; {@code null} if the queue
 	 * does not exist, or no instance reports on the partition
@@ -127,7 +145,8 @@ public class QueuesEndpoint {
 						securityContext == null || securityContext.getPrincipal() == null);
 			case "history" -> this.reports.history(queue);
 			case "tenants" -> new TenantList(TenantDetail.largest(queue, this.reports.of(queue), contents));
-			default -> PartitionRecords.of(queue, partition, contents, this.reports.of(queue));
+			case "keys" -> KeyList.of(queue, contentsOnAll(queue, contents));
+			default -> PartitionRecords.of(queue, partition, contentsOnAll(queue, contents));
 		};
 	}
 
@@ -155,24 +174,38 @@ public class QueuesEndpoint {
 	 * Sends a command to a queue, on all instances of its consumer group.
 	 * @param id id of the queue
 	 * @param action {@code pause}, {@code resume}, {@code retry}, {@code dead-letter} or
-	 * {@code skip}; or {@code retry-all} or {@code end-search}
+	 * {@code skip}; {@code retry-all} or {@code end-search}; or {@code skip-key},
+	 * {@code dead-letter-key} or {@code cancel-key}
 	 * @param target the lane or partition to pause or resume, or the record to retry,
-	 * dead-letter or skip; none for the whole queue
+	 * dead-letter or skip, or the first record of a key; none for the whole queue
 	 * @param duration after this time a pause ends by itself, such as {@code 15m}
-	 * @param reason reason for the audit trail; required except for {@code resume}
+	 * @param reason reason for the audit trail; required except for {@code resume} and
+	 * plans
 	 * @param securityContext the user
+	 * @param planId id of the plan that an action on a key executes
 	 * @return the queue, or a problem
 	 */
 	@WriteOperation
 	public WebEndpointResponse<?> act(@Selector String id, @Nullable String action, @Nullable String target,
-			@Nullable String duration, @Nullable String reason, @Nullable SecurityContext securityContext) {
+			@Nullable String duration, @Nullable String reason, @Nullable SecurityContext securityContext,
+			@Nullable String planId) {
+
 		Queue queue = this.queues.find(id).orElse(null);
 		if (queue == null) {
 			return Problem.unknownQueue(id, this.queues).response();
 		}
-		return this.commands.execute(queue, action,
-				new QueueCommands.Request(target, duration, reason, DeadLetterActions.nameOf(securityContext)),
-				(result) -> detail(queue, null, result));
+		QueueCommands.Request request = new QueueCommands.Request(target, duration, reason,
+				DeadLetterActions.nameOf(securityContext));
+		Function<CommandResult, Object> answer = (result) -> detail(queue, null, result);
+		if (action != null && KeyActions.NAMES.contains(action)) {
+			return this.keyActions.execute(queue, action, planId, request,
+					this.access.contents(queue, securityContext, MAX_CONTENT_LENGTH), answer);
+		}
+		if (StringUtils.hasText(planId)) {
+			throw new InvalidParameterException("planId", planId,
+					List.of("omit it unless the action is skip-key or dead-letter-key"));
+		}
+		return this.commands.execute(queue, action, request, answer);
 	}
 
 	/**
@@ -207,12 +240,23 @@ public class QueuesEndpoint {
 	private QueueDetail detail(Queue queue, @Nullable List<GroupPartition> partitions,
 			@Nullable CommandResult command) {
 		Group group = this.reports.of(queue);
-		return QueueDetail.of(queue, summary(queue, group), this.doctor.findings(queue), partitions,
-				GroupDetail.of(group), command);
+		return QueueDetail.of(queue, summary(queue, group, this.lookup.deadline()), this.doctor.findings(queue),
+				partitions, GroupDetail.of(group), command);
 	}
 
-	private QueueSummary summary(Queue queue, Group group) {
-		return QueueSummary.of(queue, this.deadLetters.depth(queue), group);
+	private QueueSummary summary(Queue queue, Group group, Deadline deadline) {
+		SecurityContext user = OperationGuard.currentUser();
+		GroupSummary all = GroupSummary.of(group, queue);
+		if (queue.settings().properties().isOrdered() && this.access.isShownTo(user)) {
+			GroupContents contents = new GroupContents(queue, group,
+					this.access.contents(queue, user, MAX_CONTENT_LENGTH), this.lookup, deadline);
+			all = all.with(new KeyVerdict(group, contents).addTo(all.verdict(), all.load().backlog()));
+		}
+		return QueueSummary.of(queue, this.deadLetters.depth(queue), all);
+	}
+
+	private GroupContents contentsOnAll(Queue queue, ContentView contents) {
+		return new GroupContents(queue, this.reports.of(queue), contents, this.lookup, this.lookup.deadline());
 	}
 
 	/**

@@ -23,6 +23,12 @@ record ShownRecord(Excerpt key, Excerpt payload, @Nullable DecodedContent decode
 				stored("payload", record.value(), payload, contents), decoded(key, payload, contents));
 	}
 
+	/** The key as one text: decoded if the queue can, and otherwise as it is stored. */
+	static Excerpt keyOf(ConsumerRecord<byte[], byte[]> record, ContentView contents) {
+		DecodedText key = contents.shown() ? contents.reader().key(record) : DecodedText.AS_STORED;
+		return (key.text() != null) ? contents.of("key", key.text()) : stored("key", record.key(), key, contents);
+	}
+
 	/**
 	 * Returns the stored form of a key or payload. It is hidden if a mask changes the
 	 * decoded text, because the mask may not recognize the same secret in the stored

@@ -47,6 +47,7 @@ import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.JournalMergeResults;
 import io.queuestarter.internal.view.search.RecordOutcomes;
 
 /**
@@ -67,10 +68,11 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueuesEndpoint queueStarterEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports, ObjectProvider<OutboxWatch> outboxes, Environment environment) {
+			PayloadAccess access, Reports reports, DeadLetterBrowser browser, ObjectProvider<OutboxWatch> outboxes,
+			Environment environment) {
 
-		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports, outboxes.getIfAvailable(),
-				new MissingUnits(environment).areRefused());
+		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports, browser,
+				outboxes.getIfAvailable(), new MissingUnits(environment).areRefused());
 	}
 
 	@Bean
@@ -87,6 +89,7 @@ public final class QueueEndpointAutoConfiguration {
 	QueueDlqEndpoint queueStarterDlqEndpoint(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
 			PayloadAccess access, DeadLetterJobs jobs, QueueAudit audit, Reports reports) {
 		Planner planner = new Planner(browser, jobs.rules());
+		jobs.setMergeResults(new JournalMergeResults(reports, browser));
 		return new QueueDlqEndpoint(queues, browser, access,
 				new DeadLetterActions(jobs, planner, audit, access, properties.dlq().validMergeRate(), reports),
 				new RecordOutcomes(reports, browser));

@@ -423,8 +423,12 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 *
 	 * @param topic Topic for the reports of all instances. '{group}' stands for the
 	 * consumer group. With 'none', each instance shows only itself.
+	 * @param exceptionMessages Whether reports hold the exception messages of waiting
+	 * records, so that each instance can show them. They may quote the payload.
+	 * 'dlq.exception-details: false' overrules it.
 	 */
-	public record Reporting(@Setting(builtIn = "queue-reports-{group}") String topic) {
+	public record Reporting(@Setting(builtIn = "queue-reports-{group}") String topic,
+			@Setting(builtIn = "false") Boolean exceptionMessages) {
 
 	}
 

@@ -54,7 +54,7 @@ paths:
       requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/CommandRequest' } } } }
       responses:
         '200': { description: "The queue, whose `command` has the result", content: { application/json: { schema: { $ref: '#/components/schemas/QueueDetail' } } } }
-        '202': { description: "The command is stored, but the instance that has the record has not confirmed it", content: { application/json: { schema: { $ref: '#/components/schemas/QueueDetail' } } } }
+        '202': { description: "The command is stored, but the instance that has the record or key has not finished it", content: { application/json: { schema: { $ref: '#/components/schemas/QueueDetail' } } } }
         '401': { $ref: '#/components/responses/Denied' }
         '403': { $ref: '#/components/responses/Denied' }
         default: { $ref: '#/components/responses/Problem' }
@@ -66,6 +66,18 @@ paths:
         - $ref: '#/components/parameters/queue'
       responses:
         '200': { description: The figures, content: { application/json: { schema: { $ref: '#/components/schemas/QueueHistory' } } } }
+        '404': { description: No such queue }
+        '401': { $ref: '#/components/responses/Denied' }
+        '403': { $ref: '#/components/responses/Denied' }
+        default: { $ref: '#/components/responses/Problem' }
+  /queues/{id}/keys:
+    get:
+      operationId: getKeys
+      summary: Show the keys that wait in a queue with order by key
+      parameters:
+        - $ref: '#/components/parameters/queue'
+      responses:
+        '200': { description: The keys, content: { application/json: { schema: { $ref: '#/components/schemas/KeyList' } } } }
         '404': { description: No such queue }
         '401': { $ref: '#/components/responses/Denied' }
         '403': { $ref: '#/components/responses/Denied' }
@@ -284,10 +296,11 @@ components:
       required: [action]
       additionalProperties: false
       properties:
-        action: { type: string, enum: [pause, resume, retry, dead-letter, skip, retry-all, end-search], description: "`retry`, `dead-letter` and `skip` act on one record" }
-        target: { type: string, description: "The lane or partition to pause or resume, or a record such as `trips-0@1042`. Omit it for the whole queue" }
+        action: { type: string, enum: [pause, resume, retry, dead-letter, skip, retry-all, end-search, skip-key, dead-letter-key, cancel-key], description: "`retry`, `dead-letter` and `skip` act on one record. `skip-key` and `dead-letter-key` only return a plan, unless `planId` is set" }
+        target: { type: string, description: "The lane or partition to pause or resume, a record such as `trips-0@1042`, the first unfinished record of a key, or the action to cancel. Omit it for the whole queue" }
         duration: { type: string, description: "Time after which a pause ends by itself, such as `15m`" }
-        reason: { type: string, description: "For the audit trail; required except for `resume`" }
+        reason: { type: string, description: "For the audit trail; required except for `resume` and plans" }
+        planId: { type: string, description: "The plan that `skip-key` or `dead-letter-key` executes. It replaces the target" }
     LimitRequest:
       description: A new limit
       type: object
@@ -350,7 +363,7 @@ components:
       description: Summary of a queue on this instance
       x-java: QueueSummary
       type: object
-      required: [id, topics, group, state, partitions, lag, scheduled, outstanding, inFlight, limit, limitReason, buffered, waitingForTurn, retryWaiting, deadLettersWaiting, dlqDepth, headAge, acked, deadLettered, skipped, all, readsLetters]
+      required: [id, topics, group, state, partitions, lag, scheduled, outstanding, inFlight, limit, limitReason, buffered, waitingForTurn, retryWaiting, deadLettersWaiting, dlqDepth, headAge, acked, deadLettered, skipped, all, readsLetters, writesLetters]
       properties:
         id: { type: string, x-right: read, description: Id of the queue }
         topics: { type: array, items: { type: string }, x-right: read, description: "Subscribed topics, or one pattern" }
@@ -374,6 +387,7 @@ components:
         skipped: { type: integer, format: int64, x-right: read, description: Records skipped since startup because this instance does not serve their lane }
         all: { $ref: '#/components/schemas/GroupSummary', x-right: read, description: The queue on all instances }
         readsLetters: { type: boolean, x-right: read, description: Whether it runs the dead-letter listener of another queue }
+        writesLetters: { type: boolean, x-right: read, description: Whether it has a dead-letter topic }
     GroupSummary:
       description: "The summary of a queue for operators, over all instances that still report"
       x-java: GroupSummary
@@ -394,7 +408,7 @@ components:
       required: [level, text, partition, exception]
       properties:
         level: { $ref: '#/components/schemas/VerdictLevel', x-right: read, description: How serious it is }
-        text: { type: string, x-right: read }
+        text: { type: string, x-right: payloads, description: "Everybody gets a text. In an ordered queue, it also names keys and exception messages for users who may see payloads" }
         partition: { type: [string, 'null'], x-right: read, description: "The partition that the verdict is about, or null" }
         exception: { type: [string, 'null'], x-right: read, description: "Class of the exception whose dead letters it is about, or null" }
     Load:
@@ -549,7 +563,7 @@ components:
       description: A record that was polled and is not settled
       x-java: RecordDetail
       type: object
-      required: [offset, lane, age, state, running, attempt, error, nextAttempt, stack, waitsFor, decision]
+      required: [offset, lane, age, state, running, attempt, error, nextAttempt, stack, waitsFor, decision, deferred]
       properties:
         offset: { type: integer, format: int64, x-right: read }
         lane: { type: string, x-right: read, description: "Lane of the record, served here or not" }
@@ -562,6 +576,7 @@ components:
         stack: { type: array, items: { type: string }, x-right: read, description: "What its handler is doing, the innermost call first" }
         waitsFor: { anyOf: [{ $ref: '#/components/schemas/WaitReason' }, { type: 'null' }], x-right: read, description: "What it waits for, or null while it runs" }
         decision: { type: [string, 'null'], x-right: read, description: "Why the record is retried or dead-lettered, or null" }
+        deferred: { type: boolean, x-right: read, description: Whether it belongs to a deferred key }
     CommittedPartition:
       description: "The progress of a consumer group in one partition, as the broker knows it"
       x-java: GroupPartition
@@ -684,10 +699,27 @@ components:
       description: The result of a command
       x-java: CommandResult
       type: object
-      required: [carriedOut, detail]
+      required: [carriedOut, detail, plan]
       properties:
         carriedOut: { type: boolean, x-right: write, description: Whether each instance that it concerns has confirmed it }
         detail: { type: string, x-right: write, description: A sentence for the operator that explains the result }
+        plan: { anyOf: [{ $ref: '#/components/schemas/KeyPlan' }, { type: 'null' }], x-right: write, description: "What an action on a key would do or does, or null for any other command" }
+    KeyPlan:
+      description: "The records that an action on a key covers"
+      x-java: KeyPlan
+      type: object
+      required: [partition, key, keyEncoding, lane, firstOffset, lastOffset, records, estimated, planId, expiresAt]
+      properties:
+        partition: { type: string, x-right: write, description: "Name of the source partition" }
+        key: { type: [string, 'null'], x-right: payloads, description: "The whole key" }
+        keyEncoding: { type: [string, 'null'], x-right: write, description: "`base64`, or null for text" }
+        lane: { type: string, x-right: write, description: "Lane of the records" }
+        firstOffset: { type: integer, format: int64, x-right: write, description: "Offset of the first record" }
+        lastOffset: { type: integer, format: int64, x-right: write, description: "Offset up to which the key's records are covered; later ones run" }
+        records: { type: integer, format: int64, x-right: write, description: "Number of unfinished records among them" }
+        estimated: { type: boolean, x-right: write, description: "Whether that number may be wrong" }
+        planId: { type: string, x-right: write, description: "Id with which the same action executes the plan" }
+        expiresAt: { type: string, format: date-time, x-right: write, description: "When that id expires" }
     PartitionRecords:
       description: The records of a partition from the last commit on
       x-java: PartitionRecords
@@ -699,7 +731,7 @@ components:
         next: { type: integer, format: int64, x-right: read, description: "Offset after the last polled record, where the row ends" }
         end: { type: integer, format: int64, x-right: read, description: "End offset, -1 if unknown" }
         cells: { type: array, items: { $ref: '#/components/schemas/Cell' }, x-right: read, description: "State of the offsets in between, in up to 200 cells of equal length" }
-        records: { type: array, items: { $ref: '#/components/schemas/UnfinishedRecord' }, x-right: read, description: "The first unsettled records: at most 50, or 10 without content if another instance reads them" }
+        records: { type: array, items: { $ref: '#/components/schemas/UnfinishedRecord' }, x-right: read, description: "The first unsettled records: at most 50, or 10 if another instance reads them" }
         unfinished: { type: integer, format: int64, x-right: read, description: "Number of records that are not settled, polled or not" }
         instance: { type: string, x-right: read, description: The instance that reads the partition }
         age: { type: string, x-right: read, description: Age of these figures }
@@ -710,12 +742,14 @@ components:
       description: "An unfinished record with its content, masked for the user"
       x-java: PartitionRecords.UnfinishedRecord
       type: object
-      required: [detail, key, payload, decoded]
+      required: [detail, key, payload, decoded, message, actions]
       properties:
         detail: { $ref: '#/components/schemas/OpenRecord', x-right: read, description: What happens to it }
         key: { type: [string, 'null'], x-right: payloads, description: "Its key, or null" }
         payload: { type: [string, 'null'], x-right: payloads, description: "Its payload, or null" }
         decoded: { anyOf: [{ $ref: '#/components/schemas/Decoded' }, { type: 'null' }], x-right: payloads, description: "Both as the deserializers read them, or null" }
+        message: { type: [string, 'null'], x-right: payloads, description: "Message of its last failure; null without one, or if only the owner knows it" }
+        actions: { type: array, items: { type: string }, x-right: read, description: The actions that would have an effect on it }
     Decoded:
       description: "The key and payload of a record for operators, as the queue's deserializers read them"
       x-java: DecodedContent
@@ -726,6 +760,48 @@ components:
         payload: { type: [string, 'null'], x-right: payloads, description: "The payload, or null if there is only the stored form" }
         truncated: { type: boolean, x-right: payloads, description: Whether only the first part of the payload is shown }
         problem: { type: [string, 'null'], x-right: payloads, description: "Why the payload or the key is not decoded, or null" }
+    KeyList:
+      description: "The keys of a queue that wait, on all instances"
+      x-java: KeyList
+      type: object
+      required: [keys, failing, behindFailing, deferred, complete, actions]
+      properties:
+        keys: { type: array, items: { $ref: '#/components/schemas/Key' }, x-right: read, description: "The ten that have failed longest, the ten deepest and the ten oldest; none unless the queue has `ordering: key`" }
+        failing: { type: integer, x-right: read, description: "Number of all keys whose first record has failed" }
+        behindFailing: { type: integer, format: int64, x-right: read, description: "Number of their unfinished records" }
+        deferred: { type: integer, x-right: read, description: "Number of all deferred keys" }
+        complete: { type: boolean, x-right: read, description: "Whether the reports cover all source partitions" }
+        actions: { type: array, items: { $ref: '#/components/schemas/KeyAction' }, x-right: read, description: "The actions on keys that are in force" }
+    Key:
+      description: "The unfinished records of one key"
+      x-java: KeyList.KeyDetail
+      type: object
+      required: [key, keyEncoding, partition, instance, records, estimated, sent, failingSince, busy, perSecond, first, message, actions]
+      properties:
+        key: { type: [string, 'null'], x-right: payloads, description: "The key; null if it cannot be read" }
+        keyEncoding: { type: [string, 'null'], x-right: read, description: "`base64`, or null for text" }
+        partition: { type: string, x-right: read, description: "Name of the partition that has its first record" }
+        instance: { type: string, x-right: read, description: "The instance that reads that partition" }
+        records: { type: integer, format: int64, x-right: read, description: "Number of its unfinished records, including the first" }
+        estimated: { type: boolean, x-right: read, description: "Whether that number is rough, or leaves out unread records" }
+        sent: { type: string, format: date-time, x-right: read, description: "Timestamp of the first record" }
+        failingSince: { type: [string, 'null'], format: date-time, x-right: read, description: "Since when that record has failed on this owner, or null" }
+        busy: { type: boolean, x-right: read, description: "Whether its records succeed, but need over ten seconds" }
+        perSecond: { type: number, x-right: read, description: "Number of its records that have finished per second, lately" }
+        first: { $ref: '#/components/schemas/OpenRecord', x-right: read, description: "The record for which the others wait" }
+        message: { type: [string, 'null'], x-right: payloads, description: "Message of its last failure; null without one, or if only the owner knows it" }
+        actions: { type: array, items: { type: string }, x-right: read, description: "The actions that would have an effect, with that record as the target" }
+    KeyAction:
+      description: "An action that skips or dead-letters the records of a key"
+      x-java: KeyList.KeyAction
+      type: object
+      required: [target, skips, by, reason, done]
+      properties:
+        target: { type: string, x-right: read, description: "Partition and offsets, such as `entries-1@15-44`" }
+        skips: { type: boolean, x-right: read, description: "Whether the records are skipped, and not dead-lettered" }
+        by: { type: string, x-right: read, description: "Who has started it" }
+        reason: { type: string, x-right: read, description: "The reason that was given" }
+        done: { type: boolean, x-right: read, description: "Whether all its records have ended; it is then removed within seconds" }
     TenantList:
       description: The largest tenants of a queue
       x-java: QueuesEndpoint.TenantList
@@ -938,6 +1014,7 @@ components:
         rate: { type: integer, description: In `Planned` }
         plan: { $ref: '#/components/schemas/Plan', description: In `Planned` }
         planId: { type: string, description: In `Planned` }
+        seesResults: { type: boolean, description: In `Planned` }
         expiresAt: { type: string, format: date-time, description: In `Planned` }
         confirm: { type: [string, 'null'], description: In `Planned` }
         job: { $ref: '#/components/schemas/Job', description: In `Started` }
@@ -948,7 +1025,7 @@ components:
       description: Response to a dry run
       x-java: DeadLetterActions.Planned
       type: object
-      required: [warning, action, filter, target, deletes, rate, plan, planId, expiresAt, confirm]
+      required: [warning, action, filter, target, deletes, rate, plan, planId, expiresAt, confirm, seesResults]
       properties:
         warning: { type: [string, 'null'], x-right: write, description: "Why the request may not mean what it does, or null" }
         action: { type: string, x-right: write, description: The requested action }
@@ -960,6 +1037,7 @@ components:
         planId: { type: string, x-right: write, description: Id to execute the plan with }
         expiresAt: { type: string, format: date-time, x-right: write, description: When the plan expires }
         confirm: { type: [string, 'null'], x-right: write, description: "The text that its execution needs as `confirm`, or null" }
+        seesResults: { type: boolean, x-right: write, description: "Whether a merge learns if its letters succeed. If not, it always pauses after those of `tryFirst`" }
     Plan:
       description: Expected result of a job
       x-java: DeadLetterActions.Counts
@@ -1067,16 +1145,17 @@ components:
       description: "The chart data of a queue for the last hour, summed over all instances"
       x-java: LastHour
       type: object
-      required: [samples, catchUp, problem]
+      required: [samples, catchUp, problem, starts]
       properties:
         samples: { type: array, items: { $ref: '#/components/schemas/Sample' }, x-right: read, description: "One for every ten seconds in which all partitions were reported, the oldest first" }
         catchUp: { type: [string, 'null'], format: duration, x-right: read, description: "Time until the backlog is gone at the rate of the last minute, or null if it does not shrink or is not fully known" }
         problem: { type: [string, 'null'], x-right: read, description: "Why other instances may be missing, or null" }
+        starts: { type: array, items: { $ref: '#/components/schemas/Start' }, x-right: read, description: "The starts of instances, the oldest first" }
     Sample:
       description: "One point of the charts, for one instance or for all"
       x-java: Sample
       type: object
-      required: [time, processed, failed, deadLettered, backlog, waitingSeconds, share]
+      required: [time, processed, failed, deadLettered, backlog, waitingSeconds, share, starts]
       properties:
         time: { type: string, format: date-time, x-right: read, description: End of the ten seconds that it covers }
         processed: { type: number, x-right: read, description: Records processed per second }
@@ -1085,6 +1164,15 @@ components:
         backlog: { type: integer, format: int64, x-right: read, description: Records that are due and not settled }
         waitingSeconds: { type: number, x-right: read, description: Age of the oldest record that is due and waits for its start }
         share: { type: number, x-right: read, description: "Part of the source partitions that it covers, from 0 to 1" }
+        starts: { type: array, items: { $ref: '#/components/schemas/Start' }, x-right: read, description: The starts of the instances for which this is one of the first samples }
+    Start:
+      description: "The start of an instance, as in a deployment"
+      x-java: Sample.Start
+      type: object
+      required: [time, version]
+      properties:
+        time: { type: string, format: date-time, x-right: read, description: "When its application was started" }
+        version: { type: [string, 'null'], x-right: read, description: "Version of its application, or null if unknown" }
     LimitReason:
       description: Why the limit of records in flight is not higher
       x-java: LimitReason

@@ -115,7 +115,7 @@ class EndpointFieldsTests {
 
 			Set<String> quoting = new TreeSet<>();
 			for (String path : List.of("queues", "queues/notes?group=true", "queues/notes/" + topic + ".notes-0",
-					"queues/billing/tenants", "queues/billing/history", "queues/billing/access",
+					"queues/billing/tenants", "queues/billing/keys", "queues/billing/history", "queues/billing/access",
 					"queues/billing/timeout/preview?value=1m", "queuedlq", "queuedlq/billing?resolved=include",
 					"queuedlq/billing/0/0", "queuejobs", job, "queuesearch/billing?header=shop",
 					"queuesearch/notes/retries")) {

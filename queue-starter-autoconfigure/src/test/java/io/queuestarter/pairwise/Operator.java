@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.control.commands.RetryAll;
 
@@ -60,6 +61,29 @@ final class Operator {
 		trip.command = action;
 		Instant now = this.world.now();
 		give(new Command(action, position, now, now.plusSeconds(60), "operator", "test"));
+	}
+
+	/**
+	 * Skips or dead-letters the unfinished records of a key, which are in its source
+	 * partition.
+	 */
+	KeyCommand endKey(boolean skips, List<Trip> trips) {
+		trips.forEach((trip) -> trip.command = skips ? Command.Action.SKIP : Command.Action.DEAD_LETTER);
+		// The rules know no other end of a record than a success and a dead letter.
+		trips.stream().filter((trip) -> skips).forEach((trip) -> trip.processed = this.world.millis());
+		Trip first = trips.get(0);
+		Trip last = trips.get(trips.size() - 1);
+		long timestamp = this.world.kafka.records(last.topic)
+			.stream()
+			.filter((record) -> record.partition() == last.partition && record.offset() == last.offset)
+			.findAny()
+			.orElseThrow()
+			.timestamp();
+		Instant now = this.world.now();
+		KeyCommand command = new KeyCommand(skips, first.source(), first.offset, last.offset, last.offset, timestamp,
+				now.toEpochMilli());
+		give(command.command(now, "operator", "test"));
+		return command;
 	}
 
 	void retryAll() {

@@ -98,13 +98,13 @@ class OutcomeTests {
 	}
 
 	@Test
-	void silenceAfterRecordsThatWereAllPassedOverIsNoRecovery() {
+	void quietZoneIsHealthyAndSaysWhoseRecordsItHasSeen() {
 		start(new Setup().withLanes().with("lanes.serve", "default").with("lanes.on-foreign", "skip"));
 		this.world.isWatched = false;
 		traffic(10, 10, (trip, number) -> trip.lane = "test");
 
 		this.world.run(300_000);
-		assertThat(verdict().level()).isEqualTo(Verdict.Level.WAITING);
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.GOOD);
 		assertThat(verdict().text()).contains("meant for another lane");
 
 		this.world.send(1, (trip, number) -> trip.lane = "default");
@@ -153,7 +153,7 @@ class OutcomeTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "test, WAITING, meant for another lane", "misspelt, BAD, their header names no lane" })
+	@CsvSource({ "test, GOOD, meant for another lane", "misspelt, BAD, their header names no lane" })
 	void recordsOfOtherLanesAreNotProcessed(String lane, Verdict.Level level, String text) {
 		start(new Setup().withLanes().with("lanes.serve", "default").with("lanes.on-foreign", "skip"));
 		this.world.isWatched = false;
@@ -175,8 +175,21 @@ class OutcomeTests {
 			trip.partition = 0;
 			trip.lane = "test";
 		});
-		assertThat(verdict().level()).isEqualTo(Verdict.Level.WAITING);
 		assertThat(verdict().text()).contains("meant for another lane");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "skip, skipped", "dead_letter, dead-lettered" })
+	void manyExpiredRecordsAreNoGoodSign(String action, String end) {
+		start(new Setup().with("max-age", "1m").with("on-too-old", action));
+		this.world.isWatched = false;
+
+		this.world.send(25, (trip, number) -> trip.age = (number < 20) ? 120_000 : 0);
+		this.world.run(10_000);
+
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.WAITING);
+		assertThat(verdict().text())
+			.startsWith("20 of the latest 25 records had expired (max-age), and did not run. They were " + end);
 	}
 
 	@Test

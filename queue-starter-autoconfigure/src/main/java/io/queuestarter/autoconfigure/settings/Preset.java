@@ -46,6 +46,7 @@ public record Preset(String name, Map<String, String> rows) {
 			"require-units", "true",
 			"defaults.batch.keep-order", "true",
 			"defaults.ledger.defer-keys", "true",
+			"defaults.reports.exception-messages", "true",
 			"defaults.retry.pause-for-failing-keys", "true"));
 	// @formatter:on
 

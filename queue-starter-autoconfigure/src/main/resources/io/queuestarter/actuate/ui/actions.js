@@ -31,7 +31,7 @@ export async function act(action) {
 
 /**
  * Asks for a reason and other values in a dialog, which stays while the page behind it changes.
- * @param {string} question
+ * @param {string | HTMLElement[]} question
  * @param {string} button
  * @param {Record<string, Field>} more
  * @param {(confirm: HTMLButtonElement) => Content} [preview] shown above the buttons
@@ -42,14 +42,14 @@ export function ask(question, button, more = {}, preview) {
   const fields = [['reason', ['Reason, for the audit log', h('input', { required: true, maxLength: 300 })]], ...Object.entries(more)];
   const confirm = h('button', { className: 'go' }, button);
   return new Promise((resolve) => {
-    const dialog = h('dialog', { ariaLabel: question, onclose: () => {
+    const dialog = h('dialog', { ariaLabel: typeof question === 'string' ? question : button, onclose: () => {
       dialog.remove();
       resolve(dialog.returnValue === 'go' ? Object.fromEntries(fields.map(([name, [, input]]) => [name, input.value.trim()]).filter(([, value]) => value)) : null);
     } });
     dialog.append(h('form', { onsubmit: (event) => {
       event.preventDefault();
       dialog.close('go');
-    } }, h('p', {}, question), fields.map(([, [label, input]]) => h('label', {}, label, input)),
+    } }, typeof question === 'string' ? h('p', {}, question) : question, fields.map(([, [label, input]]) => h('label', {}, label, input)),
     preview?.(confirm), h('p', {}, confirm, ' ', h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'))));
     document.body.append(dialog);
     dialog.showModal();

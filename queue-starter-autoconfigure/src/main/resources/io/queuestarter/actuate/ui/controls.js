@@ -3,8 +3,9 @@
 import { act, ask, say } from './actions.js';
 import { explain, get, send } from './api.js';
 import { h, quiet, select, table } from './dom.js';
+import { value as shownKey } from './parts.js';
 import { may } from './rights.js';
-import { duration, number, seconds, some, time } from './words.js';
+import { exactly, number, some, time } from './words.js';
 
 /**
  * Sends a command, and says whether it was carried out.
@@ -86,9 +87,7 @@ function valueOf(limit, value) {
   if (!value.startsWith('P')) {
     return number(Number(value));
   }
-  // Unlike an age, a limit is never rounded.
-  const all = seconds(value);
-  return Number.isInteger(all) && (all < 3600 || all % 3600 === 0) ? duration(value) : `${all} s`;
+  return exactly(value);
 }
 
 /**
@@ -148,16 +147,55 @@ const RECORD_ACTIONS = [
   ['skip', 'Skip', 'Skipped', 'It is not processed again, and no dead letter is written. A running handler may still finish its work.']
 ];
 
+const KEY_ACTIONS = [
+  ['dead-letter-key', 'Dead-letter the key', 'Dead-lettered', 'They go to the dead-letter topic in their order, from where they can be retried.'],
+  ['skip-key', 'Skip the key', 'Skipped', 'They are not processed, and no dead letters are written.']
+];
+
 /**
- * The buttons for an unfinished record.
+ * Shows the plan of an action on a key, and executes it.
+ * @param {string} id
+ * @param {string} target the key's first record
+ * @param {string[]} kind a row of KEY_ACTIONS
+ */
+async function actOnKey(id, target, [action, label, done, effect]) {
+  say('Counting the records of the key ...');
+  /** @type {{ command: CommandResult }} */
+  const { command: { plan } } = await send(['queues', id], { action, target });
+  say('');
+  if (!plan) {
+    return '';
+  }
+  const records = (plan.estimated ? 'an estimated ' : '') + some(plan.records, 'record');
+  const facts = { Key: shownKey(plan.key, plan.keyEncoding), Partition: plan.partition, ...(plan.lane !== 'default' && { Lane: plan.lane }), Offsets: `${plan.firstOffset} to ${plan.lastOffset}` };
+  const given = await ask([h('p', {}, h('strong', {}, `${label}: ${records}. `), effect, ' Later records of the key then run, after this gap. A running handler may still finish its work.'),
+    h('dl', { className: 'facts', id: 'key-plan' }, Object.entries(facts).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', { className: 'long' }, fact))))], label);
+  return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${records}`) : '';
+}
+
+/**
+ * The buttons for an unfinished record, and for the key that it is the first of.
  * @param {string} id
  * @param {string} target
+ * @param {string[]} actions those that would have an effect
  */
-export const recordControls = (id, target) => may(id).control && h('div', { className: 'buttons' }, RECORD_ACTIONS.map(([action, label, done, effect]) =>
-  h('button', { id: `${action}-${target}`, className: action === 'skip' ? 'danger' : '', onclick: () => act(async () => {
-    const given = await ask(`${label} ${target}? ${effect}`, label);
-    return given ? command([id], { action, target, ...given }, `${done} ${target}`) : '';
-  }) }, label)));
+export const recordControls = (id, target, actions) => may(id).control && actions.length > 0 && h('div', { className: 'buttons' },
+  RECORD_ACTIONS.filter(([action]) => actions.includes(action)).map(([action, label, done, effect]) =>
+    h('button', { id: `${action}-${target}`, className: action === 'skip' ? 'danger' : '', onclick: () => act(async () => {
+      const given = await ask(`${label} ${target}? ${effect}`, label);
+      return given ? command([id], { action, target, ...given }, `${done} ${target}`) : '';
+    }) }, label)),
+  KEY_ACTIONS.filter(([action]) => actions.includes(action)).map((kind) =>
+    h('button', { id: `${kind[0]}-${target}`, className: kind[0] === 'skip-key' ? 'danger' : '', onclick: () => act(() => actOnKey(id, target, kind)) }, kind[1])));
+
+/**
+ * @param {string} id
+ * @param {string} target the offsets of an action on a key
+ */
+export const cancelKey = (id, target) => may(id).control && h('button', { id: 'cancel-key-' + target, onclick: () => act(async () => {
+  const given = await ask(`Stop the action on ${target}? The key's remaining records then run.`, 'Stop');
+  return given ? command([id], { action: 'cancel-key', target, ...given }, 'Stopped') : '';
+}) }, 'Stop');
 
 /**
  * @param {string} id

@@ -1,5 +1,7 @@
 // Builds elements. All values become text nodes, never markup.
 
+import { readable } from './words.js';
+
 /**
  * Creates an element.
  * @template {keyof HTMLElementTagNameMap} Tag
@@ -101,5 +103,5 @@ export const select = (choices) => h('select', {}, choices.map(([value, text]) =
  */
 export function withCommands(text) {
   const start = text.search(/\n(kafka-|echo )/);
-  return start < 0 ? text : [text.slice(0, start), h('pre', { tabIndex: 0 }, text.slice(start + 1))];
+  return start < 0 ? readable(text) : [readable(text.slice(0, start)), h('pre', { tabIndex: 0 }, text.slice(start + 1))];
 }

@@ -3,11 +3,13 @@
 import { h, link, quiet, table } from './dom.js';
 import { go, value } from './parts.js';
 import { may } from './rights.js';
-import { number, plain, time } from './words.js';
+import { number, plain, readable, time } from './words.js';
 
 const LONGEST_MESSAGE = 160;
 
 const LONGEST_KEY = 60;
+
+const LONGEST_PAYLOAD = 120;
 
 /** @param {Letter} letter */
 const placeOf = ({ topic, dlq }) => `${topic}-${dlq}`;
@@ -26,8 +28,10 @@ function row(id, letter) {
   const { dlq, decoded, timestamp, reason, attempts } = letter;
   const [key, keyEncoding] = typeof decoded?.key === 'string' ? [decoded.key, null] : [letter.key, letter.keyEncoding];
   const { type, message } = letter.rootCause ?? letter.exception ?? {};
-  return [h('a', { href: link('letter', id, placeOf(letter)), className: 'name' }, dlq), h('p', {}, value(key && brief(key, LONGEST_KEY), keyEncoding)), time(timestamp),
-    [type && h('p', {}, type.replace(/.*\./, '')), message && message !== '***' && quiet(brief(message, LONGEST_MESSAGE))], reason && plain(reason), number(attempts)];
+  const payload = decoded?.payload ?? letter.payload;
+  return [[h('a', { href: link('letter', id, placeOf(letter)), className: 'name' }, dlq), quiet(time(timestamp))],
+    [h('p', {}, value(key && brief(key, LONGEST_KEY), keyEncoding)), payload && h('p', { className: 'quiet payload' }, brief(payload, LONGEST_PAYLOAD))],
+    [type && h('p', {}, type.replace(/.*\./, '')), message && message !== '***' && quiet(brief(reason === 'timeout' || reason === 'too_old' ? readable(message) : message, LONGEST_MESSAGE))], reason && plain(reason), number(attempts)];
 }
 
 /**
@@ -37,7 +41,7 @@ function row(id, letter) {
  * @param {(action: string, offsets: string) => void} prepare shows the plan for the selected ones
  */
 export function letterList(id, letters, none, prepare) {
-  const columns = ['Dead letter', 'Key', 'Time', 'Root cause', 'Reason', '#Attempts'];
+  const columns = ['Dead letter', 'Key and payload', 'Root cause', 'Reason', '#Attempts'];
   if (!may(id).letters || letters.length === 0) {
     return table('Dead letters', columns, letters.map((letter) => row(id, letter)), none);
   }
@@ -51,14 +55,16 @@ export function letterList(id, letters, none, prepare) {
   const edit = h('button', { title: 'Select exactly one', onclick: () => go(link('letter', id, selected()[0], 'edit')) }, 'Edit and replay');
   const purge = h('button', { className: 'danger', onclick: () => prepare('purge', selected().join()) }, 'Delete selected');
 
+  const buttons = h('div', { className: 'buttons selection' }, h('label', {}, all, `All ${letters.length} on this page`), retry, may(id).payloads && edit, purge);
+
   function follow() {
     const count = selected().length;
     all.checked = count === boxes.length;
     retry.disabled = purge.disabled = count === 0;
     edit.disabled = count !== 1;
+    buttons.classList.toggle('in-use', count > 0);
   }
 
   follow();
-  return [h('div', { className: 'buttons selection' }, h('label', {}, all, `All ${letters.length} on this page`), retry, may(id).payloads && edit, purge),
-    table('Dead letters', ['Select', ...columns], letters.map((letter, index) => [boxes[index], ...row(id, letter)]))];
+  return [table('Dead letters', ['Select', ...columns], letters.map((letter, index) => [boxes[index], ...row(id, letter)])), buttons];
 }

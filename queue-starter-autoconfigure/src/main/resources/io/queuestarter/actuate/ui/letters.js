@@ -12,8 +12,8 @@ import { number, plain } from './words.js';
 /** The count of the exceptions beyond the limit. No filter finds them. */
 const OTHERS = '(others)';
 
-/** Media query for narrow screens. Its width must match the style sheet. */
-const NARROW = '(max-width: 45rem)';
+/** Screens without room for the filters beside the letters. The width must match the style sheet. */
+const NARROW = '(max-width: 64rem)';
 
 const REASONS = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',
   'foreign_lane', 'crash', 'too_old'];
@@ -102,7 +102,7 @@ export function letters(id, exception) {
       // The browser's Back button returns to this search.
       history.replaceState({ letters: { typed, cursors } }, '');
     }
-    show(summary, 'Filters', Object.keys(typed).length > 0 && ` (${Object.keys(typed).length} set)`);
+    show(summary, may(id).letters ? 'Filters and actions' : 'Filters', Object.keys(typed).length > 0 && ` (${Object.keys(typed).length} set)`);
     const { deadLetterReason, ...rest } = filter(typed);
     /** @type {{ records: Letter[], complete: boolean, nextCursor: Maybe<string>, stoppedBy: string, gaps?: string[] }} */
     const { records, complete, nextCursor, stoppedBy, gaps } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })
@@ -130,14 +130,17 @@ export function letters(id, exception) {
     causes(id, counted, exceptions, search).catch((error) => show(counted, h('p', { className: 'bad' }, explain(error))));
   }
 
+  const narrow = matchMedia(NARROW);
+  const filters = h('details', { className: 'filters', open: !narrow.matches }, summary,
+    h('div', {}, Object.values(fields).map(([label, input]) => h('label', {}, label, input)), h('button', { className: 'go' }, 'Search'),
+      may(id).letters && [h('button', { type: 'button', id: 'merge', onclick: () => prepare('merge') }, 'Retry all matches'),
+        h('button', { type: 'button', id: 'purge', className: 'danger', onclick: () => prepare('purge') }, 'Delete all matches')]));
+  narrow.onchange = () => filters.isConnected ? filters.open = !narrow.matches : narrow.onchange = null;
+
   load(start.cursors);
-  return { content: [head(id, 'letters'), counted,
+  return { content: [head(id, 'letters'), h('div', { className: 'letters' }, h('div', {}, counted, plan, results),
     h('form', { oninput: dropPlan, onsubmit: (event) => {
       event.preventDefault();
       search();
-    } }, h('details', { className: 'filters', open: !matchMedia(NARROW).matches }, summary,
-      h('div', {}, Object.values(fields).map(([label, input]) => h('label', {}, label, input)), h('button', { className: 'go' }, 'Search'))),
-    may(id).letters && [h('button', { type: 'button', id: 'merge', onclick: () => prepare('merge') }, 'Retry all matches'),
-      h('button', { type: 'button', id: 'purge', className: 'danger', onclick: () => prepare('purge') }, 'Delete all matches')]),
-    plan, results] };
+    } }, filters))] };
 }

@@ -9,12 +9,12 @@ import { duration, number, seconds, some, upTo } from './words.js';
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
 
 /** @param {QueueSummary} queue */
-function row({ id, all, readsLetters }) {
+function row({ id, all, readsLetters, writesLetters }) {
   const { inFlight, limit, backlog, scheduled, perSecond } = all.load;
   return [h('a', { href: link('queue', id), id: 'queue-' + id, className: 'name' }, id), verdict(id, all), number(perSecond), number(backlog),
     [bar(`${inFlight} of ${limit} running`, [['busy', inFlight], ['rest', limit - inFlight]]), quiet(`${number(inFlight)} of ${number(limit)}`)],
     h('a', { href: link('scheduled', id), id: 'scheduled-' + id }, number(scheduled)),
-    !readsLetters && h('a', { href: link('letters', id), id: 'letters-' + id }, typeof all.deadLetters === 'number' ? number(all.deadLetters) : 'show'), number(all.instances)];
+    !readsLetters && (writesLetters === false ? quiet('off') : h('a', { href: link('letters', id), id: 'letters-' + id }, typeof all.deadLetters === 'number' ? number(all.deadLetters) : 'show')), number(all.instances)];
 }
 
 /** @param {Outbox} outbox */

@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { pause, recordControls } from './controls.js';
 import { h, legend, quiet, show, table } from './dom.js';
-import { content, describe, head } from './parts.js';
+import { content, describe, head, messageOf } from './parts.js';
 import { number, some, time, upTo } from './words.js';
 
 /** @type {Record<string, string>} */
@@ -28,7 +28,7 @@ function offsets({ cells, committed, next, end, records }) {
  */
 export function partition(id, name) {
   const body = h('div');
-  /** Only the owner of the partition sends contents, and a balancer may ask another instance next. */
+  /** An instance may fail to read a record in time, or have an earlier version. */
   let contents = new Map();
   return { content: [head(id, 'partition'), h('h2', {}, 'Partition ', name), body], update: async () => {
     /** @type {[QueueDetail, PartitionRecords]} */
@@ -43,7 +43,8 @@ export function partition(id, name) {
     found.deferredKeys > 0 && h('p', { id: 'deferred-keys' }, `${some(found.deferredKeys, 'deferred key')}: the records of such a key wait in Kafka, and the other keys continue. `,
       `A rollback to a version without deferred keys would repeat about ${some(found.finished, 'finished record')}.`),
     offsets(found), h('h2', {}, 'Unfinished records'),
-    table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail }) => [describe(detail, name), contents.get(detail.offset), recordControls(id, `${name}@${detail.offset}`)]),
+    table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail, message, actions = ['retry', 'dead-letter', 'skip'] }) =>
+      [describe(detail, name, messageOf(id, detail, message, found.instance)), contents.get(detail.offset), recordControls(id, `${name}@${detail.offset}`, actions)]),
       more > 0 ? `${some(more, 'record')} in Kafka: not read yet, or not due.` : 'None'),
     records.length > 0 && more > 0 && quiet(`And ${number(more)} more.`));
   } };

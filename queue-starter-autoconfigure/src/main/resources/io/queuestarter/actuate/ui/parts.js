@@ -1,8 +1,8 @@
 // What several views show.
 
 import { h, link, quiet, withCommands } from './dom.js';
-import { onlyLooks } from './rights.js';
-import { duration, time, waits } from './words.js';
+import { may, onlyLooks } from './rights.js';
+import { duration, readable, time, waits } from './words.js';
 
 /** The class of each level, and a sign for those who do not see its colour. */
 const LEVELS = { GOOD: ['good', '✓'], WAITING: ['wait', '…'], UNKNOWN: ['unknown', '?'], BAD: ['bad', '!'] };
@@ -25,7 +25,8 @@ export function signed(level, text, isLarge = false) {
  */
 export function verdict(id, { verdict: judged, deadLetters }, isLarge = false) {
   const letters = judged.exception ? link('letters', id, judged.exception) : Boolean(deadLetters) && link('letters', id);
-  return signed(judged.level, [judged.text, judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
+  // Keys and messages stay as they are, even if they look like durations.
+  return signed(judged.level, [/[Kk]ey '/.test(judged.text) ? judged.text : readable(judged.text), judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
     letters && [' ', h('a', { href: letters, id: 'failed-' + id }, 'Show the dead letters')]], isLarge);
 }
 
@@ -42,7 +43,8 @@ export const missing = (problem) => problem && h('details', { id: 'missing', cla
  * @param {string} current name of the view
  */
 export function head(id, current) {
-  const tabs = { queue: 'Overview', search: 'Find a record', retries: 'Retries', scheduled: 'Scheduled', letters: 'Dead letters' };
+  const tabs = { queue: 'Overview', ...(may(id).hasKeys && { keys: 'Keys' }), search: 'Find a record', retries: 'Retries', scheduled: 'Scheduled',
+    ...(may(id).hasLetters && { letters: 'Dead letters' }) };
   return [h('h1', {}, 'Queue ', h('a', { href: link('queue', id) }, id)), h('nav', { className: 'tabs', ariaLabel: 'Views of the queue' },
     Object.entries(tabs).map(([view, name]) => h('a', { href: link(view, id), ariaCurrent: view === current ? 'page' : null }, name))), onlyLooks(id)];
 }
@@ -51,14 +53,30 @@ export function head(id, current) {
  * What a record is doing, with the stack of its handler.
  * @param {OpenRecord} record
  * @param {string} place makes the ids of its elements unique
+ * @param {Content} [message] of its last failure
  */
-export function describe(record, place) {
+export function describe(record, place, message) {
   const refused = record.waitsFor === 'MOVE' ? 'cannot be moved yet' : 'cannot be dead-lettered yet';
   const doing = record.waitsFor ? waits(record.waitsFor) : 'is running' + (record.running ? ` (${duration(record.running)})` : '');
   const more = [record.attempt > 0 && 'attempt ' + record.attempt, `read ${duration(record.age)} ago`, record.nextAttempt && 'next attempt ' + time(record.nextAttempt)];
   return [`Offset ${record.offset} ${record.state === 'DEAD_LETTER_HELD' ? refused : doing}`, quiet(more.filter(Boolean).join(', ')),
-    record.error && h('p', { className: 'bad' }, record.error), record.decision && quiet(record.decision),
+    message, record.error && (message ? quiet(record.error) : h('p', { className: 'bad' }, record.error)), record.decision && quiet(readable(record.decision)),
     stack(record.stack, `stack-${place}-${record.offset}`)];
+}
+
+/**
+ * The message of a record's last failure, or where to find it.
+ * @param {string} id
+ * @param {OpenRecord} record
+ * @param {Maybe<string>} message
+ * @param {Maybe<string>} owner the instance that has the record
+ */
+export function messageOf(id, record, message, owner) {
+  if (!record.error || !may(id).payloads) {
+    return null;
+  }
+  return message ? h('p', { className: 'bad exact message' }, message === '***' ? 'The message is hidden.' : message)
+    : h('p', { className: 'message' }, `If the exception has a message, ${owner} shows it.`);
 }
 
 /**

@@ -3,7 +3,7 @@
 import { act } from './actions.js';
 import { explain, get, send } from './api.js';
 import { bar, h, show } from './dom.js';
-import { number, plain, some } from './words.js';
+import { number, plain, readable, some } from './words.js';
 
 /** @type {Record<string, [string, string, string]>} the button, what its job has done with a letter, and what it does */
 const ACTIONS = { merge: ['Retry', 'retried', 'The handler gets {} again.'], replay: ['Replay', 'replayed', 'The handler gets the changed record. The original counts as resolved.'],
@@ -114,7 +114,7 @@ async function follow(started, parent, atEnd) {
     const { id, status, scanned, toScan, waitsFor, lastError, ended } = job;
     show(panel, h('p', {}, h('a', { href: '#/jobs' }, 'Job ' + id), ` is ${plain(status)}: `, await resultOf(job), '.', waitsFor && ` It waits for: ${waitsFor}.`),
     status === 'PAUSED' && h('p', { className: 'bad' }, 'No other job can start meanwhile. ', h('a', { href: '#/jobs' }, 'Resume or cancel it')),
-    staying(job.skipped), lastError && h('p', { className: 'bad' }, lastError), ended ? atEnd : bar(`${number(scanned)} of ${number(toScan)} read`, [['done', scanned], ['rest', toScan - scanned]]));
+    staying(job.skipped), lastError && h('p', { className: 'bad' }, readable(lastError)), ended ? atEnd : bar(`${number(scanned)} of ${number(toScan)} read`, [['done', scanned], ['rest', toScan - scanned]]));
     if (ended) {
       return;
     }
@@ -155,7 +155,9 @@ export const preview = (wanted, parent, ended) => act(async () => {
   const rate = action === 'merge' && count > 1 && h('input', { id: 'rate', type: 'number', required: true, min: '0', max: '1000000', value: String(planned.rate) });
   const beforeWaiting = action !== 'purge' && await isOrdered(id) && await beforeWaitingBox(id);
   const isBeforeWaiting = () => beforeWaiting && beforeWaiting.checked;
-  const tryFirst = h('span', {}, rate && count > TRY_FIRST && ` The job tries ${TRY_FIRST} first, and pauses unless it sees one of them succeed.`);
+  const tryFirst = h('span', {}, rate && count > TRY_FIRST && (planned.seesResults === false
+    ? ` The job cannot see whether letters succeed, so it will pause after the first ${TRY_FIRST}. Check these, and resume it.`
+    : ` The job tries ${TRY_FIRST} first, and pauses unless it sees one of them succeed.`));
   const rateLabel = rate && h('label', {}, 'Letters a second; 0 for no limit', rate);
   const followBox = () => [tryFirst, rateLabel].forEach((part) => part && (part.hidden = isBeforeWaiting()));
   if (beforeWaiting) {

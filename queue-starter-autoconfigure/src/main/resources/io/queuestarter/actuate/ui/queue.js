@@ -4,9 +4,13 @@ import { get } from './api.js';
 import { charts } from './charts.js';
 import { giveUp, limits, pause } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
+import { inTrouble, keysOf, troubledKeys } from './keys.js';
 import { describe, head, missing, stack, verdict } from './parts.js';
 import { tenants } from './tenants.js';
-import { duration, number, plain, seconds, some, time, upTo, waits } from './words.js';
+import { duration, exactly, number, plain, seconds, some, time, upTo, waits } from './words.js';
+
+/** So many records that hold a partition are shown above the charts. */
+const MOST_HELD = 3;
 
 /** @type {Record<string, string>} */
 const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy',
@@ -32,19 +36,21 @@ function freshFirst({ backlog, secondsLeft, ageSeconds }) {
 /**
  * @param {QueueDetail} detail
  * @param {QueueHistory} history
+ * @param {KeyList | null} keys
  */
-function figures({ pauses, summary: { id, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }) {
+function figures({ pauses, summary: { id, writesLetters, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }, keys) {
   const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
   const isSmall = load.backlog <= Math.max(load.inFlight, load.perSecond);
-  const isHeld = isSmall ? load.backlog > 0 && (Boolean(partition) || level === 'BAD') : pauses.length > 0;
-  const trend = isSmall ? 'caught up' : gone;
+  const stays = isSmall ? load.backlog > 0 && (Boolean(partition) || level === 'BAD') : pauses.length > 0;
+  const trend = keys?.behindFailing ? `${number(keys.behindFailing)} of failing keys` : stays ? 'unfinished' : isSmall ? 'caught up' : gone;
+  const letters = h('a', { href: link('letters', id), id: 'letters' }, typeof deadLetters === 'number' ? number(deadLetters) : '?');
   return h('dl', { className: 'figures' },
     figure('Processed', number(load.perSecond), 'records per second'),
-    figure('Backlog', number(load.backlog), complete ? (isHeld ? 'unfinished' : trend) : 'in known partitions'),
+    figure('Backlog', number(load.backlog), complete ? trend : 'in known partitions'),
     figure('Running', number(load.inFlight), `of ${some(load.limit, 'slot')}`),
-    figure('Waiting', number(load.moved), 'in side topics'),
+    figure('In side topics', number(load.moved), 'of the backlog'),
     figure('Scheduled', h('a', { href: link('scheduled', id), id: 'scheduled' }, number(load.scheduled)), 'for later'),
-    figure('Dead letters', h('a', { href: link('letters', id), id: 'letters' }, typeof deadLetters === 'number' ? number(deadLetters) : 'count'), 'unresolved'));
+    writesLetters === false ? figure('Dead letters', 'off', 'no dead-letter topic') : figure('Dead letters', letters, typeof deadLetters === 'number' ? 'unresolved' : 'not counted yet'));
 }
 
 /** @param {QueueDetail} detail */
@@ -65,6 +71,23 @@ function stuckCalls({ all }) {
     table('Stuck calls', ['Record', 'Instance', '#Running', 'Stack'], calls)];
 }
 
+/** @param {{ stuck: string }} progress */
+const isHeld = ({ stuck }) => seconds(stuck) >= 10;
+
+/**
+ * The keys and records that hold others back.
+ * @param {string} id
+ * @param {QueueDetail} detail
+ * @param {KeyList | null} keys
+ */
+function trouble(id, { all }, keys) {
+  const held = all.partitions.flatMap(({ progress, side }) => progress ? [progress, ...side] : []).filter(isHeld).sort((one, other) => seconds(other.stuck) - seconds(one.stuck));
+  const shown = inTrouble(keys, new Set(held.map(({ name, head: first }) => `${name}@${first?.offset}`)));
+  const rows = held.flatMap(({ name, stuck, head: first }) => first && !keys?.keys.some((key) => key.partition === name && key.first.offset === first.offset)
+    ? [[h('a', { href: link('queue', id, name), className: 'name' }, `${name}@${first.offset}`), duration(stuck), describe(first, 'held-' + name)]] : []).slice(0, MOST_HELD);
+  return [keys && troubledKeys(id, keys, shown), rows.length > 0 && [h('h2', {}, 'Records that hold a partition'), table('Records that hold a partition', ['Record', '#For', 'State'], rows)]];
+}
+
 /**
  * @param {string} id
  * @param {SourcePartition} partition
@@ -78,7 +101,7 @@ function partitionRow(id, { name, instance, silent, progress, side }, committed)
   }
   const { finished, outstanding, unfinished, head: first, delayedUntil, paused, deferredKeys } = progress;
   const rest = unfinished - outstanding;
-  const held = seconds(progress.stuck) >= 10;
+  const held = isHeld(progress);
   return [[h('a', { href: link('queue', id, name), id: 'partition-' + name, className: 'name' }, name), paused && quiet('paused'), deferredKeys > 0 && quiet(some(deferredKeys, 'deferred key'))], [instance, silent && h('p', { className: 'bad' }, 'silent; these figures are old')],
     unfinished === 0 ? quiet('all finished') : bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [[held ? 'failed' : 'busy', outstanding], ['done', finished], ['rest', rest]]),
     number(unfinished), moved, first ? describe(first, name) : delayedUntil && 'Waits until ' + time(delayedUntil)];
@@ -98,18 +121,19 @@ function instanceRow({ name, state, silent, partitions, load, limitReason, age, 
  */
 function tables(id, { all, pauses, limits: changeable, settings }, committed) {
   const waiting = Object.entries(all.waiting);
+  const changed = changeable.filter(({ change }) => change).length;
   return [
     h('h2', {}, 'Partitions'),
-    table('Partitions', ['Partition', 'Instance', 'Progress', '#Unfinished', '#Waiting', 'Oldest record'], all.partitions.map((each) => partitionRow(id, each, committed)), 'No instance that reports has a partition.'),
+    table('Partitions', ['Partition', 'Instance', 'Progress', '#Unfinished', '#In side topics', 'Oldest record'], all.partitions.map((each) => partitionRow(id, each, committed)), 'No instance that reports has a partition.'),
     legend({ done: 'finished, not yet committed', busy: 'unfinished', failed: 'held by one record', rest: 'not read yet' }),
     waiting.length > 0 && [h('h2', {}, 'Why records wait'), table('Why records wait', ['Each record', '#Records in memory'], waiting.map(([reason, count]) => [waits(reason), number(count)]))],
     all.lanes.length > 0 && [h('h2', {}, 'Lanes'), table('Lanes', ['Lane', 'Running', '#Unfinished', '#Processed', 'Control'], all.lanes.map((lane) => [
       lane.name, `${number(lane.inFlight)} of ${number(lane.limit)}`, number(lane.outstanding), number(lane.acked), pause(id, pauses, lane.name)]))],
     h('h2', {}, 'Instances'),
     table('Instances', ['Instance', 'Version', 'Started', 'State', '#Partitions', '#Per second', 'Running', '#Age of report'], all.instances.map(instanceRow)),
-    h('h2', {}, 'Limits'), limits(id, changeable),
+    h('details', { id: 'limits', open: changed > 0 }, h('summary', { id: 'limits-summary' }, `Limits: ${changed || 'none'} changed`), limits(id, changeable)),
     h('details', { id: 'settings' }, h('summary', { id: 'settings-summary' }, 'All configured settings'),
-      table('Settings', ['Setting', 'Value', 'From'], Object.keys(settings).sort().map((name) => [name, settings[name].value, settings[name].source])))
+      table('Settings', ['Setting', 'Value', 'From'], Object.keys(settings).sort().map((name) => [name, /^PT/.test(settings[name].value) ? exactly(settings[name].value) : settings[name].value, settings[name].source])))
   ];
 }
 
@@ -124,11 +148,11 @@ export function queue(id) {
   let committed = [];
   let askAt = 0;
   /** @type {QueueHistory} */
-  let drawn = { samples: [], catchUp: null, problem: null };
+  let drawn = { samples: [], catchUp: null, problem: null, starts: [] };
   let updates = 0;
   return { content: [head(id, 'queue'), top, plots.element, bottom], update: async () => {
-    /** @type {[QueueDetail, QueueHistory]} */
-    const [detail, history] = await Promise.all([get(['queues', id]), updates++ % 5 === 0 ? get(['queues', id, 'history']) : drawn]);
+    /** @type {[QueueDetail, QueueHistory, KeyList | null]} */
+    const [detail, history, keys] = await Promise.all([get(['queues', id]), updates++ % 5 === 0 ? get(['queues', id, 'history']) : drawn, keysOf(id)]);
     drawn = history;
     const { all } = detail.summary;
     if (!all.complete && Date.now() > askAt) {
@@ -140,8 +164,8 @@ export function queue(id) {
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
       missing(all.problem), problems(detail), stuckCalls(detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
-      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history), freshFirst(all.load.freshFirst));
-    plots.draw(history.samples);
+      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), trouble(id, detail, keys), figures(detail, history, keys), freshFirst(all.load.freshFirst));
+    plots.draw(history.samples, history.starts ?? []);
     show(bottom, await tenants(detail), tables(id, detail, committed));
   } };
 }

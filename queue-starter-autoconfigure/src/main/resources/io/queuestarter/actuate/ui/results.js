@@ -18,6 +18,13 @@ const MOST_SHOWN = 50;
 const nameOf = ({ position, timestamp, fromOtherTopic }) => fromOtherTopic ? `${position} ${timestamp}` : position;
 
 /**
+ * Records that were sent together have equal timestamps, but still an order.
+ * @param {FoundRecord} one
+ * @param {FoundRecord} other
+ */
+const byPosition = (one, other) => one.position.localeCompare(other.position, 'en', { numeric: true });
+
+/**
  * @param {string} id
  * @param {FoundRecord} record
  */
@@ -48,7 +55,8 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
   let isStopped = false;
   const due = (/** @type {FoundRecord} */ { until }) => until ? Date.parse(until) : 0;
   /** @type {(one: FoundRecord, other: FoundRecord) => number} */
-  const order = isByDueTime ? (one, other) => due(one) - due(other) : (one, other) => Date.parse(other.timestamp) - Date.parse(one.timestamp);
+  const order = isByDueTime ? (one, other) => due(one) - due(other) || byPosition(one, other)
+    : (one, other) => Date.parse(other.timestamp) - Date.parse(one.timestamp) || byPosition(other, one);
 
   /**
    * @param {SearchStep} step

@@ -15,7 +15,7 @@ const known = new Map();
  * Until an instance says otherwise, the page offers everything.
  * @type {Rights}
  */
-const ALL = { payloads: true, keyLookup: true, control: true, letters: true, isReadOnly: false };
+const ALL = { payloads: true, keyLookup: true, control: true, letters: true, isReadOnly: false, hasLetters: true, hasKeys: false };
 
 /** Must follow each login. */
 export function forgetRights() {
@@ -61,8 +61,10 @@ export async function learnRights(id) {
   if (!known.has(id)) {
     // Reading comes first, because it signs the user in and sets the CSRF token.
     const content = await contentRights(id);
-    const [control, letters] = await Promise.all([statusOf('queues', id), statusOf('queuedlq', id)]);
-    known.set(id, { ...content, control: allows(control), letters: allows(letters), isReadOnly: control === 405 });
+    /** @type {[number, number, QueueDetail | null]} */
+    const [control, letters, detail] = await Promise.all([statusOf('queues', id), statusOf('queuedlq', id), get(['queues', id]).catch(() => null)]);
+    known.set(id, { ...content, control: allows(control), letters: allows(letters), isReadOnly: control === 405,
+      hasLetters: detail?.summary.writesLetters !== false, hasKeys: /^key$/i.test(detail?.settings.ordering?.value ?? 'key') });
   }
 }
 

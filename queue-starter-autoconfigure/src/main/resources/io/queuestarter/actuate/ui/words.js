@@ -34,6 +34,22 @@ export function duration(text) {
   return Object.entries(parts).filter(([, value]) => value > 0).slice(0, 2).map(([unit, value]) => value + ' ' + unit).join(' ') || '0 s';
 }
 
+/**
+ * Unlike an age, a limit is never rounded.
+ * @param {string} text
+ */
+export function exactly(text) {
+  const all = seconds(text);
+  return Number.isInteger(all) && (all < 3600 || all % 3600 === 0) ? duration(text) : `${all} s`;
+}
+
+/**
+ * Puts the durations in a text of the queue into words: PT12.767S becomes '12 s'.
+ * @param {string} text
+ */
+export const readable = (text) => text.replace(/\bPT(?=\d)(?:\d+H)?(?:\d+M)?(?:[\d.]+S)?\b/g,
+  (found) => seconds(found) < 1 ? exactly(found) : duration(found));
+
 /** @param {string} text the age of a report */
 export const upTo = (text) => `The figures are up to ${duration(`PT${Math.max(1, Math.ceil(seconds(text)))}S`)} old.`;
 

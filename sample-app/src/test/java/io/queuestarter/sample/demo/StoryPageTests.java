@@ -56,12 +56,7 @@ class StoryPageTests {
 
 	@Test
 	void userSeesWhoWaitsAndMergesDeadLetter() throws InterruptedException {
-		List<Path> found = Stream
-			.of("/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser",
-					"/usr/bin/google-chrome")
-			.map(Path::of)
-			.filter(Files::isExecutable)
-			.toList();
+		List<Path> found = browsers();
 		// Continuous integration has a browser; other machines may not.
 		Assumptions.assumeTrue(!found.isEmpty() || System.getenv("CI") != null, "Chromium is not installed");
 		PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE);
@@ -80,6 +75,15 @@ class StoryPageTests {
 			catchUp(page);
 		}
 		assertThat(errors).isEmpty();
+	}
+
+	static List<Path> browsers() {
+		return Stream
+			.of("/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser",
+					"/usr/bin/google-chrome")
+			.map(Path::of)
+			.filter(Files::isExecutable)
+			.toList();
 	}
 
 	private void play(Page page) {

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.base.cluster;
 
 import java.util.Map;
+import java.util.Objects;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -43,12 +44,13 @@ public class ClientFactory {
 	}
 
 	protected Admin admin(Map<String, Object> properties) {
-		return this.threads.withClassLoader(() -> Admin.create(properties));
+		return this.threads.withClassLoader(
+				() -> Objects.requireNonNullElseGet(QuietClients.admin(properties), () -> Admin.create(properties)));
 	}
 
 	protected Consumer<byte[], byte[]> consumer(Map<String, Object> properties) {
-		return this.threads.withClassLoader(
-				() -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+		return this.threads.withClassLoader(() -> Objects.requireNonNullElseGet(QuietClients.consumer(properties),
+				() -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())));
 	}
 
 	protected Producer<byte[], byte[]> producer(Map<String, Object> properties) {

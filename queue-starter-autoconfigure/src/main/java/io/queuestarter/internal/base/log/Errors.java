@@ -1,6 +1,7 @@
 package io.queuestarter.internal.base.log;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -108,6 +109,15 @@ public final class Errors {
 		catch (Throwable ex) {
 			return null;
 		}
+	}
+
+	/** Returns the innermost cause of an exception, or else itself. Never throws. */
+	public static Throwable rootCauseOf(Throwable error) {
+		Throwable root = error;
+		for (int depth = 0; depth < MAX_DEPTH; depth++) {
+			root = Objects.requireNonNullElse(causeOf(root), root);
+		}
+		return root;
 	}
 
 	/** Returns the message of an exception. Never throws. */

@@ -36,10 +36,18 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	private final SearchSettings settings;
 
+	private final RecordLookup records;
+
 	public DeadLetterBrowser(Function<ReadAccess, LetterScanner> scanners, SearchSettings settings,
 			LongSupplier nanoTime) {
 		this.scanners = new Scanners(scanners, settings.timeout(), nanoTime);
 		this.settings = settings;
+		this.records = new RecordLookup(scanners, nanoTime);
+	}
+
+	/** Reads single records of any topic. */
+	public RecordLookup records() {
+		return this.records;
 	}
 
 	public SearchSettings settings() {
@@ -122,6 +130,11 @@ public final class DeadLetterBrowser implements AutoCloseable {
 		return this.scanners.lend(source.access(), (scanner) -> task.apply(scanner.get(), () -> logs(source, scanner)));
 	}
 
+	/** Like the other {@code lend}, for a search outside of dead-letter topics. */
+	public <T> T lend(ReadAccess access, Function<LetterScanner, T> task) {
+		return this.scanners.lend(access, (scanner) -> task.apply(scanner.get()));
+	}
+
 	/**
 	 * Reads one dead letter.
 	 * @return the converted letter, or empty if the offset holds no letter of the queue
@@ -174,6 +187,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	@Override
 	public void close() {
 		this.scanners.close();
+		this.records.close();
 	}
 
 	private Map<TopicPartition, LetterLog> logs(LetterSource source, Supplier<LetterScanner> scanner) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -13,6 +14,7 @@ import java.util.function.LongSupplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
@@ -113,6 +115,28 @@ public final class LetterScanner implements AutoCloseable {
 			openEnds.keySet().retainAll(open);
 			return progress.result(read(openEnds, progress, deadline));
 		});
+	}
+
+	/**
+	 * Reads one record. Returns null if the offset has none.
+	 * @throws BrowseException if the broker did not answer in time, or refused
+	 */
+	public @Nullable ConsumerRecord<byte[], byte[]> record(TopicPartition partition, long offset, Duration timeout) {
+		Deadline deadline = new Deadline(timeout, this.nanoTime);
+		LogSpan span = Objects.requireNonNull(spans(List.of(partition), timeout).get(partition));
+		if (offset < span.start() || offset >= span.end()) {
+			return null;
+		}
+		AtomicReference<@Nullable ConsumerRecord<byte[], byte[]>> found = new AtomicReference<>();
+		Scan scan = scan(Map.of(partition, offset), Map.of(partition, offset + 1), 1, deadline.remaining(),
+				(letter) -> {
+					found.set((letter.offset() == offset) ? letter.record() : null);
+					return ScanDecision.STOP;
+				});
+		if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
+			throw new BrowseException(partition + "@" + offset + " could not be read before the timeout", null);
+		}
+		return found.get();
 	}
 
 	private StoppedBy read(Map<TopicPartition, Long> ends, ScanProgress progress, Deadline deadline) {

@@ -285,7 +285,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	}
 
 	boolean isForSourceRecord(Command command) {
-		TopicPartition partition = command.action().isForRecord() ? Command.partitionOf(command.target()) : null;
+		TopicPartition partition = command.action().isForRecord() ? Command.partitionOf(command.target())
+				: KeyCommand.partitionOf(command.target());
 		return partition != null && this.source != null && partition.topic().equals(this.source.topic());
 	}
 

@@ -2,6 +2,7 @@ package io.queuestarter.internal.control.commands;
 
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -86,6 +87,8 @@ public final class Commands {
 
 	private final OneTimeCommands oneTimeCommands;
 
+	private final KeyCommands keyCommands;
+
 	/** Volatile; called after the stored commands have changed. */
 	private volatile Runnable listener = () -> {
 	};
@@ -96,6 +99,7 @@ public final class Commands {
 		this.time = queue.time();
 		this.isIdle = isIdle;
 		this.oneTimeCommands = new OneTimeCommands(queue);
+		this.keyCommands = new KeyCommands(queue, this);
 		CommandPartitions commandPartitions = new CommandPartitions(queue.id(), topics::consumes, topics.sideTopics(),
 				this::partitionOfTarget, queue::cluster);
 		this.store = new CommandStore(queue.group(), commandPartitions, this.time, queue.randomness());
@@ -134,6 +138,22 @@ public final class Commands {
 
 	public OneTimeCommands oneTimeCommands() {
 		return this.oneTimeCommands;
+	}
+
+	public KeyCommands keyCommands() {
+		return this.keyCommands;
+	}
+
+	/** What has come of the commands that this instance carries out, by id. */
+	public Map<String, Integer> results() {
+		Map<String, Integer> results = new LinkedHashMap<>(this.oneTimeCommands.results());
+		results.putAll(this.keyCommands.results());
+		return results;
+	}
+
+	/** Tells the listener of a new result. */
+	void changed() {
+		this.listener.run();
 	}
 
 	/**
@@ -307,7 +327,8 @@ public final class Commands {
 	 * source partition, or null if none is known.
 	 */
 	private @Nullable TopicPartition partitionOfTarget(String target) {
-		TopicPartition partition = Command.partitionOf(target);
+		TopicPartition ofKey = KeyCommand.partitionOf(target);
+		TopicPartition partition = (ofKey != null) ? ofKey : Command.partitionOf(target);
 		// The name of a lane, such as eu-1, can look like a partition.
 		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
 			return partition;
@@ -341,10 +362,14 @@ public final class Commands {
 		if (this.mayHidePause) {
 			paused.add("");
 		}
+		this.keyCommands.follow(this.known, this.time.brokerNow());
+		// The pauses first, because a key becomes known before its pause ends.
+		this.keyCommands.partitionsToPause().forEach(paused::add);
 		this.queue.applyDirectives(new Directives(this.answeredRequest, paused,
 				this.queue.engines()
 					.stream()
-					.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits)))));
+					.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits))),
+				this.keyCommands.directives()));
 		List<Command> before = this.followed;
 		this.followed = inForce;
 		inForce.stream()

@@ -15,6 +15,7 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.journal.OperatorAction;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
@@ -26,6 +27,9 @@ import io.queuestarter.internal.engine.settle.RecordInterventions;
  * the command twice. <em>Thread-safe.</em>
  */
 public final class OneTimeCommands {
+
+	/** The result of a retry of a record that must keep waiting, as for its key. */
+	public static final int STILL_WAITS = -1;
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(OneTimeCommands.class);
 
@@ -100,7 +104,8 @@ public final class OneTimeCommands {
 
 	/**
 	 * Carries out a command for one record.
-	 * @return 1 if it was carried out, 0 if the record is already settled, or {@code
+	 * @return 1 if it was carried out, 0 if the record is already settled,
+	 * {@link #STILL_WAITS}, or {@code
 	 * null} to try again later: a new owner may not have polled the record yet, a record
 	 * cannot be changed while its copy is being written, and a deferred key can only
 	 * finish its first record
@@ -126,7 +131,11 @@ public final class OneTimeCommands {
 		if (found.isEmpty()) {
 			return (isPolled && !ledgers.isEmpty()) ? 0 : null;
 		}
-		return actOn(command, found.get(0)) ? 1 : null;
+		WaitReason reason = found.get(0).waitsFor();
+		if (!actOn(command, found.get(0))) {
+			return null;
+		}
+		return (command.action() == Command.Action.RETRY && reason != null && reason.outlastsRetry()) ? STILL_WAITS : 1;
 	}
 
 	/**

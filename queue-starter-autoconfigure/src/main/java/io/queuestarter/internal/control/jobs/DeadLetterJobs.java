@@ -29,6 +29,7 @@ import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.run.JobClients;
 import io.queuestarter.internal.control.jobs.run.JobRun;
+import io.queuestarter.internal.control.jobs.run.MergeResults;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -65,6 +66,9 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	private volatile boolean running;
 
+	/** Volatile; set once, at startup. */
+	private volatile MergeResults mergeResults = MergeResults.UNKNOWN;
+
 	private final TimeSource time;
 
 	public DeadLetterJobs(JobClients clients, String instance, MergeRules rules, List<JobListener> listeners,
@@ -74,6 +78,11 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		this.instance = instance;
 		this.rules = rules;
 		this.listeners = List.copyOf(listeners);
+	}
+
+	/** Lets merges see the results of letters that other instances run. */
+	public void setMergeResults(MergeResults results) {
+		this.mergeResults = results;
 	}
 
 	/** Name of this instance. */
@@ -159,7 +168,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	private void begin(Job job, Queue queue) {
 		notifyListeners((listener) -> listener.started(job.view(), job.request()));
-		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules);
+		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules, this.mergeResults);
 		Thread thread = queue.cluster().threads().create("queue-job-" + job.id(), () -> {
 			run.run();
 			ended(job);

@@ -40,10 +40,12 @@ public final class StartCheck implements StartCondition {
 
 	private final @Nullable MaxAgeRule maxAge;
 
-	/** Creates the check of a lane without {@code max-age}. */
+	private final @Nullable KeyDirectives keyDirectives;
+
+	/** Creates the check of a lane without {@code max-age} and directives for keys. */
 	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
 			@Nullable DeliveryOrder order, FreezeDetector freezeDetector) {
-		this(dispatcher, circuits, parkedRecords, order, freezeDetector, null);
+		this(dispatcher, circuits, parkedRecords, order, freezeDetector, null, null);
 	}
 
 	/**
@@ -53,9 +55,12 @@ public final class StartCheck implements StartCondition {
 	 * @param freezeDetector delays starts after the JVM was frozen
 	 * @param maxAge ends records that are too old, or {@code null} without
 	 * {@code max-age}
+	 * @param keyDirectives ends the records of a key for an operator, or {@code null}
 	 */
 	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
-			@Nullable DeliveryOrder order, FreezeDetector freezeDetector, @Nullable MaxAgeRule maxAge) {
+			@Nullable DeliveryOrder order, FreezeDetector freezeDetector, @Nullable MaxAgeRule maxAge,
+			@Nullable KeyDirectives keyDirectives) {
+		this.keyDirectives = keyDirectives;
 		this.dispatcher = dispatcher;
 		this.circuits = circuits;
 		this.order = order;
@@ -89,6 +94,7 @@ public final class StartCheck implements StartCondition {
 			return false;
 		}
 		return request.delivery().range().ranges().admitOrPark(request)
+				&& (this.keyDirectives == null || this.keyDirectives.admitOrPark(request))
 				&& (this.maxAge == null || this.maxAge.admitOrPark(request))
 				&& this.parkedRecords.callerLimits().admitOrPark(request)
 				&& this.parkedRecords.inOutage().admitOrPark(request);

@@ -20,7 +20,7 @@ import io.queuestarter.internal.engine.journal.RecordJournal;
 public final class CopyCounts {
 
 	private static final Set<DeadLetterReason> INTENDED = EnumSet.of(DeadLetterReason.OPERATOR,
-			DeadLetterReason.FOREIGN_LANE, DeadLetterReason.TOO_OLD);
+			DeadLetterReason.FOREIGN_LANE);
 
 	private final Map<DeadLetterReason, LongAdder> published = new EnumMap<>(DeadLetterReason.class);
 
@@ -71,7 +71,10 @@ public final class CopyCounts {
 	 * error.
 	 */
 	private void noteDeadLetter(Delivery delivery, Failure failure) {
-		if (INTENDED.contains(failure.reason())) {
+		if (failure.reason() == DeadLetterReason.TOO_OLD) {
+			this.journal.deadLetteredAsTooOld(delivery);
+		}
+		else if (INTENDED.contains(failure.reason())) {
 			this.journal.add(delivery, RecordEvent.Kind.DEAD_LETTERED);
 		}
 		else {

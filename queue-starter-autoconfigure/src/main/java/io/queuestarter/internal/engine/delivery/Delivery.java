@@ -139,6 +139,11 @@ public final class Delivery extends DeliveryHistory {
 			this.forgottenAttempt = last.attempt();
 			this.begun = true;
 			ATTEMPT.compareAndSet(this, last, null);
+			FailedAttempts failed = failedAttemptsOrNull();
+			// In an ordered queue, the message explains why a whole key waits.
+			if (failed != null && !hasOrderKey()) {
+				failed.forgetMessage();
+			}
 		}
 	}
 
@@ -479,6 +484,11 @@ public final class Delivery extends DeliveryHistory {
 	 */
 	public boolean awaitsResult() {
 		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.RESULT);
+	}
+
+	/** Whether it waits in memory for its scheduled time. */
+	public boolean awaitsSchedule() {
+		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.SCHEDULE);
 	}
 
 	/** Whether it is an unfinished record of a deferred key. */

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.delivery;
 
+import java.time.Duration;
+
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +72,18 @@ public abstract class DeliveryHistory extends PolledRecord {
 	public @Nullable String lastError() {
 		FailedAttempts current = this.failures;
 		return (current != null) ? current.lastError() : null;
+	}
+
+	/** The message of the last failure, or null. */
+	public @Nullable ErrorMessage lastMessage() {
+		FailedAttempts current = this.failures;
+		return (current != null) ? current.lastMessage() : null;
+	}
+
+	/** Time since the start of the first attempt that has failed here, or null. */
+	public @Nullable Duration failingFor(long nowNanos) {
+		FailedAttempts current = this.failures;
+		return (current != null && !current.isEmpty()) ? Duration.ofNanos(nowNanos - current.firstStartNanos()) : null;
 	}
 
 	/** Why the record was retried or dead-lettered after its last failure, or null. */

@@ -92,7 +92,7 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 	/**
 	 * Creates the key by which a record is ordered, or returns null if it has no key.
 	 */
-	static @Nullable Object keyOf(TopicPartition source, byte @Nullable [] key) {
+	public static @Nullable Object keyOf(TopicPartition source, byte @Nullable [] key) {
 		return (key != null) ? new RecordKey(source, Digests.ifLong(key)) : null;
 	}
 

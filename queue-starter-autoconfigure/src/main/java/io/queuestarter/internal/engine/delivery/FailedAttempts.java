@@ -27,6 +27,12 @@ public final class FailedAttempts {
 	/** Volatile; shown to operators. */
 	private volatile @Nullable String decision;
 
+	/** Volatile; shown to operators who may see payloads. */
+	private volatile @Nullable ErrorMessage lastMessage;
+
+	/** Volatile; start of the first attempt that has failed here. */
+	private volatile long firstStartNanos;
+
 	private long firstNanos;
 
 	/** Time of the first call of {@link #nanosSinceFirstFault}, or null. */
@@ -91,12 +97,28 @@ public final class FailedAttempts {
 	/**
 	 * Notes the error of a failed attempt, without counting it against the retry limits.
 	 * @param nowNanos the time on a monotonic clock, which must be the same in all calls
+	 * @param startNanos start of the attempt, on the clock that never stops
 	 */
-	public void add(Throwable error, long nowNanos) {
+	public void add(Throwable error, long nowNanos, long startNanos) {
 		if (isEmpty()) {
 			this.firstNanos = nowNanos;
+			this.firstStartNanos = startNanos;
 		}
+		this.lastMessage = ErrorMessage.of(error);
 		this.lastError = Errors.describe(error);
+	}
+
+	@Nullable ErrorMessage lastMessage() {
+		return this.lastMessage;
+	}
+
+	/** Frees the memory of the message, because the record's content is dropped. */
+	void forgetMessage() {
+		this.lastMessage = null;
+	}
+
+	long firstStartNanos() {
+		return this.firstStartNanos;
 	}
 
 	/** Counts a failure against the record's retry limit. */

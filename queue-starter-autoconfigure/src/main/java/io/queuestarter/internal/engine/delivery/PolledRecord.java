@@ -226,6 +226,11 @@ public abstract class PolledRecord {
 		return this.orderKey;
 	}
 
+	/** Whether {@link #orderKey()} was asked for, and has found a key. */
+	final boolean hasOrderKey() {
+		return this.orderKey != null;
+	}
+
 	/**
 	 * Queue in which the record waits for a slot.
 	 * @return the queue, or {@code null} if this instance does not serve its lane

@@ -100,6 +100,11 @@ public enum WaitReason {
 		};
 	}
 
+	/** Whether an operator's retry would leave a record waiting for the same reason. */
+	public boolean outlastsRetry() {
+		return this == KEY || this == PAUSE || this == OUTAGE;
+	}
+
 	/**
 	 * The reason for operators.
 	 * @return the words after "waits for"

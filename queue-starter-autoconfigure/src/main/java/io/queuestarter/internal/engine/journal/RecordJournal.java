@@ -35,6 +35,9 @@ public final class RecordJournal {
 	 */
 	private static final int MAX_BLOCKS = 32_000;
 
+	/** Stands in for the exception of a record that was dead-lettered for its age. */
+	public static final String TOO_OLD = "too old";
+
 	private final Map<JournalBlock.Key, JournalBlock> blocks = new ConcurrentHashMap<>();
 
 	private final AtomicLong created = new AtomicLong();
@@ -50,6 +53,10 @@ public final class RecordJournal {
 	public void failed(Delivery delivery, RecordEvent.Kind kind, Throwable error) {
 		Throwable cause = (error.getClass() == QueueRejectException.class) ? Errors.causeOf(error) : null;
 		add(delivery, kind, Objects.requireNonNullElse(cause, error).getClass().getName(), null);
+	}
+
+	public void deadLetteredAsTooOld(Delivery delivery) {
+		add(delivery, RecordEvent.Kind.DEAD_LETTERED, TOO_OLD, null);
 	}
 
 	public void skipped(Delivery delivery, OperatorAction action) {

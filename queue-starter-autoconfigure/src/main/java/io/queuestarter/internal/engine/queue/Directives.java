@@ -1,28 +1,31 @@
 package io.queuestarter.internal.engine.queue;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
+import io.queuestarter.internal.engine.admission.KeyDirective;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 
 /**
- * The pauses and limits that operators have set for a queue. The control layer derives
- * them from the stored commands, and passes them to the engine.
+ * The pauses, limits and actions on keys that operators have set for a queue. The control
+ * layer derives them from the stored commands, and passes them to the engine.
  *
  * @param request number of the latest {@link PausesAndLimits#request() request} that they
  * answer; the queue starts no new record while a later request is open
  * @param paused names of the lanes and partitions in which no record may start; the empty
  * name is the whole queue
  * @param limits limits by lane; other lanes have their configured limits
+ * @param keys the keys whose records are skipped or dead-lettered
  */
-public record Directives(int request, Set<String> paused, Map<String, Limits> limits) {
+public record Directives(int request, Set<String> paused, Map<String, Limits> limits, List<KeyDirective> keys) {
 
 	/**
 	 * For a queue that reads no commands: these directives answer every request, and
 	 * change nothing.
 	 */
-	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of());
+	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of(), List.of());
 
 	public Directives {
 		paused = OrderedCopy.of(paused);

@@ -15,6 +15,7 @@ import org.springframework.kafka.support.KafkaUtils;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.InboxQuestions;
+import io.queuestarter.internal.engine.admission.KeyDirectives;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.ProcessedRecords;
@@ -108,6 +109,8 @@ public final class LaneEngine {
 
 	private final StartCheck startCheck;
 
+	private final KeyDirectives keyDirectives;
+
 	private final WaitTimes waitTimes;
 
 	private final ConcurrencyLimit concurrencyLimit;
@@ -186,8 +189,10 @@ public final class LaneEngine {
 				settings.properties().timeout(), settings.properties().sharingHeader(),
 				settings.properties().dispatch().tenantHeader() != null,
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge);
+		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, this.parkedRecords,
+				copyWriter.journal(), time);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
-				runtime.freezeDetector(), maxAge);
+				runtime.freezeDetector(), maxAge, this.keyDirectives);
 		this.waitTimes = new WaitTimes(age);
 		this.poolUser = new LanePoolUser(settings.id(), () -> callsOf(this.limits),
 				() -> callsOf(limitsBeforeLowering()),
@@ -573,6 +578,10 @@ public final class LaneEngine {
 	/** Receives what an adopted {@code @KafkaListener} decides about its records. */
 	public ListenerDecisions decisions() {
 		return this.settler.listenerDecisions();
+	}
+
+	public KeyDirectives keyDirectives() {
+		return this.keyDirectives;
 	}
 
 }

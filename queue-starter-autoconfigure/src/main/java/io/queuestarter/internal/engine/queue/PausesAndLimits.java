@@ -46,7 +46,7 @@ public final class PausesAndLimits {
 	 * Volatile; set before the directives are applied, so that a partition that is
 	 * assigned meanwhile sees its pause.
 	 */
-	private volatile Directives directives = new Directives(0, Set.of(), Map.of());
+	private volatile Directives directives = new Directives(0, Set.of(), Map.of(), List.of());
 
 	/**
 	 * Volatile; the request number of the last directives. It is set after they are
@@ -126,6 +126,8 @@ public final class PausesAndLimits {
 		for (LaneEngine engine : this.engines) {
 			engine.setLimits(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()),
 					engine::configuredLimits));
+			// Before a pause ends, so that no covered record starts.
+			engine.keyDirectives().set(this.directives.keys());
 			engine.parkedRecords().pause(paused);
 			engine.pause(paused.contains("") || paused.contains(engine.lane()));
 		}

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.queue;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -19,6 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.TimeWithSkew;
 import io.queuestarter.internal.base.cluster.ClusterLink;
@@ -132,7 +134,8 @@ public final class Queue {
 		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.lifecycle::fail);
 		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(group, this.time,
 				access, this.findings, this.lifecycle::isOutOfMemory, this::events));
-		this.figures = new QueueFigures(this.lanes, this.consumers, this.time);
+		this.figures = new QueueFigures(this.lanes, this.consumers, settings.properties().ordering() == Ordering.KEY,
+				this.time);
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))
@@ -237,7 +240,8 @@ public final class Queue {
 		pausesAndLimits().starting();
 		this.events.topicsChanged();
 		this.lanes.start();
-		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}; Queue Starter {}",
+		LOGGER.info(
+				"Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}; ordering {}, preset {}; Queue Starter {}",
 				id(), this.group, configuredLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
 				this.settings.lanes().summary(),
 				this.settings.isLoweredByPool("dispatch.max-in-flight")
@@ -245,6 +249,7 @@ public final class Queue {
 						: "",
 				(bytes().limit() < this.settings.limits().bytes())
 						? "; its share of the heap lowers buffer.max-size to " + bytes().limit() / 1024 + "KB" : "",
+				this.settings.properties().ordering().name().toLowerCase(Locale.ROOT), this.settings.preset(),
 				StarterRelease.NAME);
 	}
 

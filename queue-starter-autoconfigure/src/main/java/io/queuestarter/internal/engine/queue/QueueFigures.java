@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
@@ -37,7 +39,11 @@ public final class QueueFigures {
 
 	private final TimeSource time;
 
-	QueueFigures(QueueLanes lanes, Consumers consumers, TimeSource time) {
+	/** Null unless the ordering is by key. */
+	private final @Nullable KeyWatch keys;
+
+	QueueFigures(QueueLanes lanes, Consumers consumers, boolean isByKey, TimeSource time) {
+		this.keys = isByKey ? new KeyWatch(time) : null;
 		this.lanes = lanes;
 		this.consumers = consumers;
 		this.time = time;
@@ -51,6 +57,12 @@ public final class QueueFigures {
 		Map<WaitReason, Integer> counts = new EnumMap<>(WaitReason.class);
 		this.consumers.records().forEach((partition) -> partition.countWaiting(counts));
 		return counts;
+	}
+
+	/** The keys that wait. It is slow, because it may visit each polled record. */
+	public KeyFigures keys() {
+		return (this.keys != null) ? this.keys.figures(this.consumers.records(), this.consumers.partitions())
+				: KeyFigures.NONE;
 	}
 
 	/**

@@ -129,7 +129,8 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		// The failure of a whole batch is not added, because another record may have
 		// caused it.
 		if (failure.isRefusal() || !history.isInFailedBatch()) {
-			failures.add(failure.error(), attempt.workingNanos(nowNanos) - history.failingFor().toNanos());
+			failures.add(failure.error(), attempt.workingNanos(nowNanos) - history.failingFor().toNanos(),
+					attempt.startedNanos());
 		}
 		if (decision.count() == Count.NO_ATTEMPT) {
 			failures.excludeLastAttempt();

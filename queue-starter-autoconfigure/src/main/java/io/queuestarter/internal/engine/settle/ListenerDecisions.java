@@ -214,7 +214,9 @@ public final class ListenerDecisions {
 	/** Adds a failure to the record's history, and returns its text for the log. */
 	private static String recordFailure(Attempt attempt, Throwable cause) {
 		attempt.delivery().failedAttempts().decided(null);
-		attempt.delivery().failedAttempts().add(cause, attempt.workingNanos(attempt.startedNanos()));
+		attempt.delivery()
+			.failedAttempts()
+			.add(cause, attempt.workingNanos(attempt.startedNanos()), attempt.startedNanos());
 		return "failed with " + attempt.delivery().lastError();
 	}
 

@@ -76,6 +76,7 @@ public final class BackgroundTasks implements AutoCloseable {
 			QueueControl control = QueueControl.of(queue);
 			this.scheduler.add("commands", control.readCommands());
 
+			this.scheduler.add("commands", control.commands().keyCommands().task());
 			this.scheduler.add("survey", control.surveyTopics());
 			this.scheduler.add("placement", control.placeSidePartitions());
 			this.scheduler.every("renewal", CommitRenewal.INTERVAL, renewal.add(queue), queue::isClosed);

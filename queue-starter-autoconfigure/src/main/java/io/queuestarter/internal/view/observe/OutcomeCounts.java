@@ -11,6 +11,7 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.engine.journal.JournalBlock;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 
 /**
  * Counts how some records have ended, in order to judge whether too many fail. The
@@ -42,6 +43,10 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 
 	private static final String TOO_OLD = "skipped, because they were older than max-age";
 
+	private static final String TOO_OLD_LETTER = "dead-lettered, because they were older than max-age";
+
+	private static final String OTHER_LANE = "meant for another lane";
+
 	/**
 	 * Classifies a block of records that have had the same event. A dead letter without
 	 * an exception was intended, and is no failure. A record whose header names no known
@@ -56,14 +61,21 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 			// Unacknowledged records count as processed, because a listener may
 			// acknowledge only every nth record.
 			case PROCESSED, UNACKNOWLEDGED -> new OutcomeCounts(count, Map.of(), Map.of(), Map.of());
-			case DEAD_LETTERED -> (key.cause() != null || hasNoLane) ? new OutcomeCounts(0,
-					Map.of(Objects.requireNonNullElse(key.cause(), QueueException.class.getName()), count), Map.of(),
-					Map.of()) : passed(ON_PURPOSE, count);
+			case DEAD_LETTERED ->
+				RecordJournal.TOO_OLD
+					.equals(key.cause())
+							? passed(TOO_OLD_LETTER, count)
+							: (key.cause() != null || hasNoLane)
+									? new OutcomeCounts(0,
+											Map.of(Objects.requireNonNullElse(key.cause(),
+													QueueException.class.getName()), count),
+											Map.of(), Map.of())
+									: passed(ON_PURPOSE, count);
 			case RECOVERED -> dropped(
 					"taken by the listener's recoverer after " + ClassUtils.getShortName(String.valueOf(key.cause())),
 					count);
 			case OTHER_LANE -> hasNoLane ? dropped("passed over, because their header names no lane", count)
-					: passed("meant for another lane", count);
+					: passed(OTHER_LANE, count);
 			case FILTERED -> passed("dropped by a filter or interceptor", count);
 			case TOO_OLD -> passed(TOO_OLD, count);
 			case DUPLICATE -> passed("duplicates, according to the inbox", count);
@@ -152,10 +164,22 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 	}
 
 	/**
-	 * Whether records were skipped or dead-lettered in the way that {@code max-age} does.
+	 * Number of records that were skipped or dead-lettered because of {@code max-age}.
 	 */
-	public boolean mayIncludeExpired() {
-		return Math.round(this.passed.getOrDefault(TOO_OLD, 0.0) + this.passed.getOrDefault(ON_PURPOSE, 0.0)) > 0;
+	public long tooOld() {
+		return Math.round(this.passed.getOrDefault(TOO_OLD, 0.0) + this.passed.getOrDefault(TOO_OLD_LETTER, 0.0));
+	}
+
+	/** Whether they were skipped, and not dead-lettered. */
+	public boolean skipsTooOld() {
+		return this.passed.containsKey(TOO_OLD);
+	}
+
+	/** Leaves out the records of other lanes, which are none of this group's work. */
+	public OutcomeCounts withoutOtherLanes() {
+		Map<String, Double> own = new TreeMap<>(this.passed);
+		own.remove(OTHER_LANE);
+		return new OutcomeCounts(this.processed, this.deadLettered, this.dropped, own);
 	}
 
 	/** What has happened to most of the passed records; there must be some. */

@@ -33,6 +33,19 @@ public enum QueueMeter {
 	/** Records waiting for earlier records because of the queue's ordering. */
 	TURN_WAITING("turn.waiting", Kind.GAUGE, (queue) -> queue.figures().waitingForTurn()),
 
+	/** Keys whose first record has failed. */
+	KEYS_FAILING("keys.failing", Kind.GAUGE, (queue) -> queue.figures().keys().failing()),
+
+	/** Longest time for which the first record of a key has failed. */
+	KEYS_FAILING_AGE("keys.failing.age", Kind.GAUGE, "seconds",
+			(queue) -> (double) queue.figures().keys().longestFailing().toSeconds()),
+
+	/** Highest number of unfinished records of one key. */
+	KEYS_DEEPEST("keys.deepest", Kind.GAUGE, (queue) -> (double) queue.figures().keys().deepest()),
+
+	/** Keys whose backlogs wait in the topic. */
+	KEYS_DEFERRED("keys.deferred", Kind.GAUGE, sum((view) -> view.deferred().keys())),
+
 	/** Size of the records polled but not settled, without those of side topics. */
 	BUFFERED_BYTES("buffered.size", Kind.GAUGE, "bytes", (queue) -> queue.bytes().held()),
 

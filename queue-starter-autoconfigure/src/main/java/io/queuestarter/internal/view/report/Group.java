@@ -1,5 +1,6 @@
 package io.queuestarter.internal.view.report;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,6 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
  * One queue across its consumer group: the latest status report of each instance.
@@ -51,6 +54,32 @@ public record Group(List<Report> reports, @Nullable String problem) {
 				.partitions()
 				.forEach((partition) -> all.putIfAbsent(partition.name(), new Owned(partition, report))));
 		return all;
+	}
+
+	/**
+	 * The listed keys of the instances that still report, each from its partition's
+	 * owner.
+	 */
+	public List<OwnedKey> keys() {
+		Map<String, Owned> owners = partitions();
+		return fresh().stream()
+			.flatMap((report) -> report.status().keys().listed().stream().map((key) -> new OwnedKey(key, report)))
+			.filter((key) -> {
+				Owned owner = owners.get(key.status().source());
+				return owner == null || owner.report().run().equals(key.report().run());
+			})
+			.toList();
+	}
+
+	/**
+	 * Whether records have waited for ten seconds for an earlier one that fails or hangs.
+	 */
+	boolean isHeldByFailure() {
+		return keys().stream().anyMatch(OwnedKey::hasFailedLong) || fresh().stream()
+			.anyMatch((report) -> report.status().waiting().containsKey(WaitReason.KEY) && report.status()
+				.partitions()
+				.stream()
+				.anyMatch((partition) -> partition.stuck().compareTo(Verdict.SLOW) >= 0));
 	}
 
 	/** Names of all source partitions, reported or not, in order. */
@@ -102,6 +131,24 @@ public record Group(List<Report> reports, @Nullable String problem) {
 	 * @param report the whole report of that instance
 	 */
 	public record Owned(PartitionStatus status, Report report) {
+	}
+
+	/**
+	 * A key and the report of the instance on which it waits.
+	 */
+	public record OwnedKey(KeyStatus status, Report report) {
+
+		/** Time for which it has failed by now, or null. */
+		public @Nullable Duration failingFor() {
+			Duration reported = this.status.failingFor();
+			return (reported != null) ? reported.plus(this.report.age()) : null;
+		}
+
+		boolean hasFailedLong() {
+			Duration time = this.status.failingFor();
+			return time != null && time.compareTo(Verdict.SLOW) >= 0;
+		}
+
 	}
 
 }

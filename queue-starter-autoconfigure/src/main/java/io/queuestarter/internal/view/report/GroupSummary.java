@@ -45,4 +45,9 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 				group.problem());
 	}
 
+	public GroupSummary with(Verdict other) {
+		return new GroupSummary(other, this.instances, this.complete, this.age, this.load, this.deadLetters,
+				this.problem);
+	}
+
 }

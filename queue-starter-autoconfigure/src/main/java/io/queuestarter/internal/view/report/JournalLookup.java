@@ -126,6 +126,22 @@ public final class JournalLookup {
 	}
 
 	/**
+	 * Like {@link #read}, but only for the events of merged letters and of operators,
+	 * which are few.
+	 * @throws BrowseException if the broker did not answer in time, or refused
+	 */
+	public void readMerged(LetterScanner scanner, Duration timeout) {
+		this.reporter.pagesInMemory().forEach(this::add);
+		String topic = this.reporter.topic();
+		if (topic != null) {
+			TopicPartition pages = new TopicPartition(topic, ReportKey.Kind.JOB.partition);
+			Map<TopicPartition, LogSpan> before = this.readSpans;
+			this.readSpans = scanner.spans(List.of(pages), timeout);
+			scan(scanner, pages, unread(pages, before), deadline(timeout), () -> false);
+		}
+	}
+
+	/**
 	 * Reads in three steps: all pages with actions of operators, the other pages from the
 	 * time of the oldest record on, and then the earlier pages if an outcome is still
 	 * missing. The two kinds of pages share the partitions of the job reports and of the

@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param catchUp time until the backlog is gone at the rate of the last minute, or {@code
  * null} if it does not shrink or is not fully known
  * @param problem why other instances may be missing, or {@code null}
+ * @param starts the starts of instances, the oldest first
  */
-public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullable String problem) {
+public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullable String problem,
+		List<Sample.Start> starts) {
 
 	/** Six steps of ten seconds are the last minute. */
 	private static final int RECENT_STEPS = 6;
@@ -30,22 +32,30 @@ public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullab
 	/**
 	 * Leaves out samples that lack an instance, because their backlog is too low. They
 	 * are kept only if no sample is complete, or if there is a problem with the reports.
+	 * @param isHeld whether a part of the backlog waits for a failing key, and so stays
 	 */
-	static LastHour of(List<Sample> all, @Nullable String problem) {
+	static LastHour of(List<Sample> all, @Nullable String problem, boolean isHeld) {
+		List<Sample.Start> starts = all.stream()
+			.flatMap((sample) -> sample.starts().stream())
+			.distinct()
+			.sorted(Comparator.comparing(Sample.Start::time))
+			.toList();
 		List<Sample> complete = all.stream().filter((sample) -> sample.share() > COMPLETE_SHARE).toList();
 		if (complete.isEmpty()) {
-			return new LastHour(all, null, problem);
+			return new LastHour(all, null, problem, starts);
 		}
 		boolean isCurrent = complete.get(complete.size() - 1).equals(all.get(all.size() - 1));
-		return new LastHour((problem != null) ? all : complete, isCurrent
+		return new LastHour((problem != null) ? all : complete, (isCurrent && !isHeld)
 				? catchUp(complete.subList(Math.max(0, complete.size() - 1 - RECENT_STEPS), complete.size())) : null,
-				problem);
+				problem, starts);
 	}
 
 	/**
 	 * Estimates when the backlog is gone. It measures from the highest recent backlog, so
 	 * that a burst does not hide the progress. A fall from 900 to 600 in 30 seconds gives
-	 * 60 seconds.
+	 * 60 seconds. There is no estimate if the last step has gained nothing, or if the
+	 * whole gain is what finishes within a second, because the backlog varies by that
+	 * much anyway.
 	 */
 	private static @Nullable Duration catchUp(List<Sample> recent) {
 		Sample last = recent.get(recent.size() - 1);
@@ -54,7 +64,7 @@ public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullab
 			return Duration.ZERO;
 		}
 		long gained = peak.backlog() - last.backlog();
-		return (gained > 0)
+		return (gained > last.processed() && last.backlog() < recent.get(recent.size() - 2).backlog())
 				? Duration.ofSeconds(Math
 					.round((double) last.backlog() * Duration.between(peak.time(), last.time()).toSeconds() / gained))
 				: null;

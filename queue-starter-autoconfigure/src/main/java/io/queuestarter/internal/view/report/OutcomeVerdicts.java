@@ -3,6 +3,7 @@ package io.queuestarter.internal.view.report;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -65,7 +66,9 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 	 * <li>Most attempts end in a retry. While other records are processed, that counts
 	 * only with more than ten unfinished records.</li>
 	 * <li>No record was processed, and more than ten were passed over on purpose, for
-	 * example by a filter.</li>
+	 * example by a filter. Records of other lanes do not count.</li>
+	 * <li>More than ten records and at least 5% were too old, or more than were
+	 * processed.</li>
 	 * <li>No record was processed, and there are unresolved dead letters.</li>
 	 * </ol>
 	 */
@@ -84,10 +87,17 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 			return waiting("Most of the latest attempts have ended in a retry. Unfinished: "
 					+ Verdict.count(waiting, "record") + ".");
 		}
-		for (OutcomeCounts latest : List.of(this.recent.lastMinute(), counts)) {
+		for (OutcomeCounts latest : List.of(this.recent.lastMinute().withoutOtherLanes(), counts.withoutOtherLanes())) {
 			if (latest.processed() == 0 && latest.total() - latest.failed() > OutcomeCounts.FEW) {
 				return waiting("None of the latest records was processed. Most were " + latest.passedText() + ".");
 			}
+		}
+		long own = Math.round(counts.withoutOtherLanes().total());
+		if (counts.tooOld() > counts.processed()
+				|| (counts.tooOld() > OutcomeCounts.FEW && counts.tooOld() >= NOTABLE_SHARE * own)) {
+			return waiting(String.format(Locale.ROOT,
+					"%,d of the latest %s had expired (max-age), and did not run. They were %s.", counts.tooOld(),
+					Verdict.count(own, "record"), counts.skipsTooOld() ? "skipped" : "dead-lettered"));
 		}
 		return (counts.processed() == 0 && hasLetters()) ? waiting("No record was processed lately.") : Stream.empty();
 	}
@@ -117,9 +127,16 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 		// like a schedule after a restart.
 		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
 				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "")
-				+ remarkOn(neverWritten);
+				+ remarkOnOtherLanes() + remarkOn(neverWritten);
 		return new Verdict(Verdict.Level.GOOD, (remarks.isEmpty() && !hasLetters() && !lacksCount())
 				? "All is well: " + text : StringUtils.capitalize(text) + remarks, null);
+	}
+
+	/** A quiet zone is healthy, but looks the same as one whose header is set wrongly. */
+	private String remarkOnOtherLanes() {
+		return Stream.of(this.recent.lastMinute(), this.recent.counts())
+			.anyMatch((latest) -> latest.total() > OutcomeCounts.FEW && latest.withoutOtherLanes().total() == 0)
+					? " The latest records were meant for another lane." : "";
 	}
 
 	private static String remarkOn(List<String> neverWritten) {
@@ -136,7 +153,7 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 	 * @param maxAge a {@code max-age} that was written without a unit, or {@code null}
 	 */
 	Verdict withMissingUnit(Verdict verdict, @Nullable Duration maxAge) {
-		if (maxAge == null || !this.recent.counts().mayIncludeExpired()) {
+		if (maxAge == null || this.recent.counts().tooOld() == 0) {
 			return verdict;
 		}
 		String remark = "Records expire after " + maxAge.toMillis() + " milliseconds, because max-age is "

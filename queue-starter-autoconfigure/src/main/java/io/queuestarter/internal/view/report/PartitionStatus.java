@@ -34,11 +34,12 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param gaps offsets below {@code next} that are not polled yet, because {@code
  * fresh-first} has jumped over them
  * @param deferredKeys number of keys whose backlogs wait in the log
+ * @param hasSuspects whether one of its records may have killed the last owner
  */
 public record PartitionStatus(String name, String source, boolean isScheduled, boolean isPaused, long committed,
 		long next, long end, long unfinished, long scheduled, int outstanding, int finished, Duration stuck,
 		@Nullable Instant delayedUntil, String cells, List<RecordDetail> records, List<Span> spans, long listedTo,
-		List<Gap> gaps, int deferredKeys) {
+		List<Gap> gaps, int deferredKeys, boolean hasSuspects) {
 
 	boolean isSource() {
 		return this.name.equals(this.source);

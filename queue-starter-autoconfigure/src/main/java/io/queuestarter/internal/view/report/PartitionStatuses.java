@@ -54,6 +54,8 @@ final class PartitionStatuses {
 
 	private final Queue queue;
 
+	private final ReportedMessages messages;
+
 	private final Instant now;
 
 	private final long nowNanos;
@@ -72,7 +74,8 @@ final class PartitionStatuses {
 	 * Call this before reading the views for {@link #describe(List)}. If a ledger were
 	 * newer than its view, the records that it does not hold yet would look finished.
 	 */
-	PartitionStatuses(Queue queue) {
+	PartitionStatuses(Queue queue, ReportedMessages messages) {
+		this.messages = messages;
 		this.queue = queue;
 		this.now = queue.time().now();
 		this.nowNanos = queue.time().nanoTime();
@@ -116,7 +119,7 @@ final class PartitionStatuses {
 		boolean hasDetail = this.recordsLeft > 0;
 		List<RecordDetail> records = open.first(Math.max(1, Math.min(RECORDS_PER_PARTITION, this.recordsLeft)))
 			.stream()
-			.map(this::describe)
+			.map((record) -> describe(partition, record))
 			.toList();
 		this.recordsLeft -= records.size();
 		long next = Math.max(view.next(), view.committed());
@@ -143,7 +146,8 @@ final class PartitionStatuses {
 				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(),
 				view.finished(), view.stuckFor(this.now), view.delayedUntil(), cells, records,
 				List.copyOf(spans.subList(0, listed)),
-				Math.min(Math.min(listedTo, deferredFrom), open.firstUnacknowledged()), gaps, view.deferred().keys());
+				Math.min(Math.min(listedTo, deferredFrom), open.firstUnacknowledged()), gaps, view.deferred().keys(),
+				open.hasSuspects());
 	}
 
 	/** The name of the source partition whose owner reads this partition. */
@@ -153,7 +157,8 @@ final class PartitionStatuses {
 		return this.queue.topics().sidePartitions().getOrDefault(partition, fallback).toString();
 	}
 
-	private RecordDetail describe(OpenRecord open) {
+	private RecordDetail describe(TopicPartition partition, OpenRecord open) {
+		this.messages.add(partition, open);
 		boolean isSlow = open.running() != null && open.running().compareTo(SLOW_HANDLER) >= 0 && this.stacksLeft > 0;
 		this.stacksLeft -= isSlow ? 1 : 0;
 		return RecordDetail.of(open, isSlow ? MAX_STACK_FRAMES : 0);

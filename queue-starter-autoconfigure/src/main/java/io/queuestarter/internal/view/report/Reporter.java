@@ -24,6 +24,7 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -80,6 +81,9 @@ final class Reporter {
 
 	/** Volatile; the result of the last {@link #exchangeRates()}. */
 	private volatile Map<String, RateShare.Use> rates = Map.of();
+
+	/** Volatile; until then, samples name the start of the application. */
+	private volatile boolean hasWrittenSample;
 
 	/** Confined to the writer; the epoch second of the last report. */
 	private long lastReportSecond;
@@ -154,8 +158,9 @@ final class Reporter {
 		this.outcomes.refresh();
 		Sample sample = this.sampler.sampleIfDue(now);
 		if (sample != null) {
-			this.receivedReports.add(this.instance.run(), sample);
-			this.unwrittenSample.set(sample);
+			Sample marked = this.hasWrittenSample ? sample : sample.withStart(this.instance.application());
+			this.receivedReports.add(this.instance.run(), marked);
+			this.unwrittenSample.set(marked);
 		}
 	}
 
@@ -215,7 +220,7 @@ final class Reporter {
 	 */
 	Map<ReportKey, Record> take(List<JobView> jobs) {
 		Map<ReportKey, Record> reports = new LinkedHashMap<>();
-		reports.put(statusKey(), status());
+		reports.put(statusKey(), status(false));
 		collectJournal();
 		this.pages.forEach((kind, some) -> some.unwritten()
 			.forEach((number, page) -> reports.put(ReportKey.ofPage(kind, this.queue.group(), this.pageWriter, number),
@@ -224,6 +229,7 @@ final class Reporter {
 		this.hasConsumed = this.hasConsumed || !this.queue.partitions().isEmpty();
 		if (sample != null && this.hasConsumed) {
 			reports.put(key(Kind.SAMPLE, this.instance.run(), Long.toString(sample.indexInHour())), sample);
+			this.hasWrittenSample = true;
 		}
 		this.reportedEndedJobs.retainAll(jobs.stream().map(JobView::id).collect(Collectors.toSet()));
 		for (JobView job : jobsToReport(jobs)) {
@@ -253,7 +259,7 @@ final class Reporter {
 	 */
 	List<Report> reports() {
 		return Stream
-			.concat(Stream.of(new Report(this.instance.run(), Duration.ZERO, status())),
+			.concat(Stream.of(new Report(this.instance.run(), Duration.ZERO, status(true))),
 					this.receivedReports.reports().stream())
 			.toList();
 	}
@@ -261,10 +267,14 @@ final class Reporter {
 	/**
 	 * The current status. It changes no record: {@code deadLetterPaused(true)} only
 	 * counts.
+	 * @param staysHere whether it is not written to the report topic
 	 */
-	private Status status() {
+	private Status status(boolean staysHere) {
 		Queue own = this.queue;
-		PartitionStatuses partitions = new PartitionStatuses(own);
+		KeyFigures keys = own.figures().keys();
+		ReportedMessages messages = new ReportedMessages(own, staysHere);
+		keys.listed().forEach((key) -> messages.add(key.partition(), key.first()));
+		PartitionStatuses partitions = new PartitionStatuses(own, messages);
 		List<PartitionView> views = own.partitions();
 		List<PartitionStatus> described = partitions.describe(views);
 		return new Status(this.instance.name(), own.state(), load(views), own.figures().limitReason(),
@@ -277,10 +287,10 @@ final class Reporter {
 							lane.outcomes().acknowledgedCount()))
 					.toList(),
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
-						QueueControl.of(own).commands().oneTimeCommands().results(), own.deadLetterPaused(true)),
+						QueueControl.of(own).commands().results(), own.deadLetterPaused(true)),
 				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
 				TenantStatus.largest(own), this.outcomes.recent(), true, StuckCalls.of(own),
-				this.instance.application());
+				this.instance.application(), Keys.of(keys), messages.byPosition());
 	}
 
 	private Status.Load load(List<PartitionView> views) {

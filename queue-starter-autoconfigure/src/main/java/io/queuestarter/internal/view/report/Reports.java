@@ -253,7 +253,8 @@ public final class Reports implements AutoCloseable {
 	public LastHour history(Queue queue) {
 		String problem = read(List.of(queue), Kind.SAMPLE).get(queue);
 		ReceivedReports receivedReports = reporter(queue).receivedReports();
-		return LastHour.of(receivedReports.history(receivedReports.reports().isEmpty()), problem);
+		boolean isHeld = queue.settings().properties().isOrdered() && of(queue).isHeldByFailure();
+		return LastHour.of(receivedReports.history(receivedReports.reports().isEmpty()), problem, isHeld);
 	}
 
 	/**

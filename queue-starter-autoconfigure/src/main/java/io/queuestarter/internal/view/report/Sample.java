@@ -2,6 +2,10 @@ package io.queuestarter.internal.view.report;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
 
 /**
  * One point of the charts, for one instance or for all.
@@ -13,9 +17,10 @@ import java.time.Instant;
  * @param backlog records that are due and not settled
  * @param waitingSeconds age of the oldest record that is due and waits for its start
  * @param share part of the source partitions that it covers, from 0 to 1
+ * @param starts the starts of the instances for which this is one of the first samples
  */
 public record Sample(Instant time, double processed, double failed, double deadLettered, long backlog,
-		double waitingSeconds, double share) {
+		double waitingSeconds, double share, List<Start> starts) {
 
 	/** Time between two samples. */
 	public static final Duration STEP = Duration.ofSeconds(10);
@@ -26,7 +31,15 @@ public record Sample(Instant time, double processed, double failed, double deadL
 	Sample plus(Sample other) {
 		return new Sample(this.time, this.processed + other.processed, this.failed + other.failed,
 				this.deadLettered + other.deadLettered, this.backlog + other.backlog,
-				Math.max(this.waitingSeconds, other.waitingSeconds), this.share + other.share);
+				Math.max(this.waitingSeconds, other.waitingSeconds), this.share + other.share,
+				Stream.concat(this.starts.stream(), other.starts.stream()).toList());
+	}
+
+	/** Returns a copy that names the start of an application, if that is known. */
+	Sample withStart(Application application) {
+		Instant started = application.started();
+		return (started == null) ? this : new Sample(this.time, this.processed, this.failed, this.deadLettered,
+				this.backlog, this.waitingSeconds, this.share, List.of(new Start(started, application.version())));
 	}
 
 	/**
@@ -42,6 +55,15 @@ public record Sample(Instant time, double processed, double failed, double deadL
 	 */
 	long indexInHour() {
 		return this.time.getEpochSecond() % HISTORY.toSeconds() / STEP.toSeconds();
+	}
+
+	/**
+	 * The start of an instance, as in a deployment.
+	 *
+	 * @param version version of its application, or {@code null} if unknown
+	 */
+	public record Start(Instant time, @Nullable String version) {
+
 	}
 
 }

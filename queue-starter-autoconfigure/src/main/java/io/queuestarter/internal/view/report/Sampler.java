@@ -6,11 +6,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAccumulator;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 
@@ -68,12 +71,12 @@ final class Sampler {
 						(counts.failed() - before.failed()) / seconds,
 						(counts.deadLettered() - before.deadLettered()) / seconds,
 						views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
-						waitingSeconds(views, now), this.queue.figures().partOfGroup());
+						waitingSeconds(views, now), this.queue.figures().partOfGroup(), List.of());
 	}
 
 	/**
 	 * The age of the oldest record that is due and waits for its start, including records
-	 * that wait for a pause to end.
+	 * that wait for their key or for a pause to end.
 	 */
 	private double waitingSeconds(List<PartitionView> views, Instant now) {
 		LongAccumulator oldest = new LongAccumulator(Math::min, now.toEpochMilli());
@@ -81,19 +84,26 @@ final class Sampler {
 			.map(PartitionView::waitsSince)
 			.filter(Objects::nonNull)
 			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
-		// Each record is visited only while something is paused, because only then can a
-		// record wait for a pause.
-		if (!QueueControl.of(this.queue).commands().pauses().isEmpty()
+		// Each record is visited only if one may wait for its key or for a pause.
+		if (this.queue.settings().properties().isOrdered() || !QueueControl.of(this.queue).commands().pauses().isEmpty()
 				|| !this.queue.pausesAndLimits().container().targets().isEmpty()
 				|| this.queue.figures().circuitStates().stream().anyMatch(CircuitState::paused)) {
 			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
 				WaitReason reason = delivery.waitsFor();
-				if ((reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.timestamp() > 0) {
-					oldest.accumulate(delivery.timestamp());
+				if ((reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE || reason == WaitReason.KEY)
+						&& delivery.timestamp() > 0) {
+					oldest.accumulate(dueMillis(delivery));
 				}
 			}));
 		}
 		return (now.toEpochMilli() - oldest.get()) / 1000.0;
+	}
+
+	private long dueMillis(Delivery delivery) {
+		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		long scheduled = (record != null && this.queue.settings().followsSchedules())
+				? Schedule.dueMillis(record, this.queue.time()) : 0;
+		return Math.max(scheduled, delivery.timestamp() + delivery.range().role().delay().toMillis());
 	}
 
 	private Counts count(Instant now) {

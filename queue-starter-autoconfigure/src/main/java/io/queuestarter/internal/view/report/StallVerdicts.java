@@ -3,6 +3,7 @@ package io.queuestarter.internal.view.report;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -81,6 +82,22 @@ record StallVerdicts(Group group) {
 			.map(this::stuck);
 	}
 
+	/**
+	 * A failing key need not hold a watermark, if an older backlog of another key does.
+	 */
+	Stream<Verdict> failingKey() {
+		return this.group.keys()
+			.stream()
+			.filter(Group.OwnedKey::hasFailedLong)
+			.map(Group.OwnedKey::status)
+			.filter((key) -> key.first().waitsFor() != WaitReason.PAUSE && key.first().waitsFor() != WaitReason.OUTAGE)
+			.map((key) -> {
+				Duration time = Objects.requireNonNull(key.failingFor());
+				return new Verdict(levelAfter(time), "Offset " + key.first().offset() + " of " + key.partition()
+						+ " has failed for " + format(time) + ".", key.partition());
+			});
+	}
+
 	private Verdict stuck(Group.Owned owned) {
 		PartitionStatus partition = owned.status();
 		Verdict.Level level = levelAfter(partition.stuck());
@@ -115,7 +132,7 @@ record StallVerdicts(Group group) {
 		return (this.group.fresh().size() > 1) ? " on " + this.group.nameOf(report) : "";
 	}
 
-	private static String with(@Nullable String cause) {
+	static String with(@Nullable String cause) {
 		return (cause != null) ? " with " + PACKAGE_OF_EXCEPTION.matcher(cause).replaceAll("") : "";
 	}
 
@@ -131,7 +148,7 @@ record StallVerdicts(Group group) {
 		return (stall.compareTo(LONG) >= 0) ? Verdict.Level.BAD : Verdict.Level.WAITING;
 	}
 
-	private static String format(Duration time) {
+	static String format(Duration time) {
 		return (time.toMinutes() < 2) ? time.toSeconds() + " s"
 				: (time.toHours() < 2) ? time.toMinutes() + " min" : time.toHours() + " h";
 	}

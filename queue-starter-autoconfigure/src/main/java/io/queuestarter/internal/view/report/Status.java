@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
+import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
@@ -16,7 +17,7 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
 
 /**
  * What one instance reports on a queue to the other instances. It holds no keys and no
- * payloads.
+ * payloads; only its messages may quote them.
  *
  * @param instance name of the instance
  * @param load the queue's record counts, over all its partitions
@@ -39,13 +40,16 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * on the former owner; false before format version 14
  * @param stuckCalls its calls that ignore their cancellation
  * @param application its version and start
+ * @param keys the keys that wait
+ * @param messages exception messages of the listed records, by position; see
+ * {@link ReportedMessages}
  */
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
 		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge,
 		List<TenantStatus> tenants, RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls,
-		Application application) {
+		Application application, Keys keys, Map<String, ErrorMessage> messages) {
 
 	/**
 	 * Records of a queue, on one instance or on all.

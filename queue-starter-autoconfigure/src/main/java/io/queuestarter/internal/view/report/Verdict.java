@@ -72,7 +72,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		Optional<Verdict> state = Stream
 			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), failingKeys(all), outage(all, load),
 					stalls.causes(), findings(all, Finding.Kind.PARTIAL_OUTAGE::equals, Level.BAD),
-					stalls.stuckPartition(), unreported(group, all), paused(pauses),
+					stalls.stuckPartition(), stalls.failingKey(), unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
 							Level.WAITING),
 					backlog(all, load))

@@ -251,7 +251,7 @@ class DeliveryTests {
 		Delivery delivery = admit(0);
 		assertThat(delivery.lastError()).isNull();
 
-		delivery.failedAttempts().add(new IllegalStateException("text that may hold a payload"), 0);
+		delivery.failedAttempts().add(new IllegalStateException("text that may hold a payload"), 0, 0);
 
 		assertThat(delivery.lastError()).startsWith("java.lang.IllegalStateException at ").doesNotContain("payload");
 	}

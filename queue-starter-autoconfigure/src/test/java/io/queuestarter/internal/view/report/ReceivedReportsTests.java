@@ -2,6 +2,7 @@ package io.queuestarter.internal.view.report;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,7 +58,7 @@ class ReceivedReportsTests {
 	}
 
 	private static Sample sample(Instant time) {
-		return new Sample(time, 0, 0, 0, 1, 0, 0);
+		return new Sample(time, 0, 0, 0, 1, 0, 0, List.of());
 	}
 
 }

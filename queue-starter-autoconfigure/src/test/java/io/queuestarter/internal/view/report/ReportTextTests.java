@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
+import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
@@ -63,7 +64,7 @@ class ReportTextTests {
 
 	static Status status(String text) {
 		RecordDetail record = new RecordDetail(7, "", "PT1S", "IN_FLIGHT", null, 0, text, Instant.EPOCH,
-				List.of(text, ""), WaitReason.RATE, "counted as an outage");
+				List.of(text, ""), WaitReason.RATE, "counted as an outage", true);
 		return new Status(text, QueueState.PAUSED,
 				new Status.Load(1, 0, 3, 4, 5, 0.5, new BacklogFigures(7, null, 0.25)), LimitReason.TIMEOUTS,
 				Map.of(WaitReason.KEY, 0),
@@ -71,7 +72,7 @@ class ReportTextTests {
 				Map.of("a.b", 2),
 				List.of(new PartitionStatus("a.b-0", "a.b-0", false, true, -1, 0, 9, 9, 0, 1, 0, Duration.ofSeconds(3),
 						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1,
-						List.of(new PartitionStatus.Gap(0, 5)), 2)),
+						List.of(new PartitionStatus.Gap(0, 5)), 2, true)),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
 				List.of(new TenantStatus("0a1b2c3d", "test", 235)),
@@ -79,7 +80,9 @@ class ReportTextTests {
 						0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),
 				true,
 				new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of("a.E")))),
-				new Application("1.4", Instant.EPOCH, null));
+				new Application("1.4", Instant.EPOCH, null), new Keys(1, 30, List.of(new KeyStatus("a.b-0", "a.b-0",
+						record, Instant.EPOCH, 44, 30, true, Duration.ofSeconds(85), 0.5))),
+				Map.of("a.b-0@7", new ErrorMessage(text, true)));
 	}
 
 	@Test

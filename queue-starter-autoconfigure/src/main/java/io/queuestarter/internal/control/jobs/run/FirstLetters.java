@@ -1,11 +1,20 @@
 package io.queuestarter.internal.control.jobs.run;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobOptions;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.move.MoveResult;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Holds a merge back until one of its {@link JobOptions#tryFirst() first letters} has
@@ -25,15 +34,24 @@ final class FirstLetters {
 
 	private int ended;
 
+	private final Queue queue;
+
+	private final MergeResults results;
+
 	/**
-	 * Whether a letter was written to a topic, so that the job does not learn its result.
+	 * The originals of the letters that were written to a topic, and have not run here.
 	 */
-	private boolean hasPassedOn;
+	private final List<Origin> passedOn = new ArrayList<>();
+
+	/** Null until all first letters have left the job. */
+	private @Nullable HandedOverLetters handedOver;
 
 	private String pauseReason = "";
 
-	FirstLetters(Job job) {
+	FirstLetters(Job job, Queue queue, MergeResults results) {
 		this.job = job;
+		this.queue = queue;
+		this.results = results;
 		this.count = job.request().options().tryFirst();
 		this.isHolding = this.count > 0;
 	}
@@ -49,28 +67,58 @@ final class FirstLetters {
 			return true;
 		}
 		if (this.ended == this.count) {
-			pause();
+			decide();
 		}
 		return false;
 	}
 
-	private void pause() {
+	private void decide() {
+		if (this.handedOver == null && !this.passedOn.isEmpty()
+				&& this.job.request().target().kind() == JobTarget.Kind.HANDLER) {
+			BooleanSupplier hasSucceeded = this.results.watch(this.queue, this.passedOn);
+			this.handedOver = (hasSucceeded != null) ? new HandedOverLetters(this.queue, hasSucceeded) : null;
+		}
+		if (this.handedOver == null) {
+			pause(this.passedOn.isEmpty() ? letters() + " failed again"
+					: "it has passed on " + letters() + " and cannot see the result");
+			return;
+		}
+		switch (this.handedOver.look()) {
+			case OPEN -> {
+			}
+			case SUCCEEDED -> this.isHolding = false;
+			case FAILED -> pause(letters() + " failed again");
+			case UNKNOWN -> pause("it has seen no success of " + letters() + " within "
+					+ HandedOverLetters.MAX_WAIT.toMinutes() + " minutes");
+		}
+	}
+
+	private String letters() {
+		return (this.count == 1) ? "its first letter" : "its first " + this.count + " letters";
+	}
+
+	private void pause(String why) {
 		this.isHolding = false;
-		String letters = (this.count == 1) ? "its first letter" : "its first " + this.count + " letters";
-		this.pauseReason = this.hasPassedOn ? ", because it has passed on " + letters + " and cannot see the result"
-				: ", because " + letters + " failed again";
+		this.pauseReason = ", because " + why;
 		if (this.job.pause(true)) {
 			LOGGER.warn("{} has paused{}. Resume or cancel it; no other job can start meanwhile", this.job,
 					this.pauseReason);
 		}
 	}
 
-	void ended(MoveResult.End end) {
+	void ended(DeadLetter letter, MoveResult.End end) {
 		if (this.isHolding) {
 			this.ended++;
-			this.hasPassedOn |= end == MoveResult.End.DONE;
+			if (end == MoveResult.End.DONE) {
+				this.passedOn.add(Origin.ofCopy(letter.record()));
+			}
 			this.isHolding = end != MoveResult.End.PROCESSED;
 		}
+	}
+
+	/** What the job waits for while other instances run the first letters, or null. */
+	@Nullable String obstacle() {
+		return (this.isHolding && this.handedOver != null) ? "the result of " + letters() : null;
 	}
 
 	/** A clause that starts with a comma; empty unless this check has paused the job. */

@@ -78,7 +78,10 @@ public final class JobRun implements Runnable {
 
 	private final MergeRules rules;
 
-	public JobRun(Job job, Queue queue, JobClients clients, String instance, MergeRules rules) {
+	private final MergeResults results;
+
+	public JobRun(Job job, Queue queue, JobClients clients, String instance, MergeRules rules, MergeResults results) {
+		this.results = results;
 		this.job = job;
 		this.queue = queue;
 		this.clients = clients;
@@ -199,7 +202,8 @@ public final class JobRun implements Runnable {
 		this.job.running(this.job.time().now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
 			LetterLoop loop = new LetterLoop(this.job, batch(), guard::check, feed, resolved, mover, selector, listener,
-					JobJournal.of(this.job, this.queue.journal()));
+					JobJournal.of(this.job, this.queue.journal()),
+					new FirstLetters(this.job, this.queue, this.results));
 			try {
 				loop.run();
 			}

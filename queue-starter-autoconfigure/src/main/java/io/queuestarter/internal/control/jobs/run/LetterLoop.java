@@ -94,7 +94,7 @@ final class LetterLoop {
 	 * @param lockCheck throws if the partitions no longer belong to this job
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
-			LetterSelector selector, ListenerWait listener, JobJournal journal) {
+			LetterSelector selector, ListenerWait listener, JobJournal journal, FirstLetters firstLetters) {
 		this.listener = listener;
 		this.journal = journal;
 		this.time = job.time();
@@ -107,7 +107,7 @@ final class LetterLoop {
 		this.resolved = resolved;
 		this.mover = mover;
 		this.selector = selector;
-		this.firstLetters = new FirstLetters(job);
+		this.firstLetters = firstLetters;
 		this.limiter = limiter(job.request().rate());
 	}
 
@@ -144,7 +144,7 @@ final class LetterLoop {
 	}
 
 	private @Nullable String stallReason() {
-		String awaited = this.listener.obstacle();
+		String awaited = (this.listener.obstacle() != null) ? this.listener.obstacle() : this.firstLetters.obstacle();
 		return (awaited != null) ? awaited : this.mover.stallReason();
 	}
 
@@ -234,7 +234,7 @@ final class LetterLoop {
 
 	private void collect() {
 		this.mover.collect((letter, result) -> {
-			this.firstLetters.ended(result.end());
+			this.firstLetters.ended(letter, result.end());
 			switch (result.end()) {
 				case PROCESSED, DONE, FAILED_AGAIN -> {
 					this.failuresInARow = 0;

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
@@ -33,13 +34,24 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
  * @param nextAttempt time of the next attempt, or {@code null} if none is scheduled or it
  * waits for the end of a pause
  * @param stack tells what its handler is doing at the time of the call
+ * @param message message of the last failure, or {@code null}
+ * @param isDeferred whether it belongs to the backlog of a deferred key
  */
 public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Duration age, String state,
 		@Nullable WaitReason waitsFor, @Nullable Duration running, int attempt, @Nullable String error,
-		@Nullable String decision, @Nullable Instant nextAttempt, Supplier<List<String>> stack) {
+		@Nullable String decision, @Nullable Instant nextAttempt, Supplier<List<String>> stack,
+		@Nullable ErrorMessage message, boolean isDeferred) {
+
+	/** Tells a dropped record from one without key and value, whose size is -1. */
+	private static final int DROPPED = -2;
 
 	public long offset() {
 		return this.record.offset();
+	}
+
+	/** Whether the content is not in memory. */
+	public boolean isDropped() {
+		return this.record.serializedValueSize() == DROPPED;
 	}
 
 	public Instant timestamp() {
@@ -60,8 +72,9 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
 				delivery.state().reportedName(), waitOf(delivery),
 				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
-				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next, (attempt != null)
-						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);
+				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next,
+				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
+				delivery.lastMessage(), delivery.isDeferred());
 	}
 
 	/** What a record waits for, also within its handler; null if it does not wait. */
@@ -75,7 +88,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 	private static ConsumerRecord<byte[], byte[]> withoutContent(Delivery delivery) {
 		TopicPartition partition = delivery.range().partition();
 		return new ConsumerRecord<>(partition.topic(), partition.partition(), delivery.offset(), delivery.timestamp(),
-				TimestampType.CREATE_TIME, -1, -1, null, null, new RecordHeaders(), Optional.empty());
+				TimestampType.CREATE_TIME, -1, DROPPED, null, null, new RecordHeaders(), Optional.empty());
 	}
 
 	private static Duration millis(long nanos) {

@@ -15,6 +15,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
@@ -85,6 +86,16 @@ public final class OpenRecords {
 		}
 		Delivery delivery = find(offset);
 		return delivery == null || delivery.isDeferred();
+	}
+
+	/** The backlog of a key if that is deferred, or null. */
+	public @Nullable DeferredBacklog deferredBacklog(long digest) {
+		return this.ranges.deferred()
+			.all()
+			.stream()
+			.filter((backlog) -> backlog.digest() == digest)
+			.findAny()
+			.orElse(null);
 	}
 
 	/**

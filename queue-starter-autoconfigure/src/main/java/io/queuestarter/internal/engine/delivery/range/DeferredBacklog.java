@@ -39,6 +39,12 @@ public final class DeferredBacklog {
 	/** Roughly the number of records in the log. */
 	private long inLog;
 
+	/** Volatile; that number at the last advance, for other threads. */
+	private volatile long shownInLog;
+
+	/** Volatile; number of records that have finished since the key was deferred. */
+	private volatile long finished;
+
 	private long bytes;
 
 	/** Volatile; no unfinished record lies before this offset. */
@@ -79,7 +85,7 @@ public final class DeferredBacklog {
 		this.awaited.awaitUpTo(this.last);
 	}
 
-	long digest() {
+	public long digest() {
 		return this.digest;
 	}
 
@@ -210,9 +216,11 @@ public final class DeferredBacklog {
 	 */
 	void advance() {
 		Delivery first = first();
+		int ended = 0;
 		while (first != null && first.isEnded() && first.state() != DeliveryState.RELEASED) {
 			this.bytes -= bytesOf(this.inMemory.removeFirst());
 			this.isUntried = false;
+			ended++;
 			first = first();
 		}
 		this.isUntried &= (first == null) || !(first.hasFailed() || first.state() == DeliveryState.WAITING);
@@ -222,6 +230,18 @@ public final class DeferredBacklog {
 			this.awaited.dispatchAll();
 		}
 		this.from = (first != null) ? first.offset() : this.cursor;
+		this.shownInLog = this.inLog;
+		this.finished = finished() + ended;
+	}
+
+	/** Like {@link #recordsInLog()}, as of the last advance. Thread-safe. */
+	public long shownInLog() {
+		return this.shownInLog;
+	}
+
+	/** Number of records that have finished since the key was deferred. Thread-safe. */
+	public long finished() {
+		return this.finished;
 	}
 
 	/** Whether all records that the reader has passed are finished. */

@@ -146,6 +146,17 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 			.findFirst();
 	}
 
+	/** Name of the preset that gives the queue defaults, or {@code none}. */
+	public String preset() {
+		return this.origins.values()
+			.stream()
+			.map(Origin::source)
+			.filter((source) -> source.startsWith(Origin.PRESET))
+			.map((source) -> source.substring(Origin.PRESET.length()))
+			.findAny()
+			.orElse("none");
+	}
+
 	public boolean isFromPreset(String key) {
 		Origin origin = this.origins.get(key);
 		return origin != null && origin.source().startsWith(Origin.PRESET);

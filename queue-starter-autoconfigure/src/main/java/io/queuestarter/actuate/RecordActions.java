@@ -1,0 +1,56 @@
+package io.queuestarter.actuate;
+
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.RecordDetail;
+
+/** Tells which actions would have an effect on an unfinished record. */
+final class RecordActions {
+
+	/** The waits that a retry ends. A queued record starts as soon as it can anyway. */
+	private static final Set<WaitReason> ENDED_BY_RETRY = EnumSet.of(WaitReason.RETRY, WaitReason.RETRY_AFTER,
+			WaitReason.SCHEDULE, WaitReason.ZONE, WaitReason.RESULT, WaitReason.CONNECTION, WaitReason.MOVE,
+			WaitReason.DEAD_LETTER);
+
+	private RecordActions() {
+	}
+
+	/**
+	 * The names of the actions.
+	 * @param partition name of the partition that has the record
+	 * @param mayHaveKey {@code false} if the record is known to have no key
+	 */
+	static List<String> of(Queue queue, String partition, RecordDetail record, boolean mayHaveKey) {
+		if (record.waitsBehindDeferred()) {
+			return List.of();
+		}
+		boolean isServed = queue.engines().stream().anyMatch((engine) -> engine.lane().equals(record.lane()));
+		boolean hasDeadLetters = isServed ? hasDeadLetters(queue, record.lane())
+				: queue.topics().writesDeadLetters() && queue.settings().properties().dlq().enabled();
+		List<String> actions = new ArrayList<>();
+		if (isServed && (record.waitsFor() == null || ENDED_BY_RETRY.contains(record.waitsFor()))) {
+			actions.add(Command.Action.RETRY.id());
+		}
+		if (hasDeadLetters) {
+			actions.add(Command.Action.DEAD_LETTER.id());
+		}
+		actions.add(Command.Action.SKIP.id());
+		if (isServed && mayHaveKey && record.waitsFor() != WaitReason.KEY && record.waitsFor() != WaitReason.SCHEDULE) {
+			KeyActions.offeredAt(queue, partition, hasDeadLetters).forEach(actions::add);
+		}
+		return actions;
+	}
+
+	static boolean hasDeadLetters(Queue queue, String lane) {
+		return queue.engines()
+			.stream()
+			.anyMatch((engine) -> engine.lane().equals(lane) && engine.settings().properties().dlq().enabled());
+	}
+
+}

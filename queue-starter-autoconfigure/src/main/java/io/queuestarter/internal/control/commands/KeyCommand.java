@@ -1,0 +1,100 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.browse.LetterScanner;
+
+/**
+ * A command to skip or dead-letter the records of one key. It does not hold the key,
+ * which may be secret or long, but the offset of a <em>sample</em>: a record from which
+ * each instance reads key and lane. The sample is the last record that the plan has
+ * found, so retention and compaction delete it no earlier than the others.
+ * <p>
+ * It is stored like a command for an unknown job, which earlier versions keep and ignore.
+ *
+ * @param skips whether the records are skipped, and not dead-lettered
+ * @param sampleTimestamp tells the sample from a later record with the same offset
+ * @param latestMillis see {@link KeyDirective}
+ */
+public record KeyCommand(boolean skips, TopicPartition partition, long firstOffset, long lastOffset, long sampleOffset,
+		long sampleTimestamp, long latestMillis) {
+
+	/**
+	 * Enough to dead-letter millions of records. The owner removes it when it is done.
+	 */
+	private static final Duration LIFETIME = Duration.ofDays(1);
+
+	private static final String SKIP = "skip";
+
+	private static final Pattern TEXT = Pattern.compile(
+			"/key/([\\w.-]+)-(\\d{1,9})@(\\d{1,18})-(\\d{1,18})/(skip|dead-letter)_(\\d{1,18})_(-?\\d{1,19})_(\\d{1,19})");
+
+	/** Returns null for any other command. */
+	public static @Nullable KeyCommand of(Command command) {
+		return parse(command.target() + command.value());
+	}
+
+	/** Returns null unless the text is the result of {@link #text()}. */
+	public static @Nullable KeyCommand parse(String text) {
+		Matcher parts = TEXT.matcher(text);
+		try {
+			return !parts.matches() ? null : new KeyCommand(parts.group(5).equals(SKIP),
+					new TopicPartition(parts.group(1), Integer.parseInt(parts.group(2))),
+					Long.parseLong(parts.group(3)), Long.parseLong(parts.group(4)), Long.parseLong(parts.group(6)),
+					Long.parseLong(parts.group(7)), Long.parseLong(parts.group(8)));
+		}
+		catch (NumberFormatException ex) {
+			return null;
+		}
+	}
+
+	/** The partition in the target of such a command, or null for another target. */
+	static @Nullable TopicPartition partitionOf(String target) {
+		return target.matches("/key/[^/@]+@[^/]+/") ? Command.partitionOf(target.split("[/@]", -1)[2]) : null;
+	}
+
+	public String text() {
+		return target() + value();
+	}
+
+	/** The offsets for operators, such as {@code entries-1@15-44}. */
+	public String range() {
+		return this.partition + "@" + this.firstOffset + "-" + this.lastOffset;
+	}
+
+	public String target() {
+		return "/key/" + range() + "/";
+	}
+
+	private String value() {
+		return (this.skips ? SKIP : "dead-letter") + "_" + this.sampleOffset + "_" + this.sampleTimestamp + "_"
+				+ this.latestMillis;
+	}
+
+	public Command command(Instant now, String by, String reason) {
+		return new Command(Command.Action.CANCEL_JOB, target(), now, now.plus(LIFETIME), by, reason, value());
+	}
+
+	/**
+	 * Reads the sample. Returns null if it is deleted. Waits for the broker.
+	 * @throws BrowseException if the broker did not answer in time, or refused
+	 */
+	public @Nullable ConsumerRecord<byte[], byte[]> readSample(LetterScanner scanner, Duration timeout) {
+		ConsumerRecord<byte[], byte[]> record = scanner.record(this.partition, this.sampleOffset, timeout);
+		return (record != null && record.key() != null && record.timestamp() == this.sampleTimestamp) ? record : null;
+	}
+
+	/** The text for the log and for dead letters. */
+	String describe(Command stored) {
+		return "records of one key in " + range() + (this.skips ? " skipped" : " dead-lettered") + " by " + stored.by()
+				+ ": " + stored.reason();
+	}
+
+}

@@ -1,0 +1,43 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.nio.ByteBuffer;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.journal.OperatorAction;
+
+/**
+ * An operator's order to skip or dead-letter the records of one key, in a range of
+ * offsets of a source partition. Copies in other topics are never covered, so a dead
+ * letter can be merged at once.
+ *
+ * @param key the bytes of the key
+ * @param lane the lane, because the same key has its own order in each
+ * @param latestMillis the latest timestamp of a covered record, and the latest time for
+ * which it may be scheduled. It spares new records that get the same offsets after a
+ * truncation
+ * @param skips whether the records are skipped, and not dead-lettered
+ * @param action who has ordered it, and why
+ * @param why the text for dead letters and cancelled attempts
+ */
+public record KeyDirective(TopicPartition partition, ByteBuffer key, String lane, long firstOffset, long lastOffset,
+		long latestMillis, boolean skips, OperatorAction action, String why) {
+
+	/** Whether it applies to a record. Keys are compared byte by byte. */
+	boolean covers(Delivery delivery, ConsumerRecord<byte[], byte[]> record, TimeSource time) {
+		return isInReach(delivery) && delivery.offset() >= this.firstOffset && record.key() != null
+				&& this.key.equals(ByteBuffer.wrap(record.key())) && record.timestamp() <= this.latestMillis
+				&& Schedule.dueMillis(record, time) <= this.latestMillis;
+	}
+
+	/** Whether a record is in its partition and lane, and not beyond its last offset. */
+	public boolean isInReach(Delivery delivery) {
+		return delivery.offset() <= this.lastOffset && delivery.range().partition().equals(this.partition)
+				&& delivery.context().lane().equals(this.lane);
+	}
+
+}

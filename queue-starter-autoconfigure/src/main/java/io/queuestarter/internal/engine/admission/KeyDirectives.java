@@ -1,0 +1,104 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.List;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.copies.Destination;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
+import io.queuestarter.internal.engine.journal.RecordJournal;
+import io.queuestarter.internal.engine.settle.RecordInterventions;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
+import io.queuestarter.internal.engine.waiting.Routes;
+
+/**
+ * Skips or dead-letters the records of one lane that a {@link KeyDirective} covers. A
+ * record ends when its turn has come, so the finished records of a key stay a prefix. No
+ * attempt starts. <em>Thread-safe; never blocks.</em>
+ */
+public final class KeyDirectives implements RecordHolder {
+
+	private final RecordInterventions interventions;
+
+	private final Routes routes;
+
+	private final ParkedRecords parkedRecords;
+
+	private final RecordJournal journal;
+
+	private final TimeSource time;
+
+	/** Volatile; those of all lanes. */
+	private volatile List<KeyDirective> inForce = List.of();
+
+	public KeyDirectives(RecordInterventions interventions, Routes routes, ParkedRecords parkedRecords,
+			RecordJournal journal, TimeSource time) {
+		this.interventions = interventions;
+		this.routes = routes;
+		this.parkedRecords = parkedRecords;
+		this.journal = journal;
+		this.time = time;
+	}
+
+	public void set(List<KeyDirective> directives) {
+		this.inForce = directives;
+	}
+
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		if (this.inForce.isEmpty()
+				|| this.inForce.stream()
+					.noneMatch((directive) -> directive.covers(request.delivery(), request.record(), this.time))
+				|| !endIfCovered(request.delivery())) {
+			return true;
+		}
+		// It is still queued only if its content was dropped just now.
+		request.delivery().requestRefetch();
+		this.parkedRecords.inOutage().replaceTrial(request.delivery());
+		return false;
+	}
+
+	/**
+	 * Ends the first unfinished record of a key if a directive covers it, whether it
+	 * waits or runs. Dropped content is fetched first, because only that has the exact
+	 * key.
+	 * @return {@code false} if no directive covers the record
+	 */
+	public boolean endIfCovered(Delivery delivery) {
+		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		if (record == null) {
+			if (!delivery.hasRestoreAction()) {
+				delivery.refetchThen(() -> endIfCovered(delivery));
+			}
+			return true;
+		}
+		for (KeyDirective directive : this.inForce) {
+			if (directive.covers(delivery, record, this.time)) {
+				return directive.skips() ? skip(delivery, directive) : deadLetter(delivery, directive);
+			}
+		}
+		return false;
+	}
+
+	private boolean skip(Delivery delivery, KeyDirective directive) {
+		if (this.interventions.skip(delivery, directive.why())) {
+			this.journal.skipped(delivery, directive.action());
+		}
+		return true;
+	}
+
+	/** A deployment may have removed the dead-letter topic. The record then runs. */
+	private boolean deadLetter(Delivery delivery, KeyDirective directive) {
+		Destination letters = this.routes.deadLetter(delivery);
+		// A failed write is repeated anyway, after a delay.
+		if (letters != null && delivery.state() != DeliveryState.COPY_FAILED) {
+			this.interventions.deadLetter(delivery, letters, directive.why());
+		}
+		return letters != null;
+	}
+
+}

@@ -1,0 +1,219 @@
+package io.queuestarter.internal.engine.consumer.snapshot;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
+
+/**
+ * Groups the unfinished records of a queue by key, for operators. It works only when it
+ * is asked, and at most once a second. The rate of a key follows from two such looks.
+ * <em>Thread-safe.</em>
+ */
+public final class KeyWatch {
+
+	private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** A key that has not failed is left out until its first record is this old. */
+	private static final long MIN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** A rate is measured over at least this time, except for the first. */
+	private static final long RATE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	private final TimeSource time;
+
+	@GuardedBy("this")
+	private @Nullable KeyFigures latest;
+
+	@GuardedBy("this")
+	private long lookedNanos;
+
+	/** For the listed keys. */
+	@GuardedBy("this")
+	private Map<LaneKey, Pace> paces = Map.of();
+
+	public KeyWatch(TimeSource time) {
+		this.time = time;
+	}
+
+	public synchronized KeyFigures figures(List<OpenRecords> partitions, List<PartitionView> views) {
+		long now = this.time.nanoTime();
+		KeyFigures figures = this.latest;
+		if (figures == null || now - this.lookedNanos >= MIN_INTERVAL_NANOS) {
+			figures = look(backlogsOf(partitions, now), views, now);
+			this.latest = figures;
+			this.lookedNanos = now;
+		}
+		return figures;
+	}
+
+	private static List<Backlog> backlogsOf(List<OpenRecords> partitions, long now) {
+		Map<LaneKey, Backlog> backlogs = new LinkedHashMap<>();
+		for (OpenRecords partition : partitions) {
+			partition.forEach((delivery) -> {
+				Object key = isDue(delivery) ? delivery.orderKey() : null;
+				if (key != null) {
+					backlogs
+						.computeIfAbsent(new LaneKey(delivery.context().index(), key),
+								(id) -> new Backlog(id, delivery))
+						.add(delivery, partition);
+				}
+			});
+		}
+		return backlogs.values().stream().filter((backlog) -> backlog.waits(now)).toList();
+	}
+
+	private static boolean isDue(Delivery delivery) {
+		return delivery.context().isServed() && !delivery.isEnded() && !delivery.awaitsSchedule()
+				&& delivery.range().role().kind() != TopicRole.Kind.SCHEDULED;
+	}
+
+	@GuardedBy("this")
+	private KeyFigures look(List<Backlog> backlogs, List<PartitionView> views, long now) {
+		Set<TopicPartition> partlyRead = views.stream()
+			.filter((view) -> view.paused() && view.end() > view.next())
+			.map(PartitionView::partition)
+			.collect(Collectors.toSet());
+		Map<LaneKey, Pace> nextPaces = new HashMap<>();
+		List<KeyView> listed = new ArrayList<>();
+		for (Backlog backlog : KeyFigures.select(backlogs, (each) -> each.failingFor(now), Backlog::size,
+				(each) -> Instant.ofEpochMilli(each.first.timestamp()))) {
+			Pace pace = backlog.pace(this.paces.get(backlog.id), now);
+			nextPaces.put(backlog.id, pace);
+			Delivery first = backlog.first;
+			OpenRecord open = OpenRecord.of(first, this.time);
+			if (open != null) {
+				listed.add(new KeyView(first.source(), first.range().partition(), open, backlog.lastOffset,
+						backlog.size(), backlog.deferred != null || partlyRead.contains(first.source()),
+						backlog.failingFor(now), Objects.requireNonNullElse(pace.perSecond(), 0.0)));
+			}
+		}
+		this.paces = nextPaces;
+		List<Backlog> failing = backlogs.stream().filter((backlog) -> backlog.failingFor(now) != null).toList();
+		return new KeyFigures(failing.size(),
+				failing.stream()
+					.flatMap((backlog) -> Stream.ofNullable(backlog.failingFor(now)))
+					.max(Comparator.naturalOrder())
+					.orElse(Duration.ZERO),
+				failing.stream().mapToLong(Backlog::size).sum(),
+				backlogs.stream().mapToLong(Backlog::size).max().orElse(0), List.copyOf(listed));
+	}
+
+	/** Each lane has its own order. */
+	private record LaneKey(int lane, Object key) {
+
+	}
+
+	/**
+	 * A key at the start of a measurement.
+	 *
+	 * @param records its records in memory in the source partition
+	 * @param deferredFinished the counter of its deferred backlog, or -1
+	 * @param perSecond result of the measurement before, or {@code null}
+	 */
+	private record Pace(long nanos, int records, long lastOffset, long deferredFinished, @Nullable Double perSecond) {
+
+	}
+
+	/** The unfinished records of one key. */
+	private static final class Backlog {
+
+		private final LaneKey id;
+
+		private final List<Delivery> records = new ArrayList<>(2);
+
+		private Delivery first;
+
+		/** Whether the first record has failed. Asking for a delay is no failure. */
+		private boolean hasFailed;
+
+		private long lastOffset = -1;
+
+		private @Nullable DeferredBacklog deferred;
+
+		private long inLog;
+
+		Backlog(LaneKey id, Delivery first) {
+			this.id = id;
+			this.first = first;
+		}
+
+		void add(Delivery delivery, OpenRecords partition) {
+			this.records.add(delivery);
+			if (goesBefore(delivery, this.first)) {
+				this.first = delivery;
+			}
+			this.hasFailed = this.first.hasFailed() && !this.first.waitedFor(WaitReason.RETRY_AFTER);
+			if (delivery.copiedFrom() == null) {
+				this.lastOffset = Math.max(this.lastOffset, delivery.offset());
+			}
+			if (this.deferred == null && delivery.isDeferred()) {
+				this.deferred = partition.deferredBacklog(DeliveryOrder.digestOf(delivery));
+				this.inLog = (this.deferred != null) ? this.deferred.shownInLog() : 0;
+			}
+		}
+
+		/** A merged record has a low offset, but usually waits behind the others. */
+		private static boolean goesBefore(Delivery one, Delivery other) {
+			return (one.isBegun() != other.isBegun()) ? one.isBegun()
+					: (one.copiedFrom() == null) != (other.copiedFrom() == null) ? one.copiedFrom() == null
+							: DeliveryOrder.sourceOffsetOf(one) < DeliveryOrder.sourceOffsetOf(other);
+		}
+
+		long size() {
+			return this.records.size() + this.inLog;
+		}
+
+		@Nullable Duration failingFor(long now) {
+			return this.hasFailed ? this.first.failingFor(now) : null;
+		}
+
+		boolean waits(long now) {
+			return this.hasFailed || this.deferred != null
+					|| (size() > 1 && now - this.first.admittedNanos() >= MIN_WAIT_NANOS);
+		}
+
+		Pace pace(@Nullable Pace before, long now) {
+			long deferredFinished = (this.deferred != null) ? this.deferred.finished() : -1;
+			Double perSecond = (before != null) ? before.perSecond() : null;
+			if (before != null && (before.deferredFinished() < 0) == (deferredFinished < 0)
+					&& before.deferredFinished() <= deferredFinished) {
+				if (perSecond != null && now - before.nanos() < RATE_NANOS) {
+					return before;
+				}
+				long finished = (deferredFinished >= 0) ? deferredFinished - before.deferredFinished()
+						: before.records() - originalsUpTo(before.lastOffset());
+				perSecond = Math.max(0, finished) * 1e9 / (now - before.nanos());
+			}
+			return new Pace(now, originalsUpTo(this.lastOffset), this.lastOffset, deferredFinished, perSecond);
+		}
+
+		private int originalsUpTo(long offset) {
+			return (int) this.records.stream()
+				.filter((delivery) -> delivery.copiedFrom() == null && delivery.offset() <= offset)
+				.count();
+		}
+
+	}
+
+}

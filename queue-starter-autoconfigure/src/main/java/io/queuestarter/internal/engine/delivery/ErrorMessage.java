@@ -1,0 +1,34 @@
+package io.queuestarter.internal.engine.delivery;
+
+import java.util.Objects;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.log.Errors;
+
+/**
+ * The message of a handler's exception. It may quote the record, so it is never logged,
+ * and is shown only to users who may see payloads.
+ *
+ * @param text the message, followed by that of the root cause if that adds anything
+ * @param isCut whether the text was too long to keep. A mask may not recognize a secret
+ * whose end is missing
+ */
+public record ErrorMessage(String text, boolean isCut) {
+
+	/** Each failed record in memory keeps its message. */
+	private static final int MAX_LENGTH = 500;
+
+	/** Returns null if neither the exception nor its root cause has a message. */
+	static @Nullable ErrorMessage of(Throwable error) {
+		String own = Objects.toString(Errors.messageOf(error), "");
+		String root = Objects.toString(Errors.messageOf(Errors.rootCauseOf(error)), "");
+		String text = own.contains(root) ? own : own.isEmpty() ? root : own + "; caused by: " + root;
+		if (text.length() <= MAX_LENGTH) {
+			return text.isBlank() ? null : new ErrorMessage(text, false);
+		}
+		int end = Character.isHighSurrogate(text.charAt(MAX_LENGTH - 1)) ? MAX_LENGTH - 1 : MAX_LENGTH;
+		return new ErrorMessage(text.substring(0, end), true);
+	}
+
+}

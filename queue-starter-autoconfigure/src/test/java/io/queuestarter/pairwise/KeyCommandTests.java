@@ -1,0 +1,199 @@
+package io.queuestarter.pairwise;
+
+import java.util.ArrayList;
+import java.util.List;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.KeyCommand;
+import io.queuestarter.internal.control.commands.KeyCommands;
+import io.queuestarter.internal.control.commands.OneTimeCommands;
+import io.queuestarter.internal.engine.delivery.Delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * An operator skips or dead-letters all records of a key. Its first record always fails,
+ * and the others would succeed, so none of them may start.
+ */
+@ExtendWith(Quiet.class)
+class KeyCommandTests {
+
+	private World world;
+
+	private List<Trip> account;
+
+	@ParameterizedTest
+	@CsvSource({ "true,plain", "false,plain", "true,batches", "false,batches", "true,paused", "false,paused",
+			"true,running", "true,dropped", "false,dropped", "true,deferred", "false,deferred", "true,outage",
+			"false,outage" })
+	void allRecordsEndInOrderAndLaterOnesRun(boolean skips, String state) {
+		start(state);
+		if (state.equals("paused")) {
+			this.world.operator.pause("");
+		}
+		List<Trip> later = sendAccount(2);
+
+		this.world.operator.endKey(skips, this.account);
+		this.world.runUntil(120_000, this::isDone);
+
+		assertThat(isDone()).isTrue();
+		this.world.down.clear();
+		this.world.operator.resume("");
+		this.world.finish(60_000);
+		assertEnded(skips);
+		assertThat(later).allMatch((trip) -> trip.starts.size() >= 1 && trip.letter == null);
+		this.world.run(12_000 + Operator.LEARN_MILLIS);
+		assertThat(this.world.instances).allMatch((instance) -> instance.commands.keyCommands().inForce().isEmpty());
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "true,plain,crash", "false,plain,crash", "false,plain,leave", "false,deferred,crash",
+			"false,deferred,leave" })
+	void nextOwnerContinuesAndRunsNoCoveredRecord(boolean skips, String state, String how) {
+		start(state);
+		Instance owner = owner();
+
+		this.world.operator.endKey(skips, this.account);
+		this.world.run(skips ? 100 : 700);
+		if (how.equals("crash")) {
+			this.world.kill(owner);
+		}
+		else {
+			this.world.leave(owner);
+		}
+		assertThat(this.world.kafka.lag()).isPositive();
+		this.world.finish(180_000);
+
+		assertEnded(skips);
+	}
+
+	@Test
+	void cancelledCommandLetsTheRestRun() {
+		start("plain");
+		KeyCommand command = this.world.operator.endKey(false, this.account);
+		this.world.run(1_000);
+
+		this.world.operator.resume(command.target());
+		this.world.finish(30_000);
+
+		long letters = this.account.stream().takeWhile((trip) -> trip.letter != null).count();
+		assertThat(letters).isBetween(1L, 29L);
+		assertThat(this.account.stream().skip(letters))
+			.allMatch((trip) -> trip.letter == null && trip.starts.size() == 1);
+	}
+
+	@Test
+	void sameKeyInAnotherLaneOrPartitionAndRecordsWithoutKeyRun() {
+		this.world = ordered().withLanes().start();
+		this.world.isWatched = false;
+		this.world.operator.pause("");
+		List<Trip> all = this.world.send(12, (trip, number) -> {
+			trip.partition = (number % 4 == 1) ? 1 : 0;
+			trip.lane = (number % 4 == 2) ? "test" : "default";
+			trip.key = (number % 4 == 0) ? null : "acct-7";
+		});
+		this.account = all.stream().filter((trip) -> all.indexOf(trip) % 4 == 3).toList();
+		this.world.run(2_000);
+
+		this.world.operator.endKey(true, this.account);
+		this.world.operator.resume("");
+		this.world.finish(30_000);
+
+		assertThat(all).allMatch((trip) -> trip.starts.isEmpty() == this.account.contains(trip));
+	}
+
+	@Test
+	void lettersThatAreMergedAtOnceRun() {
+		start("plain");
+		this.world.operator.endKey(false, this.account);
+		this.world.runUntil(30_000, this::isDone);
+		assertThat(owner().commands.keyCommands().inForce()).hasSize(1);
+
+		this.world.merge(owner());
+		this.world.finish(30_000);
+
+		assertThat(this.account).allMatch((trip) -> trip.letter == null && !trip.starts.isEmpty());
+	}
+
+	@Test
+	void retryOfARecordThatWaitsForItsKeySaysSo() {
+		start("plain");
+
+		this.world.operator.command(Command.Action.RETRY, this.account.get(1));
+
+		assertThat(owner().commands.results().values()).containsExactly(OneTimeCommands.STILL_WAITS);
+	}
+
+	private static Setup ordered() {
+		return new Setup().withPreset().with("ordering", "key").with("retry.max-attempts", 1_000).on(2, 2);
+	}
+
+	private void start(String state) {
+		this.world = switch (state) {
+			case "batches" -> ordered().withBatches(10).start();
+			case "dropped" ->
+				ordered().with("ledger.defer-keys", false).with("buffer.partition.max-size", "200KB").start();
+			default -> ordered().start();
+		};
+		this.world.isWatched = false;
+		this.world.defersEarly = state.equals("deferred");
+		this.world.run(5_000);
+		this.account = this.world.send(state.equals("dropped") ? 100 : 30, (trip, number) -> {
+			trip.partition = 0;
+			trip.key = "acct-7";
+			trip.bytes = state.equals("dropped") ? 5_000 : trip.bytes;
+			trip.isPoison = number == 0 && !state.equals("running");
+			trip.hangs = number == 0 && state.equals("running");
+		});
+		if (state.equals("outage")) {
+			this.world.down.add("down");
+		}
+		this.world.send(100, (trip, number) -> {
+			trip.partition = 0;
+			trip.key = "other-" + number;
+			trip.tenant = state.equals("outage") ? "down" : trip.tenant;
+		});
+		this.world.run(10_000);
+		List<Delivery> held = new ArrayList<>();
+		owner().queue.records().forEach((records) -> records.forEach(held::add));
+		assertThat(held.stream().anyMatch(Delivery::isDropped)).isEqualTo(state.equals("dropped"));
+		assertThat(held.stream().anyMatch(Delivery::isDeferred)).isEqualTo(state.equals("deferred"));
+		assertThat(owner().queue.figures().isPausedByOutage()).isEqualTo(state.equals("outage"));
+		this.account.stream().skip(1).forEach((trip) -> trip.starts.clear());
+	}
+
+	private List<Trip> sendAccount(int count) {
+		return this.world.send(count, (trip, number) -> {
+			trip.partition = 0;
+			trip.key = "acct-7";
+		});
+	}
+
+	private Instance owner() {
+		return this.world.instances.stream()
+			.filter((instance) -> instance.queue.partitions()
+				.stream()
+				.anyMatch((view) -> view.partition().equals(this.account.get(0).source())))
+			.findAny()
+			.orElseThrow();
+	}
+
+	private boolean isDone() {
+		return owner().commands.results().containsValue(KeyCommands.DONE);
+	}
+
+	private void assertEnded(boolean skips) {
+		assertThat(this.account.stream().skip(1)).allMatch((trip) -> trip.starts.isEmpty());
+		// A crash may repeat letters.
+		assertThat(this.world.kafka.records("trips-dlq")
+			.stream()
+			.map((letter) -> this.world.tripOf(letter.value()))
+			.distinct()).containsExactlyElementsOf(skips ? List.of() : this.account);
+	}
+
+}
