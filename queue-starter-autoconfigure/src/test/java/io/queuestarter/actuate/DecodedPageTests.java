@@ -83,6 +83,7 @@ class DecodedPageTests extends BrowserVisits {
 		this.refusals += "|400";
 		as("ops", (page) -> {
 			goTo(page, "queue/billing");
+			page.locator("#limits-summary").click();
 			button(page, "Change: Timeout").click();
 			page.getByLabel("Reason").fill("INC-7");
 			page.getByLabel("New value").fill("5 moons");

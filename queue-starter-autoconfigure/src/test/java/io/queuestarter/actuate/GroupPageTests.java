@@ -109,6 +109,7 @@ class GroupPageTests extends BrowserVisits {
 
 	private static void changesALimit(Page page, QueueApp... apps) {
 		link(page, "Overview").click();
+		page.locator("#limits-summary").click();
 		button(page, "Change: Records in flight").click();
 		page.getByLabel("Reason").fill(MARKUP);
 		page.getByLabel("New value").fill("7");

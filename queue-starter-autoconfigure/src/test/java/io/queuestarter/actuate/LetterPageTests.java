@@ -360,6 +360,7 @@ class LetterPageTests extends BrowserVisits {
 		});
 		as("dev", (page) -> {
 			link(page, "billing").click();
+			page.locator("#limits-summary").click();
 			sees(page, "Records in flight");
 			PlaywrightAssertions.assertThat(page.getByRole(AriaRole.BUTTON)).hasCount(0);
 			link(page, "Dead letters").click();

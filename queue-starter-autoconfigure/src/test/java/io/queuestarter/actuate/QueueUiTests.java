@@ -261,6 +261,7 @@ class QueueUiTests extends BrowserVisits {
 			visit("http://localhost:" + port + "/ops/manage/queueui", null, (page) -> {
 				link(page, "billing").click();
 				sees(page, "This page is read-only.");
+				page.locator("#limits-summary").click();
 				sees(page, "Records in flight");
 				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.BUTTON)).hasCount(0);
 				link(page, "Setup").click();

@@ -102,7 +102,7 @@ export function letters(id, exception) {
       // The browser's Back button returns to this search.
       history.replaceState({ letters: { typed, cursors } }, '');
     }
-    show(summary, may(id).letters ? 'Filters and actions' : 'Filters', Object.keys(typed).length > 0 && ` (${Object.keys(typed).length} set)`);
+    show(summary, 'Filters', Object.keys(typed).length > 0 && ` (${Object.keys(typed).length} set)`, may(id).letters && ' and actions');
     const { deadLetterReason, ...rest } = filter(typed);
     /** @type {{ records: Letter[], complete: boolean, nextCursor: Maybe<string>, stoppedBy: string, gaps?: string[] }} */
     const { records, complete, nextCursor, stoppedBy, gaps } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })

@@ -54,8 +54,8 @@ public class ClientFactory {
 	}
 
 	protected Producer<byte[], byte[]> producer(Map<String, Object> properties) {
-		return this.threads.withClassLoader(
-				() -> new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer()));
+		return this.threads.withClassLoader(() -> Objects.requireNonNullElseGet(QuietClients.producer(properties),
+				() -> new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer())));
 	}
 
 }

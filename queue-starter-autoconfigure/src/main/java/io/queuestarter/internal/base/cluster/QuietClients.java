@@ -2,19 +2,33 @@ package io.queuestarter.internal.base.cluster;
 
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.ApiVersions;
+import org.apache.kafka.clients.KafkaClient;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.KafkaAdminClient;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.internals.ProducerInterceptors;
+import org.apache.kafka.clients.producer.internals.ProducerMetadata;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.utils.Time;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +73,51 @@ final class QuietClients {
 				new ByteArrayDeserializer());
 	}
 
+	@SuppressWarnings("unchecked")
+	static @Nullable Producer<byte[], byte[]> producer(Map<String, Object> properties) {
+		Constructor<?> config = quietProducerConfig();
+		Constructor<?> ofKafka4 = constructor(KafkaProducer.class, ProducerConfig.class, Serializer.class,
+				Serializer.class, ProducerMetadata.class, KafkaClient.class, ProducerInterceptors.class,
+				ApiVersions.class, Time.class);
+		Constructor<?> ofKafka3 = constructor(KafkaProducer.class, ProducerConfig.class, Serializer.class,
+				Serializer.class, ProducerMetadata.class, KafkaClient.class, ProducerInterceptors.class, Time.class);
+		if (config == null || (ofKafka4 == null && ofKafka3 == null)) {
+			return null;
+		}
+		Map<String, Object> all = new HashMap<>(properties);
+		all.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+		all.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+		Object settings = create(config, ProducerConfig.configDef(), all, false);
+		Serializer<byte[]> bytes = new ByteArraySerializer();
+		// The public constructors pass the same arguments.
+		return (Producer<byte[], byte[]>) ((ofKafka4 != null)
+				? create(ofKafka4, settings, bytes, bytes, null, null, null, new ApiVersions(), Time.SYSTEM)
+				: create(Objects.requireNonNull(ofKafka3), settings, bytes, bytes, null, null, null, Time.SYSTEM));
+	}
+
+	/**
+	 * Only the superclass of {@code ProducerConfig} has a constructor that does not log.
+	 * The JDK can run that in its place, which is the same while it has no fields of its
+	 * own.
+	 */
+	private static @Nullable Constructor<?> quietProducerConfig() {
+		Constructor<?> inherited = constructor(AbstractConfig.class, ConfigDef.class, Map.class, boolean.class);
+		if (inherited == null || ProducerConfig.class.getSuperclass() != AbstractConfig.class
+				|| !Stream.of(ProducerConfig.class.getDeclaredFields())
+					.allMatch((field) -> Modifier.isStatic(field.getModifiers()))) {
+			return null;
+		}
+		try {
+			Class<?> factory = Class.forName("sun.reflect.ReflectionFactory");
+			return (Constructor<?>) factory.getMethod("newConstructorForSerialization", Class.class, Constructor.class)
+				.invoke(factory.getMethod("getReflectionFactory").invoke(null), ProducerConfig.class, inherited);
+		}
+		catch (ReflectiveOperationException ex) {
+			LOGGER.trace("This JVM lacks the module jdk.unsupported, so producers log their settings", ex);
+			return null;
+		}
+	}
+
 	private static @Nullable Constructor<?> constructor(Class<?> type, Class<?>... parameters) {
 		return LOGGER.isDebugEnabled() ? null
 				: Stream.of(type.getDeclaredConstructors())
@@ -68,7 +127,7 @@ final class QuietClients {
 	}
 
 	/** Throws what the constructor throws, such as a {@code ConfigException}. */
-	private static Object create(Constructor<?> constructor, Object... arguments) {
+	private static Object create(Constructor<?> constructor, @Nullable Object... arguments) {
 		try {
 			return constructor.newInstance(arguments);
 		}

@@ -80,9 +80,13 @@ class ReportTextTests {
 						0, null, true, "a.C", new Standstill(3, 2, 1, "a.D")),
 				true,
 				new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of("a.E")))),
-				new Application("1.4", Instant.EPOCH, null), new Keys(1, 30, List.of(new KeyStatus("a.b-0", "a.b-0",
-						record, Instant.EPOCH, 44, 30, true, Duration.ofSeconds(85), 0.5))),
-				Map.of("a.b-0@7", new ErrorMessage(text, true)));
+				new Application("1.4", Instant.EPOCH, null),
+				new Keys(1, 30,
+						List.of(new KeyStatus("a.b-0", "a.b-0",
+								new RecordDetail(7, "", "PT1S", "WAITING", null, 3, "a.F", null, List.of(), null, null,
+										false),
+								Instant.EPOCH, 44, 30, true, Duration.ofSeconds(85), 0.5))),
+				Map.of("a.b-0@7", new ErrorMessage("a = b", true)));
 	}
 
 	@Test

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
 
 /**
@@ -85,7 +85,7 @@ public final class KeyWatch {
 
 	private static boolean isDue(Delivery delivery) {
 		return delivery.context().isServed() && !delivery.isEnded() && !delivery.awaitsSchedule()
-				&& delivery.range().role().kind() != TopicRole.Kind.SCHEDULED;
+				&& !(delivery.state() == DeliveryState.COPYING && delivery.waitedFor(WaitReason.MOVE));
 	}
 
 	@GuardedBy("this")
