@@ -81,7 +81,7 @@ class LedgerPictures {
 		// The charts follow the colours of the page.
 		page.waitForTimeout(500);
 		double top = page.locator("main").boundingBox().y;
-		double bottom = page.locator("#starts").boundingBox().y + 40;
+		double bottom = page.locator("#starts").boundingBox().y;
 		page.screenshot(new Page.ScreenshotOptions().setFullPage(true)
 			.setClip(0, top, 1280, bottom - top)
 			.setPath(Path.of("target", "story", name + ".png")));

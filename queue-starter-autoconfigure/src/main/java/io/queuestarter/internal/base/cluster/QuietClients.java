@@ -3,14 +3,13 @@ package io.queuestarter.internal.base.cluster;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.ApiVersions;
-import org.apache.kafka.clients.KafkaClient;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.KafkaAdminClient;
@@ -20,8 +19,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.clients.producer.internals.ProducerInterceptors;
-import org.apache.kafka.clients.producer.internals.ProducerMetadata;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -43,6 +40,13 @@ import org.springframework.util.ReflectionUtils;
 final class QuietClients {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QuietClients.class);
+
+	/** By name, because a later version may lack these internal classes. */
+	private static final String PRODUCER_PARAMETERS = namesOf(ProducerConfig.class, Serializer.class, Serializer.class)
+			+ " org.apache.kafka.clients.producer.internals.ProducerMetadata org.apache.kafka.clients.KafkaClient"
+			+ " org.apache.kafka.clients.producer.internals.ProducerInterceptors";
+
+	private static final String TIME = "org.apache.kafka.common.utils.Time";
 
 	private QuietClients() {
 	}
@@ -76,11 +80,9 @@ final class QuietClients {
 	@SuppressWarnings("unchecked")
 	static @Nullable Producer<byte[], byte[]> producer(Map<String, Object> properties) {
 		Constructor<?> config = quietProducerConfig();
-		Constructor<?> ofKafka4 = constructor(KafkaProducer.class, ProducerConfig.class, Serializer.class,
-				Serializer.class, ProducerMetadata.class, KafkaClient.class, ProducerInterceptors.class,
-				ApiVersions.class, Time.class);
-		Constructor<?> ofKafka3 = constructor(KafkaProducer.class, ProducerConfig.class, Serializer.class,
-				Serializer.class, ProducerMetadata.class, KafkaClient.class, ProducerInterceptors.class, Time.class);
+		Constructor<?> ofKafka4 = constructor(KafkaProducer.class,
+				PRODUCER_PARAMETERS + " org.apache.kafka.clients.ApiVersions " + TIME);
+		Constructor<?> ofKafka3 = constructor(KafkaProducer.class, PRODUCER_PARAMETERS + " " + TIME);
 		if (config == null || (ofKafka4 == null && ofKafka3 == null)) {
 			return null;
 		}
@@ -119,9 +121,17 @@ final class QuietClients {
 	}
 
 	private static @Nullable Constructor<?> constructor(Class<?> type, Class<?>... parameters) {
+		return constructor(type, namesOf(parameters));
+	}
+
+	private static String namesOf(Class<?>... types) {
+		return Stream.of(types).map(Class::getName).collect(Collectors.joining(" "));
+	}
+
+	private static @Nullable Constructor<?> constructor(Class<?> type, String parameters) {
 		return LOGGER.isDebugEnabled() ? null
 				: Stream.of(type.getDeclaredConstructors())
-					.filter((each) -> Arrays.equals(each.getParameterTypes(), parameters) && each.trySetAccessible())
+					.filter((each) -> namesOf(each.getParameterTypes()).equals(parameters) && each.trySetAccessible())
 					.findAny()
 					.orElse(null);
 	}
