@@ -228,7 +228,7 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 		QueueCommands.audited(() -> commands.end(command.target()), () -> this.audit
 			.publishCommand("QUEUE_KEY_CANCELLED", queue.id(), command.range(), request.by(), reason, null));
 		Group group = this.reports.await(queue, (current) -> hasEnded(current, command));
-		return hasEnded(group, command) && group.isComplete()
+		return (hasEnded(group, command) && group.isComplete())
 				? new CommandResult(true, "The key's remaining records run.")
 				: new CommandResult(false, "It is stored, and instances follow within seconds. "
 						+ GroupCommands.explainMissingAnswer(group));

@@ -38,8 +38,8 @@ public record Sample(Instant time, double processed, double failed, double deadL
 	/** Returns a copy that names the start of an application, if that is known. */
 	Sample withStart(Application application) {
 		Instant started = application.started();
-		return (started == null) ? this : new Sample(this.time, this.processed, this.failed, this.deadLettered,
-				this.backlog, this.waitingSeconds, this.share, List.of(new Start(started, application.version())));
+		return new Sample(this.time, this.processed, this.failed, this.deadLettered, this.backlog, this.waitingSeconds,
+				this.share, (started != null) ? List.of(new Start(started, application.version())) : List.of());
 	}
 
 	/**

@@ -175,9 +175,12 @@ public final class KeyWatch {
 
 		/** A merged record has a low offset, but usually waits behind the others. */
 		private static boolean goesBefore(Delivery one, Delivery other) {
-			return (one.isBegun() != other.isBegun()) ? one.isBegun()
-					: (one.copiedFrom() == null) != (other.copiedFrom() == null) ? one.copiedFrom() == null
-							: DeliveryOrder.sourceOffsetOf(one) < DeliveryOrder.sourceOffsetOf(other);
+			if (one.isBegun() != other.isBegun()) {
+				return one.isBegun();
+			}
+			boolean isOriginal = one.copiedFrom() == null;
+			return (isOriginal != (other.copiedFrom() == null)) ? isOriginal
+					: DeliveryOrder.sourceOffsetOf(one) < DeliveryOrder.sourceOffsetOf(other);
 		}
 
 		long size() {
