@@ -27,6 +27,11 @@ record Excerpt(@Nullable String text, @Nullable String encoding, boolean truncat
 		return (this.text != null) ? this.text.length() : 0;
 	}
 
+	/** The text, followed by three dots if it is truncated. */
+	@Nullable String withEllipsis() {
+		return this.truncated ? this.text + "..." : this.text;
+	}
+
 	static Excerpt ofText(String text, int maxLength) {
 		if (text.length() <= maxLength) {
 			return new Excerpt(text, null, false);

@@ -11,6 +11,7 @@ import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.KeyStatus;
@@ -48,10 +49,11 @@ final class GroupContents implements KeyVerdict.Contents {
 	/**
 	 * A record that has killed its owner in the deserializer must not kill this instance.
 	 */
-	private boolean mayKillProcess(ConsumerRecord<byte[], byte[]> record) {
+	boolean mayKillProcess(ConsumerRecord<byte[], byte[]> record) {
 		String name = record.topic() + "-" + record.partition();
 		Group.Owned owner = this.group.partitions().get(name);
-		return owner == null || !owner.report().isFresh() || owner.status().hasSuspects();
+		return owner == null || !owner.report().isFresh() || owner.status().hasSuspects()
+				|| owner.report().status().waiting().containsKey(WaitReason.SUSPECT);
 	}
 
 	Group group() {
@@ -107,8 +109,8 @@ final class GroupContents implements KeyVerdict.Contents {
 	}
 
 	@Override
-	public @Nullable String messageOf(Group.OwnedKey key) {
-		return inVerdict(message(key.report(), key.status().position()));
+	public @Nullable String messageOf(Report owner, String position) {
+		return inVerdict(message(owner, position));
 	}
 
 	/** A verdict is one line. */
@@ -118,7 +120,7 @@ final class GroupContents implements KeyVerdict.Contents {
 			return null;
 		}
 		Excerpt brief = Excerpt.ofText(text.replaceAll("\\p{Cntrl}+", " "), MAX_LENGTH_IN_VERDICT);
-		return brief.text() + ((brief.truncated() || shown.truncated()) ? "..." : "");
+		return ((shown.encoding() != null) ? shown.encoding() + ":" : "") + brief.withEllipsis();
 	}
 
 }

@@ -2,8 +2,10 @@ package io.queuestarter.actuate;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -29,6 +31,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.KeyStatus;
+import io.queuestarter.internal.view.report.PartitionStatus;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.search.KeyScan;
 
@@ -54,8 +57,10 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 	/** Those that an operator can start at a record, if it is the first of its key. */
 	static Stream<String> offeredAt(Queue queue, String partition, boolean hasDeadLetters) {
 		TopicPartition source = Command.partitionOf(partition);
-		return (isByKey(queue) && source != null && queue.topics().consumes(source.topic()))
-				? Stream.of(DEAD_LETTER, SKIP).filter((name) -> hasDeadLetters || name.equals(SKIP)) : Stream.empty();
+		return (isByKey(queue) && !queue.hasByteInterceptors() && source != null
+				&& queue.topics().consumes(source.topic()))
+						? Stream.of(DEAD_LETTER, SKIP).filter((name) -> hasDeadLetters || name.equals(SKIP))
+						: Stream.empty();
 	}
 
 	private static boolean isByKey(Queue queue) {
@@ -81,6 +86,13 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 						"Act on single records, with the action skip or dead-letter.")
 				.response();
 		}
+		if (queue.hasByteInterceptors()) {
+			return Problem
+				.of("queue/keys-intercepted", "Keys may be changed", 409, "Queue '" + queue.id()
+						+ "' has a ConsumerInterceptor for bytes, so its keys may differ from those in the topic.",
+						"Act on single records, with the action skip or dead-letter.")
+				.response();
+		}
 		return StringUtils.hasText(planId) ? start(queue, name, planId, request, contents, answer)
 				: plan(queue, name, request.targetOrEmpty(), contents, answer);
 	}
@@ -96,8 +108,16 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 		long offset = Long.parseLong(target.substring(target.lastIndexOf('@') + 1));
 		Group group = this.reports.of(queue);
 		Duration timeout = this.browser.settings().timeout();
-		ConsumerRecord<byte[], byte[]> first = this.browser.lend(ReadAccess.of(queue),
-				(scanner) -> scanner.record(partition, offset, timeout));
+		List<KeyStatus> listed = group.keys()
+			.stream()
+			.map(Group.OwnedKey::status)
+			.filter((key) -> key.source().equals(partition.toString()))
+			.toList();
+		KeyStatus atTarget = listed.stream().filter((key) -> key.firstOffset() == offset).findAny().orElse(null);
+		ConsumerRecord<byte[], byte[]> named = read(queue, partition, offset);
+		// Compaction may have deleted the first record, which the owner still has.
+		ConsumerRecord<byte[], byte[]> first = (named == null && atTarget != null)
+				? read(queue, partition, atTarget.lastOffset()) : named;
 		if (first == null || first.key() == null) {
 			return Problem
 				.of("queue/no-such-key", "No such key", 404,
@@ -106,19 +126,15 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 						"If it is unfinished, use the action skip or dead-letter for that record alone.")
 				.response();
 		}
-		KeyStatus reported = group.keys()
-			.stream()
-			.map(Group.OwnedKey::status)
-			.filter((key) -> key.position().equals(target))
-			.findAny()
-			.orElse(null);
-		Problem problem = check(queue, name, first,
-				(reported != null) ? null : group.partitions().get(partition.toString()));
+		KeyStatus reported = (atTarget != null) ? atTarget : withSameKey(queue, first, listed);
+		Problem problem = check(queue, name, first);
+		problem = (problem != null) ? problem
+				: checkStart(queue, target, offset, reported, group.partitions().get(partition.toString()));
 		if (problem != null) {
 			return problem.response();
 		}
-		KeyScan scan = this.browser.lend(ReadAccess.of(queue),
-				(scanner) -> KeyScan.run(queue, first, reported, scanner, timeout));
+		KeyScan scan = this.browser.lend(ReadAccess.of(queue), (scanner) -> KeyScan.run(queue, first,
+				(reported != null) ? reported.firstOffset() : offset, reported, scanner, timeout));
 		PlanId id = new PlanId(queue.id(), queue.time().brokerNow().plus(PlanId.VALIDITY),
 				Map.of("command", scan.command(name.equals(SKIP)).text(), "records", Long.toString(scan.records()),
 						"estimated", Boolean.toString(scan.isEstimate())),
@@ -128,13 +144,16 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 				describe(queue, id, scan.command(name.equals(SKIP)), first, contents))));
 	}
 
-	/**
-	 * Returns why the action cannot begin at a record, or null.
-	 * @param owner the report that may show the record to be no first one, or
-	 * {@code null}
-	 */
-	private static @Nullable Problem check(Queue queue, String name, ConsumerRecord<byte[], byte[]> first,
-			Group.@Nullable Owned owner) {
+	private @Nullable ConsumerRecord<byte[], byte[]> read(Queue queue, TopicPartition partition, long offset) {
+		return this.browser
+			.lend(ReadAccess.of(queue),
+					(scanner) -> Optional
+						.ofNullable(scanner.record(partition, offset, this.browser.settings().timeout())))
+			.orElse(null);
+	}
+
+	/** Returns why the action is impossible for a record's key, or null. */
+	private static @Nullable Problem check(Queue queue, String name, ConsumerRecord<byte[], byte[]> first) {
 		RecordContext context = queue.settings().lanes().rules().of(first.headers());
 		String position = first.topic() + "-" + first.partition() + "@" + first.offset();
 		if (!context.isServed()) {
@@ -144,15 +163,54 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 		if (name.equals(DEAD_LETTER) && !RecordActions.hasDeadLetters(queue, context.lane())) {
 			return QueueCommands.noDeadLetters(queue, "Use action 'skip-key' to drop the records.");
 		}
-		boolean isFollower = owner != null && owner.report().isFresh()
-				&& owner.status()
-					.spans()
-					.stream()
-					.anyMatch((span) -> span.first() <= first.offset() && first.offset() <= span.last()
-							&& span.waitsFor() == WaitReason.KEY);
-		return isFollower ? Problem.of("queue/not-first-of-key", "Not the first record of its key", 409,
-				"Record " + position + " waits for an earlier record of its key.",
-				"Name the key's first unfinished record. queues/" + queue.id() + "/keys lists it.") : null;
+		return null;
+	}
+
+	/** The listed key to which a record belongs, or null. */
+	private @Nullable KeyStatus withSameKey(Queue queue, ConsumerRecord<byte[], byte[]> record,
+			List<KeyStatus> listed) {
+		String lane = queue.settings().lanes().rules().of(record.headers()).lane();
+		return listed.stream()
+			.filter((key) -> key.firstOffset() >= 0 && key.first().lane().equals(lane))
+			.filter((key) -> Stream
+				.ofNullable(read(queue, new TopicPartition(record.topic(), record.partition()), key.lastOffset()))
+				.anyMatch((other) -> Arrays.equals(other.key(), record.key())))
+			.findFirst()
+			.orElse(null);
+	}
+
+	/**
+	 * Returns a problem if the reports show that the target is not the first unfinished
+	 * record of its key. That of a busy key changes all the time, so any of its records
+	 * will do. The reports do not list all records, so the owner checks again.
+	 */
+	private static @Nullable Problem checkStart(Queue queue, String target, long offset, @Nullable KeyStatus key,
+			Group.@Nullable Owned owner) {
+		if (key != null) {
+			return (key.firstOffset() < offset && key.perSecond() == 0) ? notFirst(queue, target) : null;
+		}
+		if (owner == null || !owner.report().isFresh()) {
+			return null;
+		}
+		PartitionStatus status = owner.status();
+		Optional<PartitionStatus.Span> span = status.spans()
+			.stream()
+			.filter((each) -> each.first() <= offset && offset <= each.last())
+			.findAny();
+		if (span.isEmpty() && offset < Math.max(status.committed(), status.listedTo())) {
+			return Problem.of("queue/no-such-record", "No such record", 404,
+					"Record " + target + " is finished or has left this partition.",
+					"Name the key's first unfinished record. queues/" + queue.id() + "/keys lists it as 'target'.");
+		}
+		boolean isFollower = span.filter((each) -> each.waitsFor() == WaitReason.KEY).isPresent()
+				|| status.records().stream().anyMatch((each) -> each.offset() == offset && each.follower());
+		return isFollower ? notFirst(queue, target) : null;
+	}
+
+	private static Problem notFirst(Queue queue, String position) {
+		return Problem.of("queue/not-first-of-key", "Not the first record of its key", 409,
+				"Record " + position + " waits for an earlier record of its key; nothing was done.",
+				"Name the key's first unfinished record. queues/" + queue.id() + "/keys lists it as 'target'.");
 	}
 
 	private static KeyPlan describe(Queue queue, PlanId id, KeyCommand command, ConsumerRecord<byte[], byte[]> sample,
@@ -179,19 +237,28 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 			return unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
 		}
 		Command stored = command.command(now, request.by(), request.requiredReason());
-		ConsumerRecord<byte[], byte[]> sample = this.browser.lend(ReadAccess.of(queue),
-				(scanner) -> command.readSample(scanner, this.browser.settings().timeout()));
+		ConsumerRecord<byte[], byte[]> sample = this.browser
+			.lend(ReadAccess.of(queue),
+					(scanner) -> Optional.ofNullable(command.readSample(scanner, this.browser.settings().timeout())))
+			.orElse(null);
 		if (sample == null) {
 			return unknownPlan("The last record of the plan is no longer in the topic.");
 		}
 		KeyPlan plan = describe(queue, id, command, sample, contents);
-		QueueCommands.audited(() -> QueueControl.of(queue).commands().give(stored),
-				() -> this.audit.publishKeyAction(command.skips() ? "QUEUE_KEY_SKIPPED" : "QUEUE_KEY_DEAD_LETTERED",
-						queue.id(), plan, stored));
-		Group group = this.reports.await(queue,
-				(current) -> GroupCommands.results(current, stored)
-					.stream()
-					.anyMatch((result) -> result != KeyCommands.BEGUN));
+		Runnable event = () -> this.audit.publishKeyAction(
+				command.skips() ? "QUEUE_KEY_SKIPPED" : "QUEUE_KEY_DEAD_LETTERED", queue.id(), plan, stored);
+		Group asked = QueueCommands.auditedIfUnconfirmed(() -> new GroupCommands(this.reports).askOne(queue, stored),
+				event);
+		if (GroupCommands.results(asked, stored).contains(KeyCommands.NOT_FIRST)) {
+			QueueControl.of(queue).commands().end(stored.target());
+			return notFirst(queue, command.partition() + "@" + command.firstOffset()).response();
+		}
+		event.run();
+		Group group = GroupCommands.results(asked, stored).isEmpty() ? asked
+				: this.reports.await(queue,
+						(current) -> GroupCommands.results(current, stored)
+							.stream()
+							.anyMatch((result) -> result != KeyCommands.BEGUN));
 		List<Integer> results = GroupCommands.results(group, stored);
 		boolean isDone = results.contains(KeyCommands.DONE);
 		String detail = isDone ? "The owner of the partition has carried it out." : results.contains(KeyCommands.BEGUN)

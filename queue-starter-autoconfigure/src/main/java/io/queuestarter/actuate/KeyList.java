@@ -73,24 +73,27 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 	 * @param perSecond number of its records that have finished per second, lately
 	 * @param first the record for which the others wait
 	 * @param message message of its last failure, hidden and masked; {@code null} without
-	 * one, or if only the owner knows it
+	 * a failure, or if only the owner knows it
 	 * @param actions the actions that would have an effect, with that record as the
-	 * target
+	 * target. Those for the whole key take {@code target} instead
+	 * @param target its first record in the source partition, or {@code null} if it has
+	 * none there
 	 */
 	public record KeyDetail(@Nullable String key, @Nullable String keyEncoding, String partition, String instance,
 			long records, boolean estimated, Instant sent, @Nullable Instant failingSince, boolean busy,
-			double perSecond, RecordDetail first, @Nullable String message, List<String> actions) {
+			double perSecond, RecordDetail first, @Nullable String message, List<String> actions,
+			@Nullable String target) {
 
 		static KeyDetail of(Queue queue, Group.OwnedKey owned, GroupContents contents, Instant now) {
 			KeyStatus status = owned.status();
 			Excerpt key = contents.key(status);
 			Duration failingFor = owned.failingFor();
-			return new KeyDetail(key.text(), key.encoding(), status.partition(),
+			return new KeyDetail(key.withEllipsis(), key.encoding(), status.partition(),
 					contents.group().nameOf(owned.report()), status.records(), status.isEstimate(), status.sent(),
 					(failingFor != null) ? now.minus(failingFor).truncatedTo(ChronoUnit.SECONDS) : null,
 					status.isBusy(), status.perSecond(), status.first(),
-					contents.message(owned.report(), status.position()).text(),
-					RecordActions.of(queue, status.partition(), status.first(), true));
+					contents.message(owned.report(), status.position()).withEllipsis(), RecordActions.of(queue, status),
+					status.sourcePosition());
 		}
 
 	}

@@ -74,6 +74,13 @@ public record PartitionRecords(String partition, long committed, long next, long
 			return null;
 		}
 		PartitionStatus status = owned.status();
+		// A record in its first attempt may be killing the owner just now.
+		contents.view()
+			.reader()
+			.leaveOut((record) -> contents.mayKillProcess(record) || status.records()
+				.stream()
+				.anyMatch(
+						(each) -> each.offset() == record.offset() && each.waitsFor() == null && each.error() == null));
 		return new PartitionRecords(status.name(), status.committed(), status.next(), status.end(), status.row(),
 				status.records()
 					.stream()
@@ -92,8 +99,8 @@ public record PartitionRecords(String partition, long committed, long next, long
 	 * @param key its key, or {@code null}
 	 * @param payload its payload, or {@code null}
 	 * @param decoded both as the deserializers read them, or {@code null}
-	 * @param message message of its last failure; {@code null} without one, or if only
-	 * the owner knows it
+	 * @param message message of its last failure; {@code null} without a failure, or if
+	 * only the owner knows it
 	 * @param actions the actions that would have an effect on it
 	 */
 	public record UnfinishedRecord(RecordDetail detail, @Nullable String key, @Nullable String payload,
@@ -109,11 +116,11 @@ public record PartitionRecords(String partition, long committed, long next, long
 				@Nullable ConsumerRecord<byte[], byte[]> record, Excerpt message, ContentView contents) {
 			List<String> actions = RecordActions.of(queue, partition, detail, record == null || record.key() != null);
 			if (record == null) {
-				return new UnfinishedRecord(detail, null, null, null, message.text(), actions);
+				return new UnfinishedRecord(detail, null, null, null, message.withEllipsis(), actions);
 			}
 			ShownRecord shown = ShownRecord.of(record, contents);
 			return new UnfinishedRecord(detail, shown.key().text(), shown.payload().text(), shown.decoded(),
-					message.text(), actions);
+					message.withEllipsis(), actions);
 		}
 
 	}

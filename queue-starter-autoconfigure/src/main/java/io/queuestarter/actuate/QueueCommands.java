@@ -164,7 +164,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 		if (results.contains(OneTimeCommands.STILL_WAITS)) {
 			QueueControl.of(queue).commands().end(command.target());
 			return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
-					"The record is not retried, because it waits for an earlier record of its key or partition, or for the end of a pause or outage.")));
+					"The record does not run now, because it waits for an earlier record of its key or partition, or for the end of a pause or outage.")));
 		}
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.

@@ -4,10 +4,13 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
+import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.KeyStatus;
 import io.queuestarter.internal.view.report.RecordDetail;
 
 /** Tells which actions would have an effect on an unfinished record. */
@@ -34,17 +37,34 @@ final class RecordActions {
 		boolean hasDeadLetters = isServed ? hasDeadLetters(queue, record.lane())
 				: queue.topics().writesDeadLetters() && queue.settings().properties().dlq().enabled();
 		List<String> actions = new ArrayList<>();
-		if (isServed && (record.waitsFor() == null || ENDED_BY_RETRY.contains(record.waitsFor()))) {
+		if (isServed && !isPaused(queue, partition, record.lane())
+				&& (record.waitsFor() == null || ENDED_BY_RETRY.contains(record.waitsFor()))) {
 			actions.add(Command.Action.RETRY.id());
 		}
 		if (hasDeadLetters) {
 			actions.add(Command.Action.DEAD_LETTER.id());
 		}
 		actions.add(Command.Action.SKIP.id());
-		if (isServed && mayHaveKey && record.waitsFor() != WaitReason.KEY && record.waitsFor() != WaitReason.SCHEDULE) {
+		if (isServed && mayHaveKey && !record.follower() && record.waitsFor() != WaitReason.SCHEDULE) {
 			KeyActions.offeredAt(queue, partition, hasDeadLetters).forEach(actions::add);
 		}
 		return actions;
+	}
+
+	/** The actions on the first record of a key, and on the whole key. */
+	static List<String> of(Queue queue, KeyStatus key) {
+		Stream<String> onKey = (key.sourcePosition() != null)
+				? KeyActions.offeredAt(queue, key.source(), hasDeadLetters(queue, key.first().lane())) : Stream.empty();
+		return Stream.concat(of(queue, key.partition(), key.first(), false).stream(), onKey).toList();
+	}
+
+	private static boolean isPaused(Queue queue, String partition, String lane) {
+		return QueueControl.of(queue)
+			.commands()
+			.pauses()
+			.stream()
+			.map(Command::target)
+			.anyMatch(List.of("", partition, lane)::contains);
 	}
 
 	static boolean hasDeadLetters(Queue queue, String lane) {

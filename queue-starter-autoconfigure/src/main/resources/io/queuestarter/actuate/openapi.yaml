@@ -563,7 +563,7 @@ components:
       description: A record that was polled and is not settled
       x-java: RecordDetail
       type: object
-      required: [offset, lane, age, state, running, attempt, error, nextAttempt, stack, waitsFor, decision, deferred]
+      required: [offset, lane, age, state, running, attempt, error, nextAttempt, stack, waitsFor, decision, deferred, follower]
       properties:
         offset: { type: integer, format: int64, x-right: read }
         lane: { type: string, x-right: read, description: "Lane of the record, served here or not" }
@@ -577,6 +577,7 @@ components:
         waitsFor: { anyOf: [{ $ref: '#/components/schemas/WaitReason' }, { type: 'null' }], x-right: read, description: "What it waits for, or null while it runs" }
         decision: { type: [string, 'null'], x-right: read, description: "Why the record is retried or dead-lettered, or null" }
         deferred: { type: boolean, x-right: read, description: Whether it belongs to a deferred key }
+        follower: { type: boolean, x-right: read, description: Whether an earlier record of its key or partition is unfinished }
     CommittedPartition:
       description: "The progress of a consumer group in one partition, as the broker knows it"
       x-java: GroupPartition
@@ -748,7 +749,7 @@ components:
         key: { type: [string, 'null'], x-right: payloads, description: "Its key, or null" }
         payload: { type: [string, 'null'], x-right: payloads, description: "Its payload, or null" }
         decoded: { anyOf: [{ $ref: '#/components/schemas/Decoded' }, { type: 'null' }], x-right: payloads, description: "Both as the deserializers read them, or null" }
-        message: { type: [string, 'null'], x-right: payloads, description: "Message of its last failure; null without one, or if only the owner knows it" }
+        message: { type: [string, 'null'], x-right: payloads, description: "Message of its last failure; null without a failure, or if only the owner knows it" }
         actions: { type: array, items: { type: string }, x-right: read, description: The actions that would have an effect on it }
     Decoded:
       description: "The key and payload of a record for operators, as the queue's deserializers read them"
@@ -776,7 +777,7 @@ components:
       description: "The unfinished records of one key"
       x-java: KeyList.KeyDetail
       type: object
-      required: [key, keyEncoding, partition, instance, records, estimated, sent, failingSince, busy, perSecond, first, message, actions]
+      required: [key, keyEncoding, partition, instance, records, estimated, sent, failingSince, busy, perSecond, first, message, actions, target]
       properties:
         key: { type: [string, 'null'], x-right: payloads, description: "The key; null if it cannot be read" }
         keyEncoding: { type: [string, 'null'], x-right: read, description: "`base64`, or null for text" }
@@ -789,8 +790,9 @@ components:
         busy: { type: boolean, x-right: read, description: "Whether its records succeed, but need over ten seconds" }
         perSecond: { type: number, x-right: read, description: "Number of its records that have finished per second, lately" }
         first: { $ref: '#/components/schemas/OpenRecord', x-right: read, description: "The record for which the others wait" }
-        message: { type: [string, 'null'], x-right: payloads, description: "Message of its last failure; null without one, or if only the owner knows it" }
-        actions: { type: array, items: { type: string }, x-right: read, description: "The actions that would have an effect, with that record as the target" }
+        message: { type: [string, 'null'], x-right: payloads, description: "Message of its last failure; null without a failure, or if only the owner knows it" }
+        actions: { type: array, items: { type: string }, x-right: read, description: "The actions that would have an effect, with that record as the target. Those for the whole key take `target` instead" }
+        target: { type: [string, 'null'], x-right: read, description: "Its first record in the source partition, or null if it has none there" }
     KeyAction:
       description: "An action that skips or dead-letters the records of a key"
       x-java: KeyList.KeyAction

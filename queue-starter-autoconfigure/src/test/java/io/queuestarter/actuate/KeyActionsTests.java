@@ -4,7 +4,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -59,12 +61,40 @@ class KeyActionsTests {
 				.isEqualTo("true");
 
 			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 6);
+			RigService.patiently().until(() -> act(http, "skip-key", "target", this.topic + "-0@2").status() == 404);
 			assertThat(app.bean(Ledger.class).booked).containsExactly("no key", "other key", "after the plan");
 			assertThat(http.get("queuedlq/ledger")
 				.json()
 				.get("records")
 				.valueStream()
 				.map((letter) -> letter.get("payload").asString())).containsExactly("bad", "1", "4");
+		}
+	}
+
+	@Test
+	void keyWhoseFirstRecordHasLeftTheTopicCanBeSkippedDuringAPause() {
+		byte[] key = Broker.bytes("acct-7");
+		send(key, "bad", key, "1", key, "2");
+		try (QueueApp app = app().start()) {
+			Http http = Http.actuator(app);
+			RigService.patiently().until(() -> http.get("queues/ledger/keys").at("/keys/0/records").equals("3"));
+			Broker.await(Broker.admin()
+				.deleteRecords(Map.of(new TopicPartition(this.topic, 0), RecordsToDelete.beforeOffset(1)))
+				.all());
+			http.post("queues/ledger", Map.of("action", "pause", "reason", "INC-7"));
+
+			assertThat(http.get("queues/ledger/" + this.topic + "-0").json().at("/records/1/actions").toString())
+				.doesNotContain("key");
+			assertThat(http.get("queues/ledger/" + this.topic + "-0").json().at("/records/0/actions").toString())
+				.doesNotContain("retry");
+			assertThat(act(http, "retry", "target", this.topic + "-0@0").at("/command/carriedOut")).isEqualTo("false");
+			assertThat(act(http, "skip-key", "target", this.topic + "-0@1").status()).isEqualTo(409);
+			Http.Answer plan = act(http, "skip-key", "target", this.topic + "-0@0");
+			assertThat(act(http, "skip-key", "planId", plan.at("/command/plan/planId")).at("/command/plan/records"))
+				.isEqualTo("3");
+
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 3);
+			assertThat(app.bean(Ledger.class).booked).isEmpty();
 		}
 	}
 

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.KeyCommand;
@@ -70,6 +71,37 @@ class KeyCommandTests {
 		this.world.finish(180_000);
 
 		assertEnded(skips);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "paused", "deferred" })
+	void commandThatBeginsBehindTheFirstRecordIsRefusedInsteadOfWaiting(String state) {
+		start(state);
+		this.world.operator.pause("");
+
+		this.world.operator.endKey(false, this.account.subList(2, 30));
+		this.world.run(1_000);
+
+		assertThat(owner().commands.results().values()).containsExactly(KeyCommands.NOT_FIRST);
+		this.account.get(0).isPoison = false;
+		this.world.operator.resume("");
+		this.world.finish(60_000);
+		assertThat(this.account).allMatch((trip) -> trip.letter == null);
+	}
+
+	@Test
+	void skipReplacesAnOlderCommandForTheSameRecords() {
+		start("plain");
+		this.world.operator.endKey(false, this.account);
+		this.world.run(300);
+		List<Trip> rest = new ArrayList<>(this.account.stream().filter((trip) -> trip.letter == null).toList());
+		rest.addAll(sendAccount(1));
+
+		this.world.operator.endKey(true, rest);
+		this.world.run(2_000);
+
+		assertThat(this.world.kafka.lag()).isZero();
+		assertThat(this.world.kafka.records("trips-dlq")).hasSizeLessThan(10);
 	}
 
 	@Test

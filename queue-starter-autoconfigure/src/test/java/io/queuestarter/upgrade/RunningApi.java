@@ -92,6 +92,7 @@ final class RunningApi {
 		add("queues/{id}", this.http.get("queues/billing?group=true"));
 		add("queues/{id}/{partition}", this.http.get("queues/billing/" + topic + "-0"));
 		add("queues/{id}/tenants", this.http.get("queues/billing/tenants"));
+		add("queues/{id}/keys", this.http.get("queues/billing/keys"));
 		add("queues/{id}/history", QueueApp.eventually()
 			.until(() -> this.http.get("queues/billing/history"), (history) -> history.body().contains("[{")));
 		add("queuesearch/{id}",

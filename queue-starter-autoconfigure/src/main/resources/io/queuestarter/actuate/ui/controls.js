@@ -178,15 +178,16 @@ async function actOnKey(id, target, [action, label, done, effect]) {
  * @param {string} id
  * @param {string} target
  * @param {string[]} actions those that would have an effect
+ * @param {string} keyTarget the key's first record in the source partition
  */
-export const recordControls = (id, target, actions) => may(id).control && actions.length > 0 && h('div', { className: 'buttons' },
+export const recordControls = (id, target, actions, keyTarget = target) => may(id).control && actions.length > 0 && h('div', { className: 'buttons' },
   RECORD_ACTIONS.filter(([action]) => actions.includes(action)).map(([action, label, done, effect]) =>
     h('button', { id: `${action}-${target}`, className: action === 'skip' ? 'danger' : '', onclick: () => act(async () => {
       const given = await ask(`${label} ${target}? ${effect}`, label);
       return given ? command([id], { action, target, ...given }, `${done} ${target}`) : '';
     }) }, label)),
   KEY_ACTIONS.filter(([action]) => actions.includes(action)).map((kind) =>
-    h('button', { id: `${kind[0]}-${target}`, className: kind[0] === 'skip-key' ? 'danger' : '', onclick: () => act(() => actOnKey(id, target, kind)) }, kind[1])));
+    h('button', { id: `${kind[0]}-${target}`, className: kind[0] === 'skip-key' ? 'danger' : '', onclick: () => act(() => actOnKey(id, keyTarget, kind)) }, kind[1])));
 
 /**
  * @param {string} id

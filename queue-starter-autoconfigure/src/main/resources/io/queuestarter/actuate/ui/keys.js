@@ -23,12 +23,12 @@ function stateOf({ failingSince, busy, perSecond, first, sent }) {
  */
 function row(id, key) {
   const { partition, instance, first, records, estimated } = key;
-  const name = typeof key.key === 'string' ? h('p', { className: 'name long' }, value(key.key, key.keyEncoding)) : quiet('could not be read; see the page of ' + instance);
+  const name = typeof key.key === 'string' ? h('p', { className: 'name brief' }, value(key.key, key.keyEncoding)) : quiet('could not be read; see the page of ' + instance);
   return [[name, quiet(h('a', { href: link('queue', id, partition) }, partition), first.lane !== 'default' && ', lane ' + first.lane, ' on ' + instance)], stateOf(key),
     (estimated ? (first.deferred ? 'about ' : 'at least ') : '') + number(records),
     describe(first, 'key-' + partition, messageOf(id, first, key.message, instance)),
     // The first record of a busy key is finished before anybody can confirm a dialog.
-    recordControls(id, `${partition}@${first.offset}`, key.actions.filter((action) => action.endsWith('-key') || !key.busy))];
+    recordControls(id, `${partition}@${first.offset}`, key.actions.filter((action) => action.endsWith('-key') || !key.busy), key.target ?? '')];
 }
 
 /**

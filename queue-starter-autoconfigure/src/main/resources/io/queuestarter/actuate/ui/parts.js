@@ -72,11 +72,13 @@ export function describe(record, place, message) {
  * @param {Maybe<string>} owner the instance that has the record
  */
 export function messageOf(id, record, message, owner) {
-  if (!record.error || !may(id).payloads) {
+  if (!record.error || message === '' || !may(id).payloads) {
     return null;
   }
-  return message ? h('p', { className: 'bad exact message' }, message === '***' ? 'The message is hidden.' : message)
-    : h('p', { className: 'message' }, `If the exception has a message, ${owner} shows it.`);
+  return message ? h('p', { className: 'bad exact message' }, message === '***' ? 'The message is hidden.'
+    // The queue writes that of a timeout itself.
+    : record.error.startsWith('java.util.concurrent.TimeoutException') ? readable(message) : message)
+    : h('p', {}, `Only ${owner} shows the exception's message.`);
 }
 
 /**

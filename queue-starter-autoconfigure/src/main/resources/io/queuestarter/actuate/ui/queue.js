@@ -2,10 +2,10 @@
 
 import { get } from './api.js';
 import { charts } from './charts.js';
-import { giveUp, limits, pause } from './controls.js';
+import { giveUp, limits, pause, recordControls } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
 import { inTrouble, keysOf, troubledKeys } from './keys.js';
-import { describe, head, missing, stack, verdict } from './parts.js';
+import { content, describe, head, messageOf, missing, stack, verdict } from './parts.js';
 import { tenants } from './tenants.js';
 import { duration, exactly, number, plain, seconds, some, time, upTo, waits } from './words.js';
 
@@ -38,10 +38,10 @@ function freshFirst({ backlog, secondsLeft, ageSeconds }) {
  * @param {QueueHistory} history
  * @param {KeyList | null} keys
  */
-function figures({ pauses, summary: { id, writesLetters, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }, keys) {
+function figures({ pauses, all: { partitions }, summary: { id, writesLetters, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }, keys) {
   const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
   const isSmall = load.backlog <= Math.max(load.inFlight, load.perSecond);
-  const stays = isSmall ? load.backlog > 0 && (Boolean(partition) || level === 'BAD') : pauses.length > 0;
+  const stays = isSmall ? load.backlog > 0 && (Boolean(partition) || level === 'BAD' || partitions.some(({ progress }) => progress && isHeld(progress))) : pauses.length > 0;
   const trend = keys?.behindFailing ? `${number(keys.behindFailing)} of failing keys` : stays ? 'unfinished' : isSmall ? 'caught up' : gone;
   const letters = h('a', { href: link('letters', id), id: 'letters' }, typeof deadLetters === 'number' ? number(deadLetters) : '?');
   return h('dl', { className: 'figures' },
@@ -80,12 +80,27 @@ const isHeld = ({ stuck }) => seconds(stuck) >= 10;
  * @param {QueueDetail} detail
  * @param {KeyList | null} keys
  */
-function trouble(id, { all }, keys) {
+async function trouble(id, { all }, keys) {
   const held = all.partitions.flatMap(({ progress, side }) => progress ? [progress, ...side] : []).filter(isHeld).sort((one, other) => seconds(other.stuck) - seconds(one.stuck));
   const shown = inTrouble(keys, new Set(held.map(({ name, head: first }) => `${name}@${first?.offset}`)));
-  const rows = held.flatMap(({ name, stuck, head: first }) => first && !keys?.keys.some((key) => key.partition === name && key.first.offset === first.offset)
-    ? [[h('a', { href: link('queue', id, name), className: 'name' }, `${name}@${first.offset}`), duration(stuck), describe(first, 'held-' + name)]] : []).slice(0, MOST_HELD);
-  return [keys && troubledKeys(id, keys, shown), rows.length > 0 && [h('h2', {}, 'Records that hold a partition'), table('Records that hold a partition', ['Record', '#For', 'State'], rows)]];
+  const others = held.filter(({ name, head: first }) => first && !keys?.keys.some((key) => key.partition === name && key.first.offset === first.offset));
+  const rows = (await Promise.all(others.slice(0, MOST_HELD).map(({ name, stuck }) => heldRows(id, name, stuck)))).flat();
+  return [keys && troubledKeys(id, keys, shown),
+    rows.length > 0 && [h('h2', {}, 'Records that hold a partition'), table('Records that hold a partition', ['Record', '#For', 'State', 'Control'], rows)]];
+}
+
+/**
+ * The row of a partition's first record. There is none if the partition has just moved.
+ * @param {string} id
+ * @param {string} name of the partition
+ * @param {string} stuck
+ */
+async function heldRows(id, name, stuck) {
+  /** @type {Pick<PartitionRecords, 'records' | 'instance'>} */
+  const { records, instance } = await get(['queues', id, name]).catch((error) => error.code === 404 ? { records: [], instance: '' } : Promise.reject(error));
+  return records.slice(0, 1).map(({ detail, key, payload, decoded, message, actions = [] }) => [
+    [h('a', { href: link('queue', id, name), className: 'name' }, `${name}@${detail.offset}`), h('p', { className: 'brief' }, content(decoded?.key ?? key, decoded?.payload ?? payload))],
+    duration(stuck), describe(detail, 'held-' + name, messageOf(id, detail, message, instance)), recordControls(id, `${name}@${detail.offset}`, actions)]);
 }
 
 /**
@@ -153,6 +168,7 @@ export function queue(id) {
   return { content: [head(id, 'queue'), top, plots.element, bottom], update: async () => {
     /** @type {[QueueDetail, QueueHistory, KeyList | null]} */
     const [detail, history, keys] = await Promise.all([get(['queues', id]), updates++ % 5 === 0 ? get(['queues', id, 'history']) : drawn, keysOf(id)]);
+    const troubled = await trouble(id, detail, keys);
     drawn = history;
     const { all } = detail.summary;
     if (!all.complete && Date.now() > askAt) {
@@ -164,7 +180,7 @@ export function queue(id) {
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
       missing(all.problem), problems(detail), stuckCalls(detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
-      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), trouble(id, detail, keys), figures(detail, history, keys), freshFirst(all.load.freshFirst));
+      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), troubled, figures(detail, history, keys), freshFirst(all.load.freshFirst));
     plots.draw(history.samples, history.starts ?? []);
     show(bottom, await tenants(detail), tables(id, detail, committed));
   } };

@@ -44,11 +44,11 @@ export function exactly(text) {
 }
 
 /**
- * Puts the durations in a text of the queue into words: PT12.767S becomes '12 s'.
+ * Puts the durations and times in a text of the queue into words: PT12.767S becomes '12 s'.
  * @param {string} text
  */
 export const readable = (text) => text.replace(/\bPT(?=\d)(?:\d+H)?(?:\d+M)?(?:[\d.]+S)?\b/g,
-  (found) => seconds(found) < 1 ? exactly(found) : duration(found));
+  (found) => seconds(found) < 1 ? exactly(found) : duration(found)).replace(/\b\d{4}-\d\d-\d\dT[\d:.]+Z/g, time);
 
 /** @param {string} text the age of a report */
 export const upTo = (text) => `The figures are up to ${duration(`PT${Math.max(1, Math.ceil(seconds(text)))}S`)} old.`;

@@ -56,6 +56,14 @@ public final class KeyCommands {
 	/** The result while the owner carries a command out. */
 	public static final int BEGUN = 2;
 
+	/**
+	 * The result if an earlier record of the key is unfinished, so that nothing is done.
+	 */
+	public static final int NOT_FIRST = 3;
+
+	/** An older command may have begun on another instance. */
+	private static final Duration NEW_FOR = Duration.ofSeconds(15);
+
 	private static final Logger LOGGER = LoggerFactory.getLogger(KeyCommands.class);
 
 	private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
@@ -109,8 +117,13 @@ public final class KeyCommands {
 		}
 	}
 
+	/** The newest first, so that a skip can replace a command whose writes fail. */
 	List<KeyDirective> directives() {
-		return this.runs.values().stream().flatMap((run) -> Stream.ofNullable(run.directive)).toList();
+		return this.runs.values()
+			.stream()
+			.sorted(Comparator.comparing((Run run) -> run.stored.since()).reversed())
+			.flatMap((run) -> Stream.ofNullable(run.directive))
+			.toList();
 	}
 
 	/** Names of the partitions that must wait until a key is known. */
@@ -143,15 +156,25 @@ public final class KeyCommands {
 	}
 
 	private void readKeys() {
-		try {
-			this.runs.values().stream().filter((run) -> !run.isRead).forEach(this::readKey);
+		QueueException failure = null;
+		for (Run run : this.runs.values()) {
+			try {
+				if (!run.isRead) {
+					readKey(run);
+				}
+			}
+			catch (QueueException ex) {
+				failure = ex;
+			}
+		}
+		if (failure == null) {
 			this.queue.findings().report("keys of commands", List.of());
 		}
-		catch (QueueException ex) {
+		else {
 			this.queue.findings()
 				.reportFailedCheck("keys of commands", "an operator skips or dead-letters a key, so "
 						+ partitionsToPause().toList() + " wait until that key is read, or until the action cancel-key",
-						ex);
+						failure);
 		}
 	}
 
@@ -160,15 +183,31 @@ public final class KeyCommands {
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.queue), this.queue.time()::nanoTime)) {
 			ConsumerRecord<byte[], byte[]> sample = command.readSample(scanner, READ_TIMEOUT);
 			if (sample != null) {
-				run.directive = new KeyDirective(command.partition(), ByteBuffer.wrap(sample.key()),
+				KeyDirective directive = new KeyDirective(command.partition(), ByteBuffer.wrap(sample.key()),
 						this.queue.settings().lanes().rules().of(sample.headers()).lane(), command.firstOffset(),
 						command.lastOffset(), command.latestMillis(), command.skips(),
 						new OperatorAction(run.stored.since(), run.stored.by(), run.stored.reason(), null, null),
 						command.describe(run.stored));
+				run.isRefused = hasEarlierRecord(run, directive);
+				run.directive = run.isRefused ? null : directive;
 			}
 		}
 		run.isRead = true;
 		this.commands.apply();
+	}
+
+	/**
+	 * Whether a new command would have to wait for an earlier record of its key, and so
+	 * take effect at a time that nobody expects. A later owner does not ask, because it
+	 * may repeat earlier records.
+	 */
+	private boolean hasEarlierRecord(Run run, KeyDirective directive) {
+		return this.queue.time().brokerNow().isBefore(run.stored.since().plus(NEW_FOR)) && this.queue.records()
+			.stream()
+			.filter((records) -> records.partition().equals(directive.partition()))
+			.anyMatch((records) -> unfinished(records, directive).stream()
+				.limit(1)
+				.anyMatch((first) -> first.offset() < directive.firstOffset()));
 	}
 
 	private void proceed(Run run) {
@@ -191,7 +230,7 @@ public final class KeyCommands {
 			return;
 		}
 		if (directive == null) {
-			setResult(run, KEY_UNKNOWN);
+			setResult(run, run.isRefused ? NOT_FIRST : KEY_UNKNOWN);
 		}
 		else {
 			boolean isPolled = view.isPolled(directive.lastOffset()) || (view.end() >= 0 && view.unfinished() == 0);
@@ -200,7 +239,11 @@ public final class KeyCommands {
 		Duration wait = COMMIT_TIME.plus(this.queue.settings().properties().ledger().commitInterval().multipliedBy(2));
 		if (!Objects.equals(run.result, BEGUN) && view.commit().failingSince() == null
 				&& this.queue.time().nanoTime() - run.progressNanos >= wait.toNanos()) {
-			this.commands.end(run.stored.target());
+			// A new command may have the same target.
+			this.commands.refresh();
+			if (this.runs.containsValue(run)) {
+				this.commands.end(run.stored.target());
+			}
 		}
 	}
 
@@ -213,8 +256,7 @@ public final class KeyCommands {
 		if (run.next.isEmpty()) {
 			DeferredBacklog deferred = records.deferredBacklog(Digests.ofKey(key));
 			boolean isInLog = deferred != null && deferred.from() <= directive.lastOffset();
-			run.next.addAll(unfinished(records, directive,
-					Objects.requireNonNull(DeliveryOrder.keyOf(directive.partition(), key))));
+			run.next.addAll(unfinished(records, directive));
 			if (run.next.isEmpty()) {
 				return !isInLog && Objects.equals(deferred, records.deferredBacklog(Digests.ofKey(key)));
 			}
@@ -238,7 +280,8 @@ public final class KeyCommands {
 	}
 
 	/** The due records that may have the key, also those before the first offset. */
-	private static List<Delivery> unfinished(OpenRecords records, KeyDirective directive, Object orderKey) {
+	private static List<Delivery> unfinished(OpenRecords records, KeyDirective directive) {
+		Object orderKey = Objects.requireNonNull(DeliveryOrder.keyOf(directive.partition(), directive.key().array()));
 		List<Delivery> found = new ArrayList<>();
 		records.forEach((delivery) -> {
 			if (directive.isInReach(delivery) && delivery.context().isServed() && !delivery.awaitsSchedule()
@@ -255,8 +298,10 @@ public final class KeyCommands {
 			return;
 		}
 		if (result != null && run.result == null) {
-			LOGGER.warn("Queue '{}': {}{}", this.queue.id(), run.command.describe(run.stored), (result == KEY_UNKNOWN)
-					? ". Nothing is done, because the record that names the key is deleted" : "");
+			LOGGER.warn("Queue '{}': {}{}", this.queue.id(), run.command.describe(run.stored),
+					(result == KEY_UNKNOWN) ? ". Nothing is done, because the record that names the key is deleted"
+							: (result == NOT_FIRST)
+									? ". Nothing is done, because an earlier record of the key is unfinished" : "");
 		}
 		run.result = result;
 		run.progressNanos = this.queue.time().nanoTime();
@@ -281,6 +326,8 @@ public final class KeyCommands {
 
 		/** Volatile; null unless this instance owns the partition. */
 		private volatile @Nullable Integer result;
+
+		private boolean isRefused;
 
 		private long progressNanos;
 

@@ -135,7 +135,8 @@ public final class OneTimeCommands {
 		if (!actOn(command, found.get(0))) {
 			return null;
 		}
-		return (command.action() == Command.Action.RETRY && reason != null && reason.outlastsRetry()) ? STILL_WAITS : 1;
+		boolean waits = (reason != null && reason.outlastsRetry()) || found.get(0).waitsFor() == WaitReason.PAUSE;
+		return (command.action() == Command.Action.RETRY && waits) ? STILL_WAITS : 1;
 	}
 
 	/**

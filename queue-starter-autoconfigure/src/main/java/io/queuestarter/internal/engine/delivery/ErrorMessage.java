@@ -2,8 +2,6 @@ package io.queuestarter.internal.engine.delivery;
 
 import java.util.Objects;
 
-import org.jspecify.annotations.Nullable;
-
 import io.queuestarter.internal.base.log.Errors;
 
 /**
@@ -19,13 +17,15 @@ public record ErrorMessage(String text, boolean isCut) {
 	/** Each failed record in memory keeps its message. */
 	private static final int MAX_LENGTH = 500;
 
-	/** Returns null if neither the exception nor its root cause has a message. */
-	static @Nullable ErrorMessage of(Throwable error) {
+	/** Stands for no message, which is not the same as an unknown one. */
+	private static final ErrorMessage EMPTY = new ErrorMessage("", false);
+
+	static ErrorMessage of(Throwable error) {
 		String own = Objects.toString(Errors.messageOf(error), "");
 		String root = Objects.toString(Errors.messageOf(Errors.rootCauseOf(error)), "");
 		String text = own.contains(root) ? own : own.isEmpty() ? root : own + "; caused by: " + root;
 		if (text.length() <= MAX_LENGTH) {
-			return text.isBlank() ? null : new ErrorMessage(text, false);
+			return text.isBlank() ? EMPTY : new ErrorMessage(text, false);
 		}
 		int end = Character.isHighSurrogate(text.charAt(MAX_LENGTH - 1)) ? MAX_LENGTH - 1 : MAX_LENGTH;
 		return new ErrorMessage(text.substring(0, end), true);

@@ -146,6 +146,11 @@ public final class TaskQueue<T> {
 		return this.allocator.readKeyOrdering((keys) -> keys.hasFinishedFollower(task) ? 1 : 0) > 0;
 	}
 
+	/** Whether another task owns the key of this one, also during a pause. */
+	public boolean isFollower(T task) {
+		return this.allocator.readKeyOrdering((keys) -> keys.isFollower(task) ? 1 : 0) > 0;
+	}
+
 	/** The task of this queue that gets a slot next, or {@code null} if none waits. */
 	public @Nullable T first() {
 		this.allocator.lock.lock();

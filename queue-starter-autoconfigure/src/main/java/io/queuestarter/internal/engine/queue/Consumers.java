@@ -416,6 +416,10 @@ final class Consumers implements ConsumerHost {
 		this.hasByteInterceptors = hasAny;
 	}
 
+	boolean hasByteInterceptors() {
+		return this.hasByteInterceptors;
+	}
+
 	boolean maySeek() {
 		return this.settings.adopted() != null && this.hasRebalanceListener;
 	}

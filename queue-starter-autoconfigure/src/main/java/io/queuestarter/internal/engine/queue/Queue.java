@@ -241,7 +241,7 @@ public final class Queue {
 		this.events.topicsChanged();
 		this.lanes.start();
 		LOGGER.info(
-				"Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}; ordering {}, preset {}; Queue Starter {}",
+				"Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}; ordering: {}, preset: {}; Queue Starter {}",
 				id(), this.group, configuredLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
 				this.settings.lanes().summary(),
 				this.settings.isLoweredByPool("dispatch.max-in-flight")
@@ -286,6 +286,10 @@ public final class Queue {
 	 */
 	public void setHasByteInterceptors(boolean hasAny) {
 		this.consumers.setHasByteInterceptors(hasAny);
+	}
+
+	public boolean hasByteInterceptors() {
+		return this.consumers.hasByteInterceptors();
 	}
 
 	/** Whether the application's rebalance listener can move the queue's position. */

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
@@ -27,11 +27,13 @@ public record KeyVerdict(Group group, Contents contents) {
 
 	public Verdict addTo(Verdict verdict, long backlog) {
 		List<Group.OwnedKey> keys = this.group.keys();
-		Group.Owned held = (verdict.partition() != null) ? this.group.partitions().get(verdict.partition()) : null;
+		Group.Owned held = (verdict.partition() != null) ? this.group.partitions().get(verdict.partition())
+				: new StallVerdicts(this.group).longestStuck().orElse(null);
 		RecordDetail head = (held != null && !held.status().records().isEmpty()) ? held.status().records().get(0)
 				: null;
 		Optional<Group.OwnedKey> atHead = keys.stream()
-			.filter((key) -> head != null && key.status().position().equals(verdict.partition() + "@" + head.offset()))
+			.filter((key) -> held != null && head != null
+					&& key.status().position().equals(held.status().name() + "@" + head.offset()))
 			.findAny();
 		Optional<Group.OwnedKey> failing = atHead.filter((key) -> key.failingFor() != null)
 			.or(() -> keys.stream()
@@ -40,29 +42,40 @@ public record KeyVerdict(Group group, Contents contents) {
 		Optional<Group.OwnedKey> busy = keys.stream()
 			.filter((key) -> key.status().isBusy() && key.status().records() >= BUSY_SHARE * backlog)
 			.max(Comparator.comparingLong((key) -> key.status().records()));
-		Optional<String> first = failing.flatMap(this::fails).or(() -> atHead.flatMap(this::waits));
-		String headKey = (failing.isEmpty() && atHead.isEmpty() && held != null && head != null)
-				? this.contents.keyOf(held, head.offset()) : null;
-		Stream<String> before = (held != null) ? first.stream() : Stream.empty();
-		Stream<String> after = Stream
-			.of((held != null) ? Optional.<String>empty() : first,
-					Optional.ofNullable(headKey).map((key) -> "That record has key '" + key + "'."),
-					busy.flatMap(this::isBusy))
-			.flatMap(Optional::stream);
-		String text = Stream.of(before, Stream.of(verdict.text()), after)
-			.flatMap(Function.identity())
-			.collect(Collectors.joining(" "));
-		return new Verdict(verdict.level(), text, verdict.partition(), verdict.exception());
+		Optional<String> trouble = failing.flatMap(this::fails)
+			.or(() -> atHead.flatMap(this::waits))
+			.or(() -> (held != null && head != null) ? holds(held, head) : Optional.empty());
+		// Another cause, such as an outage, goes first.
+		Stream<Optional<String>> sentences = (verdict.partition() != null)
+				? Stream.of(trouble, Optional.of(verdict.text()), busy.flatMap(this::isBusy))
+				: Stream.of(Optional.of(verdict.text()), trouble, busy.flatMap(this::isBusy));
+		return new Verdict(verdict.level(), sentences.flatMap(Optional::stream).collect(Collectors.joining(" ")),
+				verdict.partition(), verdict.exception());
+	}
+
+	/**
+	 * For a record that is not listed by its key, as with {@code ordering: partition}.
+	 */
+	private Optional<String> holds(Group.Owned held, RecordDetail head) {
+		String position = held.status().name() + "@" + head.offset();
+		return Optional.ofNullable(this.contents.keyOf(held, head.offset()))
+			.map((key) -> "The record " + position + " has key '" + key + "'"
+					+ ((head.error() != null) ? ", and has failed" + cause(held.report(), position, head) : "") + ".");
+	}
+
+	private String cause(Report owner, String position, RecordDetail record) {
+		String error = record.error();
+		String message = this.contents.messageOf(owner, position);
+		return StallVerdicts.with((error != null) ? error.split("[ ,:]", 2)[0] : null)
+				+ (StringUtils.hasText(message) ? " (" + message + ")" : "");
 	}
 
 	private Optional<String> fails(Group.OwnedKey key) {
-		String error = key.status().first().error();
-		String message = this.contents.messageOf(key);
+
 		int others = this.group.fresh().stream().mapToInt((report) -> report.status().keys().failing()).sum() - 1;
 		return named(key)
 			.map((name) -> name + " has failed for " + StallVerdicts.format(Objects.requireNonNull(key.failingFor()))
-					+ StallVerdicts.with((error != null) ? error.split("[ ,:]", 2)[0] : null)
-					+ ((message != null) ? " (" + message + ")" : "") + behind(key.status()) + "."
+					+ cause(key.report(), key.status().position(), key.status().first()) + behind(key.status()) + "."
 					+ ((others > 0)
 							? " " + Verdict.count(others, "other key") + ((others > 1) ? " fail" : " fails") + ", too."
 							: ""));
@@ -106,7 +119,7 @@ public record KeyVerdict(Group group, Contents contents) {
 
 		@Nullable String keyOf(Group.Owned partition, long offset);
 
-		@Nullable String messageOf(Group.OwnedKey key);
+		@Nullable String messageOf(Report owner, String position);
 
 	}
 

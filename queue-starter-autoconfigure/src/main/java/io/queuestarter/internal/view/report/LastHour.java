@@ -53,9 +53,9 @@ public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullab
 	/**
 	 * Estimates when the backlog is gone. It measures from the highest recent backlog, so
 	 * that a burst does not hide the progress. A fall from 900 to 600 in 30 seconds gives
-	 * 60 seconds. There is no estimate if the last step has gained nothing, or if the
-	 * whole gain is what finishes within a second, because the backlog varies by that
-	 * much anyway.
+	 * 60 seconds. But the pace is at most that of the last step, because an operator may
+	 * have skipped many records before. A backlog varies by what finishes in a second, so
+	 * a smaller fall gives no estimate.
 	 */
 	private static @Nullable Duration catchUp(List<Sample> recent) {
 		Sample last = recent.get(recent.size() - 1);
@@ -63,11 +63,15 @@ public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullab
 		if (last.backlog() == 0) {
 			return Duration.ZERO;
 		}
-		long gained = peak.backlog() - last.backlog();
-		return (gained > last.processed() && last.backlog() < recent.get(recent.size() - 2).backlog())
-				? Duration.ofSeconds(Math
-					.round((double) last.backlog() * Duration.between(peak.time(), last.time()).toSeconds() / gained))
-				: null;
+		if (peak.backlog() - last.backlog() <= last.processed()) {
+			return null;
+		}
+		double perSecond = Math.min(fallPerSecond(peak, last), fallPerSecond(recent.get(recent.size() - 2), last));
+		return (perSecond > 0) ? Duration.ofSeconds(Math.round(last.backlog() / perSecond)) : null;
+	}
+
+	private static double fallPerSecond(Sample from, Sample to) {
+		return (double) (from.backlog() - to.backlog()) / Duration.between(from.time(), to.time()).toSeconds();
 	}
 
 }

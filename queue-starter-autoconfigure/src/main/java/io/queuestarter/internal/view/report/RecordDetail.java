@@ -20,11 +20,12 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
  * @param stack what its handler is doing, the innermost call first
  * @param waitsFor what it waits for, or {@code null} while it runs
  * @param decision why the record is retried or dead-lettered, or {@code null}
+ * @param follower whether an earlier record of its key or partition is unfinished
  * @param deferred whether it belongs to a deferred key
  */
 public record RecordDetail(long offset, String lane, String age, String state, @Nullable String running, int attempt,
 		@Nullable String error, @Nullable Instant nextAttempt, List<String> stack, @Nullable WaitReason waitsFor,
-		@Nullable String decision, boolean deferred) {
+		@Nullable String decision, boolean follower, boolean deferred) {
 
 	/**
 	 * Describes a record, without its key and payload.
@@ -34,14 +35,14 @@ public record RecordDetail(long offset, String lane, String age, String state, @
 		return new RecordDetail(open.offset(), open.lane(), open.age().toString(), open.state(),
 				(open.running() != null) ? open.running().toString() : null, open.attempt(), open.error(),
 				open.nextAttempt(), (frames > 0) ? open.stack().get().stream().limit(frames).toList() : List.of(),
-				open.waitsFor(), open.decision(), open.isDeferred());
+				open.waitsFor(), open.decision(), open.isFollower(), open.isDeferred());
 	}
 
 	/**
 	 * Whether it waits for the first record of a deferred key, and so takes no command.
 	 */
 	public boolean waitsBehindDeferred() {
-		return this.deferred && this.waitsFor == WaitReason.KEY;
+		return this.deferred && this.follower;
 	}
 
 }

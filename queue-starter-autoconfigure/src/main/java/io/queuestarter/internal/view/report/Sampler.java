@@ -89,9 +89,10 @@ final class Sampler {
 				|| !this.queue.pausesAndLimits().container().targets().isEmpty()
 				|| this.queue.figures().circuitStates().stream().anyMatch(CircuitState::paused)) {
 			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
-				WaitReason reason = delivery.waitsFor();
-				if ((reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE || reason == WaitReason.KEY)
-						&& delivery.timestamp() > 0) {
+				// Asking for the reason takes a lock.
+				WaitReason reason = (delivery.timestamp() > 0 && delivery.timestamp() < oldest.get())
+						? delivery.waitsFor() : null;
+				if (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE || reason == WaitReason.KEY) {
 					oldest.accumulate(dueMillis(delivery));
 				}
 			}));

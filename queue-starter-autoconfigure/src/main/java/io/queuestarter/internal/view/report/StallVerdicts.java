@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -73,13 +74,15 @@ record StallVerdicts(Group group) {
 	}
 
 	Stream<Verdict> stuckPartition() {
+		return longestStuck().stream().map(this::stuck);
+	}
+
+	Optional<Group.Owned> longestStuck() {
 		return this.group.partitions()
 			.values()
 			.stream()
 			.filter((owned) -> owned.report().isFresh() && owned.status().stuck().compareTo(Verdict.SLOW) >= 0)
-			.max(Comparator.comparing((owned) -> owned.status().stuck()))
-			.stream()
-			.map(this::stuck);
+			.max(Comparator.comparing((owned) -> owned.status().stuck()));
 	}
 
 	/**

@@ -10,6 +10,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
@@ -28,7 +29,10 @@ public final class KeyScan {
 
 	private final Queue queue;
 
-	private final ConsumerRecord<byte[], byte[]> first;
+	/** Any record of the key. */
+	private final ConsumerRecord<byte[], byte[]> sample;
+
+	private final long firstOffset;
 
 	private final String lane;
 
@@ -51,28 +55,32 @@ public final class KeyScan {
 	/** The end of the log, if the scan has not reached it; otherwise -1. */
 	private long unreachedEnd = -1;
 
-	private KeyScan(Queue queue, ConsumerRecord<byte[], byte[]> first, @Nullable KeyStatus reported) {
+	private KeyScan(Queue queue, ConsumerRecord<byte[], byte[]> sample, long firstOffset,
+			@Nullable KeyStatus reported) {
 		this.queue = queue;
-		this.first = first;
-		this.last = first;
-		this.lane = laneOf(first);
+		this.sample = sample;
+		this.firstOffset = firstOffset;
+		this.last = sample;
+		this.lane = laneOf(sample);
 		this.reported = reported;
 		this.nowMillis = queue.time().brokerNow().toEpochMilli();
-		this.latestMillis = Math.max(this.nowMillis, first.timestamp());
+		this.latestMillis = Math.max(this.nowMillis, sample.timestamp());
 	}
 
 	/**
 	 * Reads until the end of the log or the timeout.
-	 * @param first a record that has a key
+	 * @param sample a record that has the key
+	 * @param firstOffset where to begin; the topic may no longer have that record
 	 * @param reported what the owner reports on that record's key, or {@code null}
 	 */
-	public static KeyScan run(Queue queue, ConsumerRecord<byte[], byte[]> first, @Nullable KeyStatus reported,
-			LetterScanner scanner, Duration timeout) {
-		KeyScan keyScan = new KeyScan(queue, first, reported);
+	public static KeyScan run(Queue queue, ConsumerRecord<byte[], byte[]> sample, long firstOffset,
+			@Nullable KeyStatus reported, LetterScanner scanner, Duration timeout) {
+		KeyScan keyScan = new KeyScan(queue, sample, firstOffset, reported);
 		TopicPartition partition = keyScan.partition();
-		long end = Objects.requireNonNull(scanner.spans(List.of(partition), timeout).get(partition)).end();
-		Scan scan = scanner.scan(Map.of(partition, first.offset()), Map.of(partition, end), Long.MAX_VALUE, timeout,
-				(letter) -> {
+		LogSpan log = Objects.requireNonNull(scanner.spans(List.of(partition), timeout).get(partition));
+		long end = log.end();
+		Scan scan = scanner.scan(Map.of(partition, Math.max(firstOffset, log.start())), Map.of(partition, end),
+				Long.MAX_VALUE, timeout, (letter) -> {
 					keyScan.add(letter.record());
 					return ScanDecision.NEXT;
 				});
@@ -81,7 +89,7 @@ public final class KeyScan {
 	}
 
 	private void add(ConsumerRecord<byte[], byte[]> record) {
-		if (!Arrays.equals(record.key(), this.first.key()) || !laneOf(record).equals(this.lane)) {
+		if (!Arrays.equals(record.key(), this.sample.key()) || !laneOf(record).equals(this.lane)) {
 			return;
 		}
 		long due = Schedule.dueMillis(record, this.queue.time());
@@ -99,14 +107,13 @@ public final class KeyScan {
 	}
 
 	private TopicPartition partition() {
-		return new TopicPartition(this.first.topic(), this.first.partition());
+		return new TopicPartition(this.sample.topic(), this.sample.partition());
 	}
 
 	/** The command for these records. */
 	public KeyCommand command(boolean skips) {
-		return new KeyCommand(skips, partition(), this.first.offset(),
-				Math.max(this.last.offset(), this.unreachedEnd - 1), this.last.offset(), this.last.timestamp(),
-				this.latestMillis);
+		return new KeyCommand(skips, partition(), this.firstOffset, Math.max(this.last.offset(), this.unreachedEnd - 1),
+				this.last.offset(), this.last.timestamp(), this.latestMillis);
 	}
 
 	/** The owner's count goes first, because it leaves out records that were skipped. */
@@ -114,8 +121,9 @@ public final class KeyScan {
 		if (this.reported == null) {
 			return this.found;
 		}
-		return !this.reported.first().deferred() ? this.reported.records() + this.foundLater
-				: (this.unreachedEnd < 0) ? this.found : Math.max(this.found, this.reported.records());
+		long inSource = this.reported.records() - this.reported.copies();
+		return !this.reported.first().deferred() ? inSource + this.foundLater
+				: (this.unreachedEnd < 0) ? this.found : Math.max(this.found, inSource);
 	}
 
 	/**

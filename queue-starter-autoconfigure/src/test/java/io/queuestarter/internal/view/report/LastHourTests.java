@@ -36,6 +36,12 @@ class LastHourTests {
 	}
 
 	@Test
+	void earlierSkipOfManyRecordsIsNoPace() {
+		assertThat(LastHour.of(List.of(sample(0, 30_700, 1), sample(10, 650, 1), sample(20, 600, 1)), null, false)
+			.catchUp()).hasSeconds(120);
+	}
+
+	@Test
 	void startsAreListedAlthoughTheirSamplesAreIncomplete() {
 		Sample first = sample(10, 0, 0.5).withStart(new Application("1.2", Instant.EPOCH, null));
 

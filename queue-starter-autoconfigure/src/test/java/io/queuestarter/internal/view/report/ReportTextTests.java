@@ -64,7 +64,7 @@ class ReportTextTests {
 
 	static Status status(String text) {
 		RecordDetail record = new RecordDetail(7, "", "PT1S", "IN_FLIGHT", null, 0, text, Instant.EPOCH,
-				List.of(text, ""), WaitReason.RATE, "counted as an outage", true);
+				List.of(text, ""), WaitReason.RATE, "counted as an outage", true, true);
 		return new Status(text, QueueState.PAUSED,
 				new Status.Load(1, 0, 3, 4, 5, 0.5, new BacklogFigures(7, null, 0.25)), LimitReason.TIMEOUTS,
 				Map.of(WaitReason.KEY, 0),
@@ -81,11 +81,10 @@ class ReportTextTests {
 				true,
 				new StuckCalls(4, List.of(new StuckCalls.Call("a.b-0@7", Duration.ofSeconds(40), List.of("a.E")))),
 				new Application("1.4", Instant.EPOCH, null),
-				new Keys(1, 30,
-						List.of(new KeyStatus("a.b-0", "a.b-0",
-								new RecordDetail(7, "", "PT1S", "WAITING", null, 3, "a.F", null, List.of(), null, null,
-										false),
-								Instant.EPOCH, 44, 30, true, Duration.ofSeconds(85), 0.5))),
+				new Keys(1, 30, List.of(new KeyStatus("a.b-0", "a.b-0",
+						new RecordDetail(7, "", "PT1S", "WAITING", null, 3, "a.F", null, List.of(), null, null, false,
+								false),
+						Instant.EPOCH, 7, 44, 30, 1, true, Duration.ofSeconds(85), 0.5))),
 				Map.of("a.b-0@7", new ErrorMessage("a = b", true)));
 	}
 

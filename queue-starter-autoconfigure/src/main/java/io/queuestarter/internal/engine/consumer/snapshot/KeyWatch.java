@@ -103,9 +103,11 @@ public final class KeyWatch {
 			Delivery first = backlog.first;
 			OpenRecord open = OpenRecord.of(first, this.time);
 			if (open != null) {
-				listed.add(new KeyView(first.source(), first.range().partition(), open, backlog.lastOffset,
-						backlog.size(), backlog.deferred != null || partlyRead.contains(first.source()),
-						backlog.failingFor(now), Objects.requireNonNullElse(pace.perSecond(), 0.0)));
+				listed.add(new KeyView(first.source(), first.range().partition(), open, backlog.firstOffset,
+						backlog.lastOffset, backlog.size(),
+						backlog.records.size() - backlog.originalsUpTo(Long.MAX_VALUE),
+						backlog.deferred != null || partlyRead.contains(first.source()), backlog.failingFor(now),
+						Objects.requireNonNullElse(pace.perSecond(), 0.0)));
 			}
 		}
 		this.paces = nextPaces;
@@ -147,6 +149,8 @@ public final class KeyWatch {
 		/** Whether the first record has failed. Asking for a delay is no failure. */
 		private boolean hasFailed;
 
+		private long firstOffset = -1;
+
 		private long lastOffset = -1;
 
 		private @Nullable DeferredBacklog deferred;
@@ -165,6 +169,8 @@ public final class KeyWatch {
 			}
 			this.hasFailed = this.first.hasFailed() && !this.first.waitedFor(WaitReason.RETRY_AFTER);
 			if (delivery.copiedFrom() == null) {
+				this.firstOffset = (this.firstOffset < 0) ? delivery.offset()
+						: Math.min(this.firstOffset, delivery.offset());
 				this.lastOffset = Math.max(this.lastOffset, delivery.offset());
 			}
 			if (this.deferred == null && delivery.isDeferred()) {

@@ -19,6 +19,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
  * A record that was polled and is not settled, for operators.
@@ -35,12 +36,14 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
  * waits for the end of a pause
  * @param stack tells what its handler is doing at the time of the call
  * @param message message of the last failure, or {@code null}
+ * @param isFollower whether an earlier record of its key or partition is unfinished,
+ * whatever else it waits for
  * @param isDeferred whether it belongs to the backlog of a deferred key
  */
 public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Duration age, String state,
 		@Nullable WaitReason waitsFor, @Nullable Duration running, int attempt, @Nullable String error,
 		@Nullable String decision, @Nullable Instant nextAttempt, Supplier<List<String>> stack,
-		@Nullable ErrorMessage message, boolean isDeferred) {
+		@Nullable ErrorMessage message, boolean isFollower, boolean isDeferred) {
 
 	/** Tells a dropped record from one without key and value, whose size is -1. */
 	private static final int DROPPED = -2;
@@ -74,7 +77,13 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 				(attempt != null && !attempt.hasLeft()) ? millis(attempt.elapsedNanos(nowNanos)) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next,
 				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of,
-				delivery.lastMessage(), delivery.isDeferred());
+				delivery.lastMessage(), isFollower(delivery), delivery.isDeferred());
+	}
+
+	private static boolean isFollower(Delivery delivery) {
+		TaskQueue<Delivery> queue = delivery.queue();
+		WaitReason reason = delivery.waitsFor();
+		return reason == WaitReason.KEY || (reason == WaitReason.PAUSE && queue != null && queue.isFollower(delivery));
 	}
 
 	/** What a record waits for, also within its handler; null if it does not wait. */
