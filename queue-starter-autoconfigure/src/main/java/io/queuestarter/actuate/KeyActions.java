@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -244,6 +245,10 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 		if (sample == null) {
 			return unknownPlan("The last record of the plan is no longer in the topic.");
 		}
+		Problem conflict = conflict(queue, command, sample);
+		if (conflict != null) {
+			return conflict.response();
+		}
 		KeyPlan plan = describe(queue, id, command, sample, contents);
 		Runnable event = () -> this.audit.publishKeyAction(
 				command.skips() ? "QUEUE_KEY_SKIPPED" : "QUEUE_KEY_DEAD_LETTERED", queue.id(), plan, stored);
@@ -256,18 +261,52 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 		event.run();
 		Group group = GroupCommands.results(asked, stored).isEmpty() ? asked
 				: this.reports.await(queue,
-						(current) -> GroupCommands.results(current, stored)
+						(current) -> !isInForce(queue, stored) || GroupCommands.results(current, stored)
 							.stream()
 							.anyMatch((result) -> result != KeyCommands.BEGUN));
 		List<Integer> results = GroupCommands.results(group, stored);
 		boolean isDone = results.contains(KeyCommands.DONE);
 		String detail = isDone ? "The owner of the partition has carried it out." : results.contains(KeyCommands.BEGUN)
 				? "The owner of the partition has begun, and continues."
-				: results.isEmpty()
-						? "It is stored for a day, for the owner of the partition. If that has an earlier version, it ignores the command. "
-								+ GroupCommands.explainMissingAnswer(group)
-						: "Nothing is done, because the last record of the plan is no longer in the topic.";
+				: (results.isEmpty() && !isInForce(queue, stored)) ? "It was cancelled before it had finished."
+						: results.isEmpty()
+								? "It is stored for a day, for the owner of the partition. If that has an earlier version, it ignores the command. "
+										+ GroupCommands.explainMissingAnswer(group)
+								: "Nothing is done, because the last record of the plan is no longer in the topic.";
 		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail, plan)), isDone ? 200 : 202);
+	}
+
+	private static boolean isInForce(Queue queue, Command stored) {
+		return QueueControl.of(queue)
+			.commands()
+			.keyCommands()
+			.inForce()
+			.stream()
+			.anyMatch((each) -> each.id().equals(stored.id()));
+	}
+
+	/**
+	 * Returns a problem if another action still works on the same records. A skip must
+	 * not drop what somebody else is saving as dead letters.
+	 */
+	private @Nullable Problem conflict(Queue queue, KeyCommand command, ConsumerRecord<byte[], byte[]> sample) {
+		QueueControl.of(queue).commands().refresh();
+		for (Command stored : QueueControl.of(queue).commands().keyCommands().inForce()) {
+			KeyCommand other = Objects.requireNonNull(KeyCommand.of(stored));
+			boolean overlaps = other.partition().equals(command.partition())
+					&& other.firstOffset() <= command.lastOffset() && command.firstOffset() <= other.lastOffset()
+					&& other.skips() != command.skips();
+			if (overlaps && !GroupCommands.results(this.reports.of(queue), stored).contains(KeyCommands.DONE)
+					&& Stream.ofNullable(read(queue, other.partition(), other.sampleOffset()))
+						.anyMatch((record) -> Arrays.equals(record.key(), sample.key()))) {
+				return Problem.of("queue/key-action-running", "Another action is running", 409,
+						"The records of this key in " + other.range() + " are being "
+								+ (other.skips() ? "skipped" : "dead-lettered") + ", by " + stored.by()
+								+ "; nothing was done.",
+						"Wait until that ends, or stop it with the action cancel-key.");
+			}
+		}
+		return null;
 	}
 
 	private static WebEndpointResponse<?> unknownPlan(String detail) {

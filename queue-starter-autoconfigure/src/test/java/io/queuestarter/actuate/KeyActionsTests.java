@@ -2,6 +2,7 @@ package io.queuestarter.actuate;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
@@ -68,6 +70,32 @@ class KeyActionsTests {
 				.get("records")
 				.valueStream()
 				.map((letter) -> letter.get("payload").asString())).containsExactly("bad", "1", "4");
+		}
+	}
+
+	@Test
+	void skipDoesNotDropWhatIsBeingDeadLetteredUntilThatIsCancelled() {
+		byte[] key = Broker.bytes("acct-7");
+		send(key, "bad", key, "1");
+		// It takes no letter, so the action cannot finish.
+		Broker.createTopic(this.topic + "-dlq", 1, Map.of("max.message.bytes", "100"));
+		try (QueueApp app = app().start()) {
+			Http http = Http.actuator(app);
+			RigService.patiently().until(() -> http.get("queues/ledger/keys").at("/failing").equals("1"));
+			String skip = act(http, "skip-key", "target", this.topic + "-0@0").at("/command/plan/planId");
+			String save = act(http, "dead-letter-key", "target", this.topic + "-0@0").at("/command/plan/planId");
+			CompletableFuture<Http.Answer> saving = CompletableFuture.supplyAsync(() -> http.post("queues/ledger",
+					Map.of("action", "dead-letter-key", "planId", save, "reason", "INC-7")));
+			RigService.patiently().until(() -> !QueueControl.of(app.queue("ledger")).commands().results().isEmpty());
+
+			assertThat(act(http, "skip-key", "planId", skip).at("/type")).isEqualTo("queue/key-action-running");
+			assertThat(act(http, "cancel-key", "target", this.topic + "-0@0-1").at("/command/carriedOut"))
+				.isEqualTo("true");
+			assertThat(saving.join().at("/command/carriedOut")).isEqualTo("false");
+			act(http, "skip-key", "planId", skip);
+
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 2);
+			assertThat(app.bean(Ledger.class).booked).isEmpty();
 		}
 	}
 

@@ -90,6 +90,22 @@ class KeyCommandTests {
 	}
 
 	@Test
+	void resetRightAfterTheCommandRunsTheRecords() {
+		start("plain");
+		this.world.operator.endKey(false, this.account);
+		this.world.finish(10_000);
+		assertThat(owner().commands.keyCommands().inForce()).hasSize(1);
+		this.account.get(0).isPoison = false;
+
+		this.world.faults.resetToEarliest();
+		this.world.run(20_000);
+
+		assertThat(this.account).allMatch((trip) -> trip.successes == 1);
+		assertThat(this.world.kafka.records("trips-dlq")).hasSize(30);
+		assertThat(owner().commands.keyCommands().inForce()).isEmpty();
+	}
+
+	@Test
 	void skipReplacesAnOlderCommandForTheSameRecords() {
 		start("plain");
 		this.world.operator.endKey(false, this.account);

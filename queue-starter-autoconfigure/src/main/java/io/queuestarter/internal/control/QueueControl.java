@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -104,6 +105,12 @@ public final class QueueControl implements QueueEvents {
 
 	@Override
 	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
+		this.commands.keyCommands()
+			.offsetsWereReset(partitions.stream()
+				.filter((partition) -> Optional.ofNullable(commits.get(partition))
+					.map(ResetPartitions::isOfTool)
+					.orElse(true))
+				.toList());
 		if (this.topicMonitor.startsFrom(partitions, commits)) {
 			this.surveyTopics.wake();
 		}

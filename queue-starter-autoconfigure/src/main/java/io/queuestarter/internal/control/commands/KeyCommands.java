@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
@@ -12,6 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -21,6 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.ReadAccess;
@@ -86,6 +90,9 @@ public final class KeyCommands {
 	/** Volatile; the commands in force, by id. */
 	private volatile Map<String, Run> runs = Map.of();
 
+	/** Partitions whose offsets were reset before the commands were read. */
+	private final Set<TopicPartition> resetUnread = ConcurrentHashMap.newKeySet();
+
 	KeyCommands(Queue queue, Commands commands) {
 		this.queue = queue;
 		this.commands = commands;
@@ -101,8 +108,24 @@ public final class KeyCommands {
 		return this.runs.values().stream().map((run) -> run.stored).toList();
 	}
 
+	/**
+	 * Drops the commands for partitions whose offsets were reset or lost, because their
+	 * records are meant to run again. Call it before those records start. Never waits for
+	 * the broker.
+	 */
+	public void offsetsWereReset(Collection<TopicPartition> partitions) {
+		if (!partitions.isEmpty() && this.queue.settings().properties().isOrdered()) {
+			this.resetUnread.addAll(partitions);
+			this.commands.apply();
+		}
+	}
+
 	/** Takes over the commands in force. One thread at a time. */
 	void follow(List<Command> stored, Instant now) {
+		Set<TopicPartition> reset = OrderedCopy.of(this.resetUnread);
+		if (this.queue.pausesAndLimits().areKnown()) {
+			this.resetUnread.removeAll(reset);
+		}
 		Map<String, Run> next = new LinkedHashMap<>();
 		for (Command command : stored) {
 			KeyCommand parsed = (command.action() == Command.Action.CANCEL_JOB) ? KeyCommand.of(command) : null;
@@ -111,16 +134,21 @@ public final class KeyCommands {
 						() -> new Run(command, parsed, this.queue.time().nanoTime())));
 			}
 		}
+		next.values()
+			.stream()
+			.filter((run) -> reset.contains(run.command.partition()))
+			.forEach((run) -> run.isReset = true);
 		if (!next.keySet().equals(this.runs.keySet())) {
 			this.runs = next;
 			this.task.wake();
 		}
 	}
 
-	/** The newest first, so that a skip can replace a command whose writes fail. */
+	/** The newest first, which decides if two operators act on a key at once. */
 	List<KeyDirective> directives() {
 		return this.runs.values()
 			.stream()
+			.filter((run) -> !run.isReset)
 			.sorted(Comparator.comparing((Run run) -> run.stored.since()).reversed())
 			.flatMap((run) -> Stream.ofNullable(run.directive))
 			.toList();
@@ -146,7 +174,12 @@ public final class KeyCommands {
 		readKeys();
 		Duration pause = UNTIL_WOKEN;
 		for (Run run : this.runs.values()) {
-			if (run.isRead) {
+			if (run.isReset) {
+				LOGGER.warn("Queue '{}' drops a command, because the offsets of its partition were reset: {}",
+						this.queue.id(), run.command.describe(run.stored));
+				this.commands.end(run.stored.target());
+			}
+			else if (run.isRead) {
 				proceed(run);
 			}
 			Duration idle = Duration.ofNanos(this.queue.time().nanoTime() - run.progressNanos);
@@ -326,6 +359,9 @@ public final class KeyCommands {
 
 		/** Volatile; null unless this instance owns the partition. */
 		private volatile @Nullable Integer result;
+
+		/** Volatile; whether the offsets were reset after the command. */
+		private volatile boolean isReset;
 
 		private boolean isRefused;
 

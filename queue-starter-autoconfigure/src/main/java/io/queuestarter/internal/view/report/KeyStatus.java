@@ -7,6 +7,7 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.consumer.snapshot.KeyView;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
  * What the owner of a partition reports on one of its keys. It does not hold the key,
@@ -39,7 +40,7 @@ public record KeyStatus(String source, String partition, RecordDetail first, Ins
 
 	/** Whether its records succeed, but need over ten seconds at their rate. */
 	public boolean isBusy() {
-		return this.failingFor == null && this.perSecond > 0
+		return this.failingFor == null && this.first.waitsFor() != WaitReason.DEAD_LETTER && this.perSecond > 0
 				&& this.records > this.perSecond * Verdict.SLOW.toSeconds();
 	}
 
