@@ -393,8 +393,12 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 *
 	 * @param keyHeader Header that identifies the dependency of a record. Each value has
 	 * its own circuit breaker. By default, the queue has one.
+	 * @param reportAllSuccesses Whether each success is reported to a circuit breaker
+	 * that you have not configured. Otherwise only the 50 after a failure are. The
+	 * breaker opens at the same time, but Resilience4j's meters and events show fewer
+	 * successes.
 	 */
-	public record CircuitBreaker(@Nullable String keyHeader) {
+	public record CircuitBreaker(@Nullable String keyHeader, @Setting(builtIn = "true") Boolean reportAllSuccesses) {
 
 	}
 

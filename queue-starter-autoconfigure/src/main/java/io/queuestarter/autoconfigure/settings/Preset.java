@@ -45,6 +45,7 @@ public record Preset(String name, Map<String, String> rows) {
 	// @formatter:off
 			"require-units", "true",
 			"defaults.batch.keep-order", "true",
+			"defaults.circuit-breaker.report-all-successes", "false",
 			"defaults.ledger.defer-keys", "true",
 			"defaults.reports.exception-messages", "true",
 			"defaults.retry.pause-for-failing-keys", "true"));

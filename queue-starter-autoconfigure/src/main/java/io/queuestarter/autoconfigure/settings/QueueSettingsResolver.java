@@ -224,7 +224,8 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(),
 						values.retry().rule() == QueueProperties.RetryRule.QUEUE, values.dlq().enabled(),
 						definition.lettersOf() != null,
-						values.isOrdered() && values.dlq().enabled() && values.retry().pauseForFailingKeys()),
+						values.isOrdered() && values.dlq().enabled() && values.retry().pauseForFailingKeys(),
+						values.circuitBreaker().reportAllSuccesses()),
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
 				definition.lettersOf() != null);
 	}

@@ -52,7 +52,7 @@ public final class Circuits {
 
 	private static final String OTHERS = "others";
 
-	private static final CircuitBreakerConfig DEFAULT = CircuitBreakerConfig.custom()
+	static final CircuitBreakerConfig DEFAULT = CircuitBreakerConfig.custom()
 		.slidingWindowType(SlidingWindowType.COUNT_BASED)
 		.slidingWindowSize(50)
 		.minimumNumberOfCalls(50)

@@ -72,6 +72,8 @@ public final class OutagePause {
 
 	private final FailureRow row;
 
+	private final SuccessFilter successes;
+
 	private final TimeWithoutSuccess withoutSuccess = new TimeWithoutSuccess();
 
 	/** Volatile; exception of the last failed record. */
@@ -114,6 +116,7 @@ public final class OutagePause {
 		this.context = context;
 		this.time = context.time();
 		this.row = new FailureRow(breaker.getCircuitBreakerConfig(), context.faultsInARow(), sinceNanos);
+		this.successes = new SuccessFilter(breaker.getCircuitBreakerConfig(), context.settings());
 		this.lastUsed = this.time.nanoTime();
 		this.widerClock = widerClock;
 		this.observed = new ObservedState(new Stopwatch(false, 0, 0), sinceNanos, 0,
@@ -218,14 +221,19 @@ public final class OutagePause {
 			if (this.lastError != null) {
 				this.lastError = null;
 			}
-			this.row.succeeded(startedNanos,
-					() -> callBreaker(() -> this.breaker.onSuccess(nowNanos - startedNanos, TimeUnit.NANOSECONDS)));
+			this.row.succeeded(startedNanos, () -> reportSuccess(nowNanos - startedNanos));
 			return;
 		}
 		ObservedState current = this.observed;
 		boolean isRecent = startedNanos - current.sinceNanos >= 0 || this.row.hasOutvoted(startedNanos);
 		if (current.state.paused() && isRecent && !isForced()) {
 			end();
+		}
+	}
+
+	private void reportSuccess(long tookNanos) {
+		if (this.successes.passes()) {
+			callBreaker(() -> this.breaker.onSuccess(tookNanos, TimeUnit.NANOSECONDS));
 		}
 	}
 
@@ -275,6 +283,7 @@ public final class OutagePause {
 	private void reportOutage(FailedCall call) {
 		callBreaker(() -> this.breaker.onError(call.endedNanos() - call.startedNanos(), TimeUnit.NANOSECONDS,
 				call.error()));
+		this.successes.windowChanged();
 	}
 
 	/**
@@ -384,6 +393,7 @@ public final class OutagePause {
 				return;
 			}
 			this.lastTrial.set(now);
+			this.successes.windowChanged();
 			this.withoutSuccess.reset();
 			this.observed = before.next(next, now, this.widerClock.applyAsLong(now));
 			// During the pause, the row shows which tenants have failed.

@@ -14,21 +14,27 @@ import org.jspecify.annotations.Nullable;
  * would keep all later letters waiting.
  * @param pausesForKeys whether ten keys that fail in a row start a pause instead of a
  * dead letter
+ * @param reportsAllSuccesses whether a breaker with our default configuration also gets
+ * the successes that cannot change its state
  */
 public record OutageSettings(String name, @Nullable String keyHeader, boolean pauses, boolean writesLetters,
-		boolean readsLetters, boolean pausesForKeys) {
+		boolean readsLetters, boolean pausesForKeys, boolean reportsAllSuccesses) {
 
 	/**
 	 * Creates the settings of an ordinary queue, with outage pauses and a dead-letter
 	 * topic.
 	 */
 	public OutageSettings(String name, @Nullable String keyHeader) {
-		this(name, keyHeader, true, true, false, false);
+		this(name, keyHeader, true, true, false, false, true);
 	}
 
+	/**
+	 * Applies deprecated keys. A breaker with another name gets all successes, because
+	 * other queues may report their failures to it.
+	 */
 	public OutageSettings with(String newName, boolean newPauses) {
 		return new OutageSettings(newName, this.keyHeader, newPauses, this.writesLetters, this.readsLetters,
-				this.pausesForKeys);
+				this.pausesForKeys, this.reportsAllSuccesses || !newName.equals(this.name));
 	}
 
 }

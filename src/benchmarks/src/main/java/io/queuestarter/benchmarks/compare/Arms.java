@@ -43,6 +43,10 @@ final class Arms {
 
 	static final String QUEUE = "queue";
 
+	static final String QUEUE_2 = "queue-2";
+
+	static final String QUEUE_4 = "queue-4";
+
 	static final String QUEUE_KEY = "queue-key";
 
 	static final String QUEUE_JSON = "queue-json";
@@ -78,8 +82,10 @@ final class Arms {
 		arms.put(PARALLEL_KEY_DEFAULTS, new ParallelArm(ProcessingOrder.KEY, false, isVirtual));
 		arms.put(REACTOR, new ReactorArm());
 		arms.put(SHARE, new ShareArm(cluster));
-		arms.put(QUEUE, new QueueArm("unordered"));
-		arms.put(QUEUE_KEY, new QueueArm("key"));
+		arms.put(QUEUE, new QueueArm("unordered", 1));
+		arms.put(QUEUE_2, new QueueArm("unordered", 2));
+		arms.put(QUEUE_4, new QueueArm("unordered", 4));
+		arms.put(QUEUE_KEY, new QueueArm("key", 1));
 		arms.put(QUEUE_JSON, new JsonArm(JsonArm.Kind.QUEUE, 1));
 		arms.put(ADOPTED_JSON, new JsonArm(JsonArm.Kind.ADOPTED, 1));
 		arms.put(ENGINE, new EngineArm());

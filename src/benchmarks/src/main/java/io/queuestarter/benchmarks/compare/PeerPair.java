@@ -20,13 +20,18 @@ record PeerPair(String queue, String peer, Result result) {
 		Load load = all.scenario().load();
 		boolean isKeyed = !load.keys().equals(Keys.EVEN);
 		String ofJson = all.rounds().containsKey(Arms.QUEUE_JSON) ? Arms.QUEUE_JSON : Arms.ADOPTED_JSON;
-		String queue = isKeyed ? Arms.QUEUE_KEY : (load.valueBytes() == Load.JSON) ? ofJson : Arms.QUEUE;
+		String plain = fastest(all, List.of(Arms.QUEUE, Arms.QUEUE_2, Arms.QUEUE_4)).orElse(Arms.QUEUE);
+		String queue = isKeyed ? Arms.QUEUE_KEY : (load.valueBytes() == Load.JSON) ? ofJson : plain;
 		List<String> peers = isKeyed ? Arms.parallelLike(queue)
 				: (load.rate() > 0) ? List.of(Arms.LISTENER) : Arms.PEERS;
-		return peers.stream()
-			.filter((peer) -> all.isComplete(peer) && all.isComplete(queue))
-			.max(Comparator.comparingDouble((peer) -> all.median(peer, Measurement::rate)))
+		return fastest(all, peers).filter((peer) -> all.isComplete(queue))
 			.map((peer) -> new PeerPair(queue, peer, new Result(all.scenario(), List.of(queue, peer))));
+	}
+
+	private static Optional<String> fastest(Result all, List<String> arms) {
+		return arms.stream()
+			.filter(all::isComplete)
+			.max(Comparator.comparingDouble((arm) -> all.median(arm, Measurement::rate)));
 	}
 
 	boolean isOfRates() {

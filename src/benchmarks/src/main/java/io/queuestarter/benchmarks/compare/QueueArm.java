@@ -5,22 +5,29 @@ import java.util.Map;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.autoconfigure.settings.Preset;
 
 /**
- * The queue with its defaults, except for the order and the number in flight.
+ * The queue with the newest preset. Only the order, the number in flight and the number
+ * of consumers are set.
  */
 final class QueueArm implements Arm {
 
 	private final String ordering;
 
-	QueueArm(String ordering) {
+	private final int concurrency;
+
+	QueueArm(String ordering, int concurrency) {
+		this.concurrency = concurrency;
 		this.ordering = ordering;
 	}
 
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
-		return Application.start(App.class, records, probe, Map.of("kafka-queue.defaults.ordering", this.ordering,
-				"kafka-queue.defaults.dispatch.max-in-flight", scenario.inFlight()));
+		return Application.start(App.class, records, probe,
+				ListenerArm.withConcurrency(this.concurrency,
+						Map.of("kafka-queue.preset", Preset.LATEST.name(), "kafka-queue.defaults.ordering",
+								this.ordering, "kafka-queue.defaults.dispatch.max-in-flight", scenario.inFlight())));
 	}
 
 	@EnableAutoConfiguration
@@ -32,7 +39,8 @@ final class QueueArm implements Arm {
 			this.probe = probe;
 		}
 
-		@QueueListener(id = "compared", topics = "${compared.topic}", groupId = "${compared.group}")
+		@QueueListener(id = "compared", topics = "${compared.topic}", groupId = "${compared.group}",
+				concurrency = "${spring.kafka.listener.concurrency:1}", properties = "${compared.consumer:}")
 		void handle(byte[] value) throws InterruptedException {
 			this.probe.handle(value);
 		}

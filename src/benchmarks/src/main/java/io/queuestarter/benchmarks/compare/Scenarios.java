@@ -53,7 +53,7 @@ final class Scenarios {
 				new Scenario("I", "handlers that do nothing, 1,000 partitions", Load.backlog(1000, 1_000_000), NO_WAIT,
 						100, false,
 						arms(Arms.RAW, Arms.LISTENER, Arms.LISTENER_2, Arms.LISTENER_4, Arms.PARALLEL,
-								Arms.PARALLEL_DEFAULTS, Arms.QUEUE, Arms.ENGINE)),
+								Arms.PARALLEL_DEFAULTS, Arms.QUEUE, Arms.QUEUE_2, Arms.QUEUE_4, Arms.ENGINE)),
 				new Scenario("B", "10 ms, 1,000 in flight, 1 partition", Load.backlog(1, 400_000), Handlers.waiting(10),
 						1000, false, PARALLEL),
 				new Scenario("D", "10 ms, 1 in 1,000 takes 2 s, 200 in flight, 1 partition", Load.backlog(1, 200_000),
