@@ -161,6 +161,26 @@ public final class CrashSearch {
 			}
 			return next == null;
 		});
+		markTogether(nowNanos);
+	}
+
+	/**
+	 * While records wait for a mark, all partitions with a backlog get theirs in the same
+	 * commit. Otherwise each would wait for a commit of its own, and the consumer would
+	 * fill its memory with their records meanwhile. After a crash, partitions are marked
+	 * only as their records arrive, because they may have to wait for a suspect.
+	 */
+	private void markTogether(long nowNanos) {
+		List<MarkedRunPhase> phases = new ArrayList<>();
+		for (Watch watch : this.watches.values()) {
+			if (!(watch.phase instanceof MarkedRunPhase phase && phase.isFirstStep())) {
+				return;
+			}
+			phases.add(phase);
+		}
+		if (phases.stream().anyMatch(MarkedRunPhase::awaitsMark)) {
+			phases.forEach((phase) -> phase.markAhead(nowNanos));
+		}
 	}
 
 	/**

@@ -82,6 +82,9 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 */
 	private long untilNanos;
 
+	/** Whether a record has been polled. The mark may be set before that. */
+	private boolean hasSeenRecords;
+
 	private long checkedNanos;
 
 	private long admittedNanos;
@@ -122,13 +125,14 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	@Override
 	public @Nullable CrashSearchPhase advance(long nowNanos) {
 		// The mark is set only when there are records, so an idle partition gets none.
-		if (this.state == State.IDLE && (this.partition.hasArrivals() || hasRecords())) {
-			this.partition.suspects().mark(this.mark);
-			enter(State.MARKING, nowNanos + MAX_MARK_WAIT_NANOS);
+		if (!this.hasSeenRecords
+				&& (this.partition.hasArrivals() || hasRecords() || this.state.compareTo(State.MARKED) > 0)) {
+			this.hasSeenRecords = true;
+			setMark(nowNanos);
 		}
 		// If all records of the log are settled, none is left that could crash the
 		// process.
-		if ((this.state != State.IDLE || isDue(nowNanos, this.host.commitNanos())) && this.partition.isCaughtUp()) {
+		if ((this.hasSeenRecords || isDue(nowNanos, this.host.commitNanos())) && this.partition.isCaughtUp()) {
 			return null;
 		}
 		boolean isOver = nowNanos - this.untilNanos >= 0;
@@ -144,12 +148,37 @@ final class MarkedRunPhase implements CrashSearchPhase {
 		else if (this.state == State.MARKED && this.partition.suspects().hasStarted()) {
 			enter(State.FIRST_RECORDS, nowNanos + shortIntervalNanos());
 		}
-		else if (this.state.compareTo(State.MARKED) >= 0 && isOver && isDue(nowNanos, shortIntervalNanos())
-				&& !awaitsAnyRecord()) {
+		else if (this.state.compareTo(State.MARKED) >= 0 && this.hasSeenRecords && isOver
+				&& isDue(nowNanos, shortIntervalNanos()) && !awaitsAnyRecord()) {
 			return endState(nowNanos);
 		}
 		admit(nowNanos);
 		return this;
+	}
+
+	private void setMark(long nowNanos) {
+		if (this.state == State.IDLE) {
+			this.partition.suspects().mark(this.mark);
+			enter(State.MARKING, nowNanos + MAX_MARK_WAIT_NANOS);
+		}
+	}
+
+	/** Whether this is the step {@code START}, which follows no known crash. */
+	boolean isFirstStep() {
+		return !isRepeat();
+	}
+
+	/** Whether records wait for the commit of the mark. */
+	boolean awaitsMark() {
+		return this.state == State.MARKING && this.hasSeenRecords;
+	}
+
+	/** Sets the mark now, if records are known to come. */
+	void markAhead(long nowNanos) {
+		if (this.state == State.IDLE && this.partition.hasUnpolledRecords()) {
+			this.partition.ensureWatermark();
+			setMark(nowNanos);
+		}
 	}
 
 	/**
@@ -293,7 +322,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	/**
 	 * The states in their order:
 	 * <ul>
-	 * <li>{@code IDLE}: no record has arrived.</li>
+	 * <li>{@code IDLE}: no mark is set.</li>
 	 * <li>{@code MARKING}: records wait for the commit of the mark.</li>
 	 * <li>{@code MARKED}: records may start, but none has.</li>
 	 * <li>{@code FIRST_RECORDS}: the first records run.</li>

@@ -37,6 +37,18 @@ public interface SearchedPartition {
 	boolean hasArrivals();
 
 	/**
+	 * Whether the log is known to have records that are not polled yet, and that are due
+	 * at once.
+	 */
+	boolean hasUnpolledRecords();
+
+	/**
+	 * Gives the partition a watermark if it has neither a commit nor a polled record, so
+	 * that a mark can be committed.
+	 */
+	void ensureWatermark();
+
+	/**
 	 * Whether all records up to the end of the log are settled.
 	 * @return {@code false} if that is not known
 	 */

@@ -4,7 +4,9 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.crash.SearchedPartition;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
@@ -35,6 +37,21 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 		return ranges().deferred().awaitsRecords() || this.partition.readers()
 			.stream()
 			.anyMatch((reading) -> reading.hasPending() && !reading.isHeld() && reading.nanosUntilDue(this.time) == 0);
+	}
+
+	@Override
+	public boolean hasUnpolledRecords() {
+		TopicRole role = this.partition.role();
+		return role.allowsSkipping() && role.delay().isZero() && this.positions.lag(id()) > 0;
+	}
+
+	@Override
+	public void ensureWatermark() {
+		RangeReader reader = this.partition.reader();
+		long position = (reader.expectedPosition() < 0) ? this.positions.of(id()) : -1;
+		if (position >= 0) {
+			this.intake.flowControl().reached(reader, position);
+		}
 	}
 
 	@Override
