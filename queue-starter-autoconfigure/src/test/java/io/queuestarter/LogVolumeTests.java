@@ -60,7 +60,7 @@ class LogVolumeTests {
 	}
 
 	@Test
-	void startLogsTheConfigurationOfOneClientOfEachKind() {
+	void startLogsOnlyTheConfigurationOfTheMainConsumer() {
 		String topic = Broker.newTopic("log-start", 1);
 		Broker.send(topic, null, "1");
 		List<LogLines> opened = new ArrayList<>();
@@ -79,9 +79,9 @@ class LogVolumeTests {
 
 			// Each has a hundred lines.
 			assertThat(lines.textsFrom(Level.INFO)).filteredOn((line) -> line.contains("Config values:"))
-				.satisfiesExactlyInAnyOrder((line) -> assertThat(line).contains(": ConsumerConfig values:"),
-						(line) -> assertThat(line).contains(": AdminClientConfig values:"),
-						(line) -> assertThat(line).contains(": ProducerConfig values:", "queue-reports"));
+				.singleElement()
+				.asString()
+				.contains(": ConsumerConfig values:", "group.id = " + topic);
 		}
 	}
 

@@ -106,8 +106,12 @@ class LogShapeTests {
 								TopicConfig.SEGMENT_MS_CONFIG, "1", TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG,
 								"0.01")))
 				.all());
+			// The newest segment is not compacted, so each record must begin a new one.
+			long timestamp = System.currentTimeMillis() - 1000;
 			for (String key : List.of("a", "b", "c", "c", "c", "c", "d", "d", "d", "d", "e")) {
-				Broker.send(trial.topic(), key, "value");
+				timestamp += 10;
+				Broker
+					.send(new ProducerRecord<>(trial.topic(), 0, timestamp, Broker.bytes(key), Broker.bytes("value")));
 			}
 			QueueApp.eventually()
 				.untilAsserted(() -> assertThat(Broker.records(trial.topic())).extracting(ConsumerRecord::offset)

@@ -312,6 +312,9 @@ class OutboxDatabaseTests {
 		OutboxWithoutBroker outbox = new OutboxWithoutBroker(pool(Database.of(product), 2));
 		Runnable sendNames = () -> IntStream.range(0, 600).forEach((number) -> outbox.sendNamed("name" + number));
 		outbox.commit(sendNames);
+		// New ids go just before the first named row. If InnoDB splits the page there, a
+		// lock on that row also covers the gap. This row of another service comes first.
+		outbox.jdbc.update("INSERT INTO kafka_queue_outbox (id, service) VALUES ('n', 'other')");
 		outbox.commit(() -> {
 			outbox.sendNamed("unrelated");
 			IntStream.range(0, 501).forEach((number) -> outbox.send("failing", "waits"));
