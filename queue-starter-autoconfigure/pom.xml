@@ -620,7 +620,7 @@
 				<skipTests>true</skipTests>
 			</properties>
 		</profile>
-		<!-- Runs the soak instead of the tests; see src/docs/how-we-test.md -->
+		<!-- Runs the soak instead of the tests; see src/docs/maintainers/how-we-test.md -->
 		<profile>
 			<id>soak</id>
 			<properties>

@@ -1,4 +1,4 @@
-# Prometheus rules. The runbook is in src/docs/guide/monitoring.md#alerts
+# Prometheus rules. The runbook is in src/docs/operate/alerts.md#alerts
 #
 # One cause pages once. A rule is silent while a cause exists that explains it, and for five minutes afterwards.
 #
@@ -70,7 +70,7 @@ groups:
           severity: page
         annotations:
           summary: "Queues get no answer from Kafka, or are denied"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueWithoutConsumer
         expr: |
           max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="no_consumer"})
@@ -80,7 +80,7 @@ groups:
           severity: page
         annotations:
           summary: "No instance reads {{ $labels.queue }}"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueuePaused
         expr: |
           max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="outage"})
@@ -90,7 +90,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.queue }} is paused because a service fails"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueCommitsFail
         expr: |
           sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="commits_failing"}) > 0
@@ -100,7 +100,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.queue }} cannot commit its offsets"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueDeadLettersNotWritten
         expr: |
           max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="dead_letters"})
@@ -110,7 +110,7 @@ groups:
           severity: page
         annotations:
           summary: "Dead letters of {{ $labels.queue }} cannot be written"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       # As the verdict: the finding covers one instance, and the gauge adds up all. Earlier versions have only the counters.
       - alert: QueueRecordsFail
         expr: |
@@ -125,7 +125,7 @@ groups:
           severity: page
         annotations:
           summary: "At least a quarter of the records of {{ $labels.queue }} fail for good"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       # The age is NaN while the table cannot be read.
       - alert: QueueOutboxBehind
         expr: |
@@ -136,7 +136,7 @@ groups:
           severity: page
         annotations:
           summary: "Committed records of {{ $labels.job }} wait in its outbox"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/outbox.md#operate-it
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/outbox.md
       - alert: QueueStuck
         expr: |
           max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="stuck"})
@@ -146,7 +146,7 @@ groups:
           severity: page
         annotations:
           summary: "A record has held a partition of {{ $labels.queue }} for more than five minutes"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueStandsStill
         expr: |
           sum by (cluster, namespace, job, app, application, queue) (kafka_queue_waiting{reason=~"slot|fetch"}) > 0
@@ -158,7 +158,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.queue }} has records that could run, but settled none for ten minutes"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueRecordsExpired
         expr: queue:expired_records:increase10m > 0
         for: 0m
@@ -166,7 +166,7 @@ groups:
           severity: page
         annotations:
           summary: "The broker deleted records of {{ $labels.queue }} before they were read"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueWindowNearlyFull
         expr: |
           max by (cluster, namespace, job, app, application, queue) (kafka_queue_ledger_fill) > 0.9
@@ -176,7 +176,7 @@ groups:
           severity: ticket
         annotations:
           summary: "A partition of {{ $labels.queue }} is about to stop"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueDeadLetters
         expr: queue:dead_letters:increase10m > 10
         for: 0m
@@ -184,7 +184,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.queue }} has dead-lettered more than ten records in ten minutes"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueFetchTooWide
         expr: sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="fetch_too_wide"}) > 0
         for: 5m
@@ -192,7 +192,7 @@ groups:
           severity: ticket
         annotations:
           summary: "A consumer of {{ $labels.queue }} has so many partitions that it can stall the brokers"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/broker-load.md
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/broker-load.md
       - alert: QueueOutboxStranded
         expr: max by (cluster, namespace, job, app, application) (kafka_queue_outbox_stranded) > 0
         for: 10m
@@ -200,7 +200,7 @@ groups:
           severity: ticket
         annotations:
           summary: "The outbox of {{ $labels.job }} has rows that no instance sends"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/outbox.md#rename-the-application
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/outbox.md#rename-the-application
       # If the key holds its partition, QueueStuck pages.
       - alert: QueueKeyFailing
         expr: |
@@ -210,7 +210,7 @@ groups:
           severity: ticket
         annotations:
           summary: "A key of {{ $labels.queue }} has failed for more than five minutes, and its later records wait"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueFinding
         expr: |
           sum by (cluster, namespace, job, app, application, queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind|outbox_stranded"}) > 0
@@ -220,7 +220,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.queue }} has the finding {{ $labels.kind }}"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueProxyConfigurationRefused
         expr: max by (cluster, namespace, job, app, application) (kafka_queue_proxy_configuration_refused) > 0
         for: 5m
@@ -228,4 +228,4 @@ groups:
           severity: ticket
         annotations:
           summary: "A proxy refuses its configuration, and would not start again with it"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/proxy.md#change-queues
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/proxy.md#change-queues

@@ -12,7 +12,7 @@ groups:
           severity: page
         annotations:
           summary: Replicas wait for locks or disks on {{ $labels.instance }}
-          runbook_url: &runbook https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/broker-load.md
+          runbook_url: &runbook https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/broker-load.md
       # The mean of all threads hides one that is saturated.
       - alert: BrokerNetworkThreadBusy
         expr: min by (job, instance, listener) (kafka_server_socket_server_metrics_io_wait_ratio) < 0.2

@@ -65,7 +65,7 @@ class LibraryVersionTests {
 
 	@Test
 	void guideStatesEachOldestVersion() throws IOException {
-		List<String> guide = Files.readAllLines(Path.of("../src/docs/guide/limits.md"));
+		List<String> guide = Files.readAllLines(Path.of("../src/docs/reference/limits.md"));
 
 		assertThat(LibraryVersion.values()).allMatch((library) -> guide.stream()
 			.anyMatch((row) -> row.contains("`" + library.artifact() + "`")

@@ -9,31 +9,31 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
-import java.util.stream.Collectors;
 
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.kafka.annotation.EnableKafka;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.autoconfigure.settings.SettingKey;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
 import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.testkit.GeneratedTable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * What an editor shows when somebody types a key, and the guide's page about it.
+ * What an editor shows when somebody types a key, and the manual's page about it.
  */
 class PropertiesMetadataTests {
-
-	private static final Path PAGE = Path.of("../src/docs/guide/configuration.md");
 
 	private static final Path ADDITIONS = Path
 		.of("src/main/resources/META-INF/additional-spring-configuration-metadata.json");
@@ -110,27 +110,27 @@ class PropertiesMetadataTests {
 			.isEqualTo(expected);
 	}
 
-	/** With -Ddocs.update=true the table is written, not checked. */
 	@Test
-	void guideHasATableOfAllKeys() throws IOException {
-		String page = Files.readString(PAGE);
-		int start = page.indexOf("| Key | Default | Description |");
-		String expected = page.substring(0, start) + table();
+void manualHasATableOfAllKeys() throws IOException {
+GeneratedTable.require("reference/configuration.md", "keys", List.of("Key", "Default", "Description"),
+list("properties").stream().filter((property) -> nameOf(property).startsWith("kafka-queue.") && !property.containsKey("deprecation"))
+.map((property) -> List.of("`" + nameOf(property).replace(OF_QUEUE, "") + "`", defaultWithPreset(property), String.valueOf(property.get("description")))));
+}
 
-		if (Boolean.getBoolean("docs.update")) {
-			Files.writeString(PAGE, expected);
-		}
-		assertThat(Files.readString(PAGE)).as("mvn ... -Ddocs.update=true writes the table").isEqualTo(expected);
-	}
+private static String defaultWithPreset(Map<String, Object> property) {
+String ofPreset = Preset.LATEST.rows().get(nameOf(property).replace("kafka-queue.", ""));
+Object value = (ofPreset != null) ? ofPreset : property.get("defaultValue");
+return (value != null) ? "`" + value + "`" : "";
+}
 
-	private static String table() throws IOException {
-		return list("properties").stream()
-			.filter((property) -> nameOf(property).startsWith("kafka-queue.") && !property.containsKey("deprecation"))
-			.map((property) -> "| `%s` | %s | %s |%n".formatted(nameOf(property).replace(OF_QUEUE, ""),
-					(property.get("defaultValue") != null) ? "`" + property.get("defaultValue") + "`" : "",
-					property.get("description")))
-			.collect(Collectors.joining("", "| Key | Default | Description |\n| --- | --- | --- |\n", ""));
-	}
+@Test
+void manualHasEachRowOfThePresets() throws IOException {
+Preset older = Preset.of("2027", new StandardEnvironment());
+String page = Files.readString(Path.of("../src/docs/reference/presets.md"));
+
+Preset.LATEST.rows().forEach((key, value) -> assertThat(page).contains("| `%s` | `%s` | %s".formatted(
+("kafka-queue." + key).replace(OF_QUEUE, ""), value, older.rows().containsKey(key) ? "`" + value + "` |" : "")));
+}
 
 	private static String nameOf(Map<String, Object> property) {
 		return String.valueOf(property.get("name"));

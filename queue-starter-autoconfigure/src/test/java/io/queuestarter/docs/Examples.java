@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -19,7 +20,7 @@ import javax.tools.ToolProvider;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The Java examples of README and guides, each compiled into a package of its own.
+ * The Java examples of README and manual, each compiled into a package of its own.
  */
 final class Examples {
 
@@ -46,7 +47,7 @@ final class Examples {
 			import io.queuestarter.test.*;
 			import org.apache.kafka.clients.consumer.ConsumerRecord;
 			import org.apache.kafka.clients.producer.ProducerRecord;
-			import org.apache.kafka.common.header.Header;
+			import org.springframework.messaging.handler.annotation.Header;
 			import org.jspecify.annotations.Nullable;
 			import org.junit.jupiter.api.Test;
 			import org.springframework.beans.factory.annotation.Autowired;
@@ -55,7 +56,8 @@ final class Examples {
 			import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 			import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 			import org.springframework.context.annotation.Bean;
-			import org.springframework.core.annotation.Order;
+			import org.springframework.beans.factory.annotation.Value;
+			import org.springframework.web.client.*;
 			import org.springframework.http.*;
 			import org.springframework.jdbc.core.simple.JdbcClient;
 			import org.springframework.kafka.annotation.*;
@@ -80,19 +82,20 @@ final class Examples {
 	}
 
 	static List<Path> pages() throws IOException {
-		try (Stream<Path> guides = Files.list(ROOT.resolve("src/docs/guide"))) {
-			return Stream
-				.concat(Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "src/docs/README.md")
-					.map(ROOT::resolve), guides)
-				.sorted()
-				.toList();
-		}
+try (Stream<Path> manual = Files.walk(ROOT.resolve("src/docs"))) {
+return Stream.concat(Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "src/README.md").map(ROOT::resolve), manual.filter((file) -> file.toString().endsWith(".md"))).sorted().toList();
+}
 	}
 
-	static List<Example> all() throws IOException {
+	/** All examples, except those that begin a recipe, which {@link Recipe} runs. */
+static List<Example> withoutRecipes() throws IOException {
+return in((page, text) -> page.getParent().endsWith("recipes") ? text.substring(Recipe.beginningOf(text).length()) : text);
+}
+
+private static List<Example> in(BiFunction<Path, String, String> part) throws IOException {
 		List<Example> examples = new ArrayList<>();
 		for (Path page : pages()) {
-			Matcher block = BLOCK.matcher(Files.readString(page));
+			Matcher block = BLOCK.matcher(part.apply(page, Files.readString(page)));
 			while (block.find()) {
 				if (block.group(2).equals("java") && block.group(1) == null) {
 					examples.add(new Example(page.getFileName().toString().replaceAll("\\W", "_") + examples.size(),
@@ -104,7 +107,7 @@ final class Examples {
 	}
 
 	static List<Example> compile(Path folder) throws IOException {
-		return compile(all(), folder);
+		return compile(in((page, text) -> text), folder);
 	}
 
 	static List<Example> compile(List<Example> examples, Path folder) {

@@ -46,7 +46,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Runs the examples of README and guides, with default settings. Each listener gets a
+ * Runs the examples of README and manual, with default settings. {@link RecipeTests} has those of the recipes. Each listener gets a
  * trip and must process it. Those that only show Spring Kafka's own listeners are not
  * run.
  */
@@ -63,7 +63,7 @@ class GuideExamplesTests {
 		Stream.of("trips", "refunds", "trips-retry", "trips-wide", "charges")
 			.forEach((topic) -> Broker.createTopic(topic, 1, Map.of()));
 		ClassLoader loader = new URLClassLoader(new URL[] { folder.toUri().toURL() }, getClass().getClassLoader());
-		return Examples.compile(folder)
+		return Examples.compile(Examples.withoutRecipes(), folder)
 			.stream()
 			.filter((example) -> !example.code().matches("(?s).*(@KafkaListener|DefaultErrorHandler).*"))
 			.map((example) -> DynamicTest.dynamicTest(example.name(), () -> run(example, loader)));

@@ -3,8 +3,6 @@ package io.queuestarter.docs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,30 +10,31 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.util.ClassUtils;
+import tools.jackson.databind.json.JsonMapper;
 
-import io.queuestarter.docs.Examples.Example;
+import io.queuestarter.QueueListener;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Splits an ordered queue as the guide says, with the code that it prints. Then Visa is
+ * Splits an ordered queue as its recipe says, with the code that it prints. Then Visa is
  * down for more records than a window holds.
  */
 @Tag("slow")
-class QueuePerProviderTests implements Shop.Provider {
+class QueuePerProviderTests {
 
 	private static final int BEFORE = 100;
 
@@ -43,7 +42,7 @@ class QueuePerProviderTests implements Shop.Provider {
 
 	private static final int ACCOUNTS = 20;
 
-	private final String topic = Broker.newTopic("providers", 1);
+	private String topic;
 
 	private final Map<String, List<Integer>> charged = new ConcurrentHashMap<>();
 
@@ -54,20 +53,17 @@ class QueuePerProviderTests implements Shop.Provider {
 
 	@Test
 	void otherProvidersPassTheWindowAndEachRecordRunsOnceInOrder() throws IOException {
-		String recipe = Examples.all()
-			.stream()
-			.map(Example::code)
-			.filter((code) -> code.contains("onlyVisa"))
-			.findFirst()
-			.orElseThrow();
-		String visaGroup = this.topic + "-visa";
-		send(0, BEFORE);
-		try (QueueApp app = start("single", """
-				@QueueListener(id = "billing", topics = "trips", groupId = "billing-svc", ordering = "key")
-				void charge(Trip trip) { this.provider.charge(trip); }
-				""")) {
-			awaitCommit(this.topic, BEFORE);
-		}
+Recipe recipe = new Recipe("queue-per-provider", this.folder, "trips").answering("charge", (arguments) -> {
+charge(JsonMapper.shared().convertValue(arguments[0], Shop.Trip.class));
+return null;
+});
+this.topic = recipe.named("trips");
+String group = recipe.named("billing-svc");
+String visaGroup = recipe.named("billing-svc-visa");
+send(0, BEFORE);
+try (QueueApp app = QueueApp.of().with("topic", this.topic).with("group", group).prepare((context) -> context.registerBean(SingleQueue.class, () -> new SingleQueue(this::charge))).start()) {
+awaitCommit(group, BEFORE);
+}
 		TopicPartition partition = new TopicPartition(this.topic, 0);
 		Broker.await(Broker.admin()
 			.alterConsumerGroupOffsets(visaGroup, Map.of(partition, new OffsetAndMetadata(Broker.end(partition))))
@@ -75,8 +71,8 @@ class QueuePerProviderTests implements Shop.Provider {
 		this.isVisaDown = true;
 		send(BEFORE, RECORDS);
 
-		try (QueueApp app = start("split", recipe)) {
-			awaitCommit(this.topic, RECORDS);
+		try (QueueApp app = recipe.start().app()) {
+awaitCommit(group, RECORDS);
 			QueueApp.eventually()
 				.until(() -> app.queue("billing-visa")
 					.partitions()
@@ -90,31 +86,6 @@ class QueuePerProviderTests implements Shop.Provider {
 		assertThat(this.charged).isEqualTo(
 				IntStream.range(0, RECORDS).boxed().collect(Collectors.groupingBy(QueuePerProviderTests::account)));
 		assertThat(Broker.records(this.topic + "-dlq")).isEmpty();
-	}
-
-	/** Only the names of topic and groups change, because tests share the broker. */
-	private QueueApp start(String name, String code) throws IOException {
-		Examples.compile(
-				List.of(new Example(name, code.replace("trips", this.topic).replace("billing-svc", this.topic))),
-				this.folder);
-		ClassLoader loader = new URLClassLoader(new URL[] { this.folder.toUri().toURL() }, getClass().getClassLoader());
-		BeanPostProcessor setProvider = new BeanPostProcessor() {
-			@Override
-			public Object postProcessBeforeInitialization(Object bean, String beanName) {
-				if (bean instanceof Shop shop) {
-					shop.provider = QueuePerProviderTests.this;
-				}
-				return bean;
-			}
-		};
-		return QueueApp
-			.of(ClassUtils.resolveClassName("examples." + name + ".Example", loader),
-					GuideExamplesTests.Surroundings.class)
-			.prepare((context) -> {
-				context.setClassLoader(loader);
-				context.getBeanFactory().addBeanPostProcessor(setProvider);
-			})
-			.start();
 	}
 
 	/** Account 0 is with Visa, 1 has no header, and 2 has a header without a value. */
@@ -141,8 +112,7 @@ class QueuePerProviderTests implements Shop.Provider {
 			.until(() -> Broker.committedOffset(group, this.topic, 0) == offset);
 	}
 
-	@Override
-	public void charge(Shop.Trip trip) {
+	private void charge(Shop.Trip trip) {
 		if (this.isVisaDown && trip.card().equals(account(0))) {
 			throw new UncheckedIOException(new ConnectException("Connection refused"));
 		}
@@ -150,9 +120,14 @@ class QueuePerProviderTests implements Shop.Provider {
 			.add(trip.cents());
 	}
 
-	@Override
-	public boolean isClosed() {
-		return false;
-	}
+/** The queue before it is split. */
+record SingleQueue(Consumer<Shop.Trip> provider) {
+
+@QueueListener(id = "billing", topics = "${topic}", groupId = "${group}", ordering = "key")
+void charge(Shop.Trip trip) {
+this.provider.accept(trip);
+}
+
+}
 
 }

@@ -22,7 +22,7 @@ import io.queuestarter.testkit.KafkaBasics;
 import static org.mockito.Mockito.mock;
 
 /**
- * What the examples of the guides use without showing it.
+ * What the examples of the manual use without showing it.
  */
 public abstract class Shop {
 

@@ -23,7 +23,7 @@ final class Accounts {
 
 	/**
 	 * Hanging records of an instance and lane that are sure to count as an outage:
-	 * failure-details.md, "A service hangs for some records".
+	 * concepts/failures.md, "A service hangs for some records".
 	 */
 	private static final int HANGING_UNTIL_OUTAGE = 14;
 
@@ -80,7 +80,7 @@ final class Accounts {
 		return millis / this.world.step + 2;
 	}
 
-	/** The causes are the rows of duplicates.md, "When records run again". */
+	/** The causes are the rows of concepts/commits.md, "When records run again". */
 	void started(Trip trip) {
 		trip.ranFromScheduleTopic |= trip.lastCopy != null && trip.lastCopy.topic().endsWith("-scheduled");
 		this.rules.coverage.appliesUnless(Coverage.Rule.NO_REPEAT, trip.causesToRepeat > 0, "cause in the guide");
@@ -183,13 +183,13 @@ final class Accounts {
 					"Healthy: %s is dead-lettered as too old, but is not", trip);
 			return;
 		}
-		// failures.md, rule 3: an outage of an hour, while other records succeed.
+		// start/failures.md, rule 3: an outage of an hour, while other records succeed.
 		boolean isGivenUp = this.rules.attempts.isPastGiveUp(trip);
-		// failure-details.md, "Records that kill the process": it looks like one in every
+		// concepts/failures.md, "Records that kill the process": it looks like one in every
 		// way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
 		boolean isOneOfFew = reason.equals("timeout") && trip.hungIn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
-		// troubleshooting.md, "Act on one record".
+		// operate/commands.md, "Act on one record".
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
 		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,
 				"Healthy: %s is dead-lettered as %s, although it is not at fault and give-up-after has not passed",
@@ -200,7 +200,7 @@ final class Accounts {
 
 	/**
 	 * The figure must be exact, except for records that have just been sent, settled or
-	 * moved: monitoring.md, "Meters", gives the age of the figures.
+	 * moved: reference/meters.md gives the age of the figures.
 	 */
 	void requireCounted() {
 		List<PartitionView> views = this.world.instances.stream()
@@ -213,7 +213,7 @@ final class Accounts {
 			.toList();
 		Set<Trip> moving = new HashSet<>(changed);
 		undiscovered(views).forEach(moving::add);
-		// dead-letters.md, "Jobs": the job counts the letters that it merges.
+		// operate/dead-letters.md, "Jobs": the job counts the letters that it merges.
 		long least = 0;
 		for (Trip trip : this.world.trips.subList(0, this.sent.element())) {
 			least += (trip.isFinished() || trip.isMerged || moving.contains(trip)) ? 0 : 1;

@@ -12,7 +12,7 @@ import io.queuestarter.setting.QueueProperties;
 /**
  * The rules that a record is dead-lettered after {@code max-attempts} or
  * {@code give-up-after}, and not before. They count what the handlers saw, and never ask
- * the queue for its own counts. The numbers are those of failures.md.
+ * the queue for its own counts. The numbers are those of start/failures.md.
  */
 final class AttemptRules {
 
@@ -74,18 +74,18 @@ final class AttemptRules {
 			this.timedOut.add(trip);
 		}
 		addToRows(run, kind);
-		// failure-details.md: attempts are counted in memory, and not during a pause.
+		// concepts/failures.md: attempts are counted in memory, and not during a pause.
 		if (known.rebalances != this.world.kafka.rebalances || mayBePausedSince(run, known.countedSince)) {
 			known.restart(this.world.kafka.rebalances, now);
 		}
 		String exemption = mayBePausedSince(run, run.started()) ? "outage pause" : (trip.causesToRepeat > 0)
 				? "second copy" : trip.isMerged ? "merged" : run.instance().member.isMember() ? null : "former owner";
-		// failure-details.md, "Slow calls in a rebalance": the new owner begins with the
+		// concepts/rebalances.md, "Slow calls in a rebalance": the new owner begins with the
 		// first attempt.
 		if (exemption == null && this.rebalancesAtStart.getOrDefault(trip, known.rebalances) != known.rebalances) {
 			exemption = "former owner";
 		}
-		// With more, they may count as an outage: failure-details.md, "A service hangs
+		// With more, they may count as an outage: concepts/failures.md, "A service hangs
 		// for some records".
 		if (kind == Kind.TIMEOUT && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {
 			exemption = "many timeouts";
@@ -131,12 +131,12 @@ final class AttemptRules {
 		Failures known = this.failures.getOrDefault(trip, new Failures(Trip.NEVER));
 		boolean hasGivenUp = known.outages + known.timeouts >= known.leastAttempts
 				&& this.world.millis() + this.world.faults.clockErrorMillis() - known.first >= known.leastGiveUpMillis;
-		// dead-letters.md: a merged record goes back without waiting for an outage to
+		// operate/dead-letters.md: a merged record goes back without waiting for an outage to
 		// end.
 		int faults = known.faults + known.timeouts + (trip.isMerged ? known.outages : 0);
-		// failure-details.md: while many records hang, a timeout counts like an outage.
+		// concepts/failures.md: while many records hang, a timeout counts like an outage.
 		boolean endsAnOutage = reason.equals("timeout") && hasGivenUp;
-		// ordering-and-batches.md, "When many keys fail": a pause allows few attempts.
+		// concepts/order.md, "When many keys fail": a pause allows few attempts.
 		boolean endsAPause = pausesForKeys(trip) && known.faults > 0
 				&& this.world.millis() - known.first >= known.leastGiveUpMillis;
 		this.rules.require(
@@ -153,7 +153,7 @@ final class AttemptRules {
 				&& this.world.millis() + this.world.faults.clockErrorMillis() - known.first >= known.leastGiveUpMillis);
 	}
 
-	/** failure-details.md, "A tenant is down": with a setting, it needs no attempt. */
+	/** recipes/slow-provider.md, "If a provider is down": with a setting, it needs no attempt. */
 	private boolean isGivenUpWithItsTenant(Trip trip) {
 		return retry(trip).giveUpOnTenants() && this.world.down.contains(trip.tenant)
 				&& this.world.millis() - trip.sent >= retry(trip).giveUpAfter().toMillis();
@@ -172,7 +172,7 @@ final class AttemptRules {
 				pausesForKeys(run.trip()) && Math.max(ofLane.size(), row.failed.size() + 1) >= KEYS_UNTIL_PAUSE));
 	}
 
-	/** ordering-and-batches.md, "When many keys fail". */
+	/** concepts/order.md, "When many keys fail". */
 	private boolean pausesForKeys(Trip trip) {
 		return retry(trip).pauseForFailingKeys() && this.world.settings.properties().isOrdered();
 	}
@@ -182,7 +182,7 @@ final class AttemptRules {
 	}
 
 	/**
-	 * A tenant can pause alone or with its lane: failure-details.md, "Circuit breakers".
+	 * A tenant can pause alone or with its lane: concepts/failures.md, "Circuit breakers".
 	 */
 	private Stream<FailureRow> rowsOf(Handler.Run run) {
 		Trip trip = run.trip();

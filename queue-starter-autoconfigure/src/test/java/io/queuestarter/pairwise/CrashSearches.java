@@ -7,7 +7,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
- * When a crash search may keep a record from an idle slot: failure-details.md, "Records
+ * When a crash search may keep a record from an idle slot: concepts/failures.md, "Records
  * that kill the process". Slow suspects prolong a search, but it must go on.
  */
 record CrashSearches(World world, Rules rules) {

@@ -54,8 +54,7 @@ final class FairSlots {
 	}
 
 	/**
-	 * A slow lane holds a tiny window or buffer with records that do not move: limits.md,
-	 * "Tenants and lanes".
+	 * A slow lane holds a tiny window or buffer with records that do not move: maintainers/tenants.md, "When quick records still wait".
 	 */
 	static Set<String> lanesThatHoldOthers(World world) {
 		boolean hasLimit = world.settings.properties().dispatch().tenantMaxInFlight() != null;
@@ -73,7 +72,7 @@ final class FairSlots {
 	}
 
 	/**
-	 * Why the call may pass a tenant with fewer slots, or null: sharing.md, "With other
+	 * Why the call may pass a tenant with fewer slots, or null: maintainers/tenants.md, "With other
 	 * features". A batch takes slots for records that its handler may not get.
 	 */
 	private static String exemption(Handler.Run run, QueueProperties settings, World world) {

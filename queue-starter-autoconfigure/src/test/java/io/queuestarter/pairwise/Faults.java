@@ -61,7 +61,7 @@ final class Faults {
 		FakeKafka kafka = this.world.kafka;
 		kafka.withholdsAnswers = (topic) -> true;
 		kafka.lacksReplicas = isOutage;
-		// duplicates.md, row "the outcome of a write stays unknown".
+		// concepts/commits.md, row "the outcome of a write stays unknown".
 		kafka.onUnknownOutcome = (copy, isClosed) -> {
 			if (!copy.topic().equals(World.REPORTS) && isClosed && (!isOutage || haveClocksDiffered())) {
 				this.world.tripOf(copy.value()).causesToRepeat++;
@@ -87,7 +87,7 @@ final class Faults {
 	}
 
 	/**
-	 * duplicates.md, row "offsets are lost or reset": each record and each copy runs once
+	 * concepts/commits.md, row "offsets are lost or reset": each record and each copy runs once
 	 * more.
 	 */
 	void expectEachCopyAgain(Predicate<Trip> which) {
@@ -105,7 +105,7 @@ final class Faults {
 	}
 
 	/**
-	 * By how much a stored time may be misjudged: limits.md, "Time and rates". With
+	 * By how much a stored time may be misjudged: maintainers/rare-limits.md, "Time and rates". With
 	 * reports, that is the time of a write.
 	 */
 	long clockErrorMillis() {
@@ -143,7 +143,7 @@ final class Faults {
 	}
 
 	/**
-	 * offsets.md: a record that has run early, or straight from the schedule topic, looks
+	 * maintainers/offsets.md: a record that has run early, or straight from the schedule topic, looks
 	 * unfinished.
 	 */
 	private boolean seemsToWait(Trip trip) {

@@ -39,17 +39,16 @@ final class IdleSlots {
 	/** Time in which successes give back the slots that timeouts have taken. */
 	private static final long TIMEOUT_MILLIS = 10_000;
 
-	/** Time in which the adaptive limit adapts: tuning.md, "Adaptive limit". */
+	/** Time in which the adaptive limit adapts: operate/tuning.md, "Adaptive limit". */
 	private static final long ADAPTIVE_MILLIS = 30_000;
 
 	/**
-	 * Time in which an instance gets back the rate that it has lent: sharing.md, "Limits
-	 * per second".
+	 * Time in which an instance gets back the rate that it has lent: recipes/rate-limited-api.md.
 	 */
 	private static final long LOAN_MILLIS = 4_000;
 
 	/**
-	 * Time for which a refused tenant has its own limit: failure-details.md, "Busy
+	 * Time for which a refused tenant has its own limit: concepts/failures.md, "Busy
 	 * resources".
 	 */
 	static final long REFUSAL_MILLIS = 61_000;
@@ -173,8 +172,8 @@ final class IdleSlots {
 	}
 
 	/**
-	 * A call of minutes can hold a small window: limits.md, "Tenants and lanes". A crash
-	 * search may have to wait for it: failure-details.md, "Records that kill the
+	 * A call of minutes can hold a small window: maintainers/tenants.md, "When quick records still wait". A crash
+	 * search may have to wait for it: concepts/failures.md, "Records that kill the
 	 * process".
 	 */
 	private boolean mayHoldOthers(Handler.Run run) {
@@ -201,7 +200,7 @@ final class IdleSlots {
 			.filter((trip) -> !trip.starts.isEmpty() || this.world.down.contains(trip.tenant) || isTooOld(trip))
 			.forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		secondCopies().forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
-		// limits.md, "Order": a call that ignores its cancellation keeps its key with its
+		// reference/limits.md, "Order": a call that ignores its cancellation keeps its key with its
 		// slot.
 		running.stream().filter(Handler.Run::isOver).forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
 		blocked.remove(null);
@@ -236,7 +235,7 @@ final class IdleSlots {
 	}
 
 	/**
-	 * A finished record may have a second copy, which holds its key again: duplicates.md.
+	 * A finished record may have a second copy, which holds its key again: concepts/commits.md.
 	 */
 	private Stream<Trip> secondCopies() {
 		if (!this.world.settings.properties().isOrdered()
@@ -254,7 +253,7 @@ final class IdleSlots {
 	}
 
 	/**
-	 * Without circuit keys or tenants, an outage may pause all records: failures.md,
+	 * Without circuit keys or tenants, an outage may pause all records: start/failures.md,
 	 * "Pauses".
 	 */
 	private boolean isServiceDown(Trip trip) {
@@ -309,16 +308,16 @@ final class IdleSlots {
 
 	/** Why fewer records than the limit may be in flight, or null. */
 	private String exemptionFromFullUse(LaneUse use, List<Handler.Run> own) {
-		// ordering-and-batches.md: each retry and each dead letter stops the partition.
+		// concepts/order.md: each retry and each dead letter stops the partition.
 		if (this.world.settings.properties().ordering() == Ordering.PARTITION
 				&& this.world.trips.stream().anyMatch(this::hasJustFailed)) {
 			return "failure in an ordered partition";
 		}
-		// failure-details.md, "Overload".
+		// concepts/failures.md, "Overload".
 		if (this.world.millis() < use.timedOut + TIMEOUT_MILLIS) {
 			return "timeouts";
 		}
-		// tuning.md, "Memory": records outside of window or buffer are not read yet.
+		// operate/tuning.md, "Memory": records outside of window or buffer are not read yet.
 		return this.rules.isCramped() ? "small window" : null;
 	}
 
@@ -333,8 +332,7 @@ final class IdleSlots {
 	}
 
 	/**
-	 * A batch needs slots for all its records. Large tenants leave a reserve: sharing.md,
-	 * "Fair shares for tenants".
+	 * A batch needs slots for all its records. Large tenants leave a reserve: recipes/slow-provider.md.
 	 */
 	private int fullUse(Trip trip, List<Handler.Run> own) {
 		int limit = limit(trip);
@@ -359,8 +357,7 @@ final class IdleSlots {
 	}
 
 	/**
-	 * An instance has the share of the rate that it has of the partitions: sharing.md,
-	 * "Limits per second". Half of that counts as used.
+	 * An instance has the share of the rate that it has of the partitions: recipes/rate-limited-api.md. Half of that counts as used.
 	 */
 	private boolean usesItsRate(Trip trip) {
 		Integer live = this.world.operator.limit(LiveSetting.RATE);
@@ -383,8 +380,7 @@ final class IdleSlots {
 	}
 
 	/**
-	 * Older records of another lane wait for the rate that both lanes share: sharing.md,
-	 * "Limits per second". This record could start only in the place of one of them.
+	 * Older records of another lane wait for the rate that both lanes share: recipes/rate-limited-api.md. This record could start only in the place of one of them.
 	 */
 	private boolean isBehindLaneThatUsesTheRate(Trip trip) {
 		return usesItsRate(trip) && this.world.trips.stream()
@@ -418,7 +414,7 @@ final class IdleSlots {
 
 	/**
 	 * Running and dropped records do not leave a small window, nor does a paused
-	 * majority: failure-details.md, "The side topic".
+	 * majority: concepts/waiting.md, "The side topic".
 	 */
 	private static boolean isWindowHeld(PartitionView side) {
 		boolean isPaused = side.head().waitsFor() == WaitReason.PAUSE || side.head().waitsFor() == WaitReason.OUTAGE;
@@ -428,7 +424,7 @@ final class IdleSlots {
 
 	/**
 	 * One copy with its stack trace in each side partition can fill a tiny buffer:
-	 * failure-details.md, "The side topic".
+	 * concepts/waiting.md, "The side topic".
 	 */
 	private boolean isMemoryHeld(PartitionView side, Instance owner) {
 		long heads = owner.queue.partitions()

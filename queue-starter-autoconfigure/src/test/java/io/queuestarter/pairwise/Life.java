@@ -105,7 +105,7 @@ final class Life {
 	}
 
 	/**
-	 * Only a success ends a pause, so bad records alone need an operator: failures.md,
+	 * Only a success ends a pause, so bad records alone need an operator: start/failures.md,
 	 * "Pauses". The rules still object if a healthy record is among them.
 	 */
 	private void giveUpPaused() {

@@ -293,7 +293,7 @@ class LostOffsetsTests {
 		flood();
 		this.world.run(8_000);
 		assertThat(copies().filter((trip) -> !trip.isFinished())).hasSizeGreaterThan(1_000);
-		// duplicates.md, row "offsets are lost or reset".
+		// concepts/commits.md, row "offsets are lost or reset".
 		this.world.trips.forEach((trip) -> trip.causesToRepeat += 2);
 	}
 

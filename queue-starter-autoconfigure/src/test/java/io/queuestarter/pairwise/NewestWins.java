@@ -10,7 +10,7 @@ import java.util.TreeMap;
 /**
  * The rule that a key goes back only by repeating all of its later records, so that its
  * newest record runs last. Neither a crash nor a reset excuses anything. The exemptions
- * are those of limits.md, "Order".
+ * are those of reference/limits.md, "Order".
  */
 final class NewestWins {
 
@@ -48,7 +48,7 @@ final class NewestWins {
 
 	private String exemptionOf(Handler.Run run) {
 		Trip trip = run.trip();
-		// offsets.md: with max-age, the original may not run, so its copy does.
+		// maintainers/offsets.md: with max-age, the original may not run, so its copy does.
 		if (run.attempt().mergeCount() > 0 && (!trip.isMergedBeforeReset || run.instance().queue.hasMaxAge())) {
 			return "merged";
 		}

@@ -37,7 +37,7 @@ class OrderedWindowTests {
 			.filteredOn((finding) -> finding.kind() == Finding.Kind.WATERMARK_STUCK)
 			.singleElement()
 			.matches((finding) -> finding.text()
-				.matches(".*IOException.*stopped for all keys.*#one-queue-for-each-provider") == stops);
+				.matches(".*IOException.*stopped for all keys.*/queue-per-provider.md") == stops);
 	}
 
 }

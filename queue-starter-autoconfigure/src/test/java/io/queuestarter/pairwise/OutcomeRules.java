@@ -20,14 +20,14 @@ import io.queuestarter.internal.view.search.RecordStatus;
 final class OutcomeRules {
 
 	/**
-	 * Time in which an event reaches all instances: endpoints.md, "Was order 4711
+	 * Time in which an event reaches all instances: operate/find-a-record.md, "Was order 4711
 	 * charged?".
 	 */
 	private static final long REPORTED_MILLIS = 6_000;
 
 	private static final long MINUTE = 60_000;
 
-	/** A failure may count this much earlier: endpoints.md, "The verdict". */
+	/** A failure may count this much earlier: maintainers/verdict.md. */
 	private static final long RETRY_MILLIS = 10_000;
 
 	private static final long INTERVAL_MILLIS = 5_000;
@@ -40,7 +40,7 @@ final class OutcomeRules {
 	private final Rules rules;
 
 	/**
-	 * An instance that goes takes its latest outcomes along: monitoring.md, "Findings".
+	 * An instance that goes takes its latest outcomes along: reference/findings.md.
 	 */
 	private long lastLeft = -1;
 

@@ -32,7 +32,7 @@ import io.queuestarter.setting.QueueProperties;
 final class Rules {
 
 	/**
-	 * Time to recover from a pause, an outage or a rebalance: failure-details.md, "Slow
+	 * Time to recover from a pause, an outage or a rebalance: maintainers/outages.md, "Slow
 	 * start".
 	 */
 	private static final long RECOVERY_MILLIS = 8_000;
@@ -40,7 +40,7 @@ final class Rules {
 	private static final long RATE_MILLIS = 4_000;
 
 	/**
-	 * Time until a crash search is wide: failure-details.md, "Records that kill the
+	 * Time until a crash search is wide: concepts/failures.md, "Records that kill the
 	 * process".
 	 */
 	private static final long SEARCH_MILLIS = 30_000;
@@ -139,7 +139,7 @@ final class Rules {
 	}
 
 	/**
-	 * ordering-and-batches.md, "Before a rollback": a queue that cannot defer keys
+	 * reference/upgrading.md, "Before a rollback": a queue that cannot defer keys
 	 * repeats all from the committed offset.
 	 */
 	private void expectRepeatsBehindDeferredKeys() {
@@ -249,12 +249,12 @@ final class Rules {
 	/**
 	 * A retry delay that was only in memory ends with the instance's assignment. After a
 	 * crash or an unanswered write, a moved record may have a second copy, which knows no
-	 * delay of the first. See failure-details.md, "What happens when". A deployment may
+	 * delay of the first. See maintainers/engine.md, "What happens when". A deployment may
 	 * shorten {@code delay}.
 	 */
 	private void requireDue(Trip trip) {
 		long now = this.world.millis();
-		// timing.md: waits follow the instance's clock. The wait for a zone also ends
+		// recipes/reminder.md: waits follow the instance's clock. The wait for a zone also ends
 		// when a clock that was behind is corrected.
 		boolean keepsDelays = trip.sent > this.deployed
 				&& (trip.zone == null || this.world.faults.mostBehindMillis == 0);
@@ -272,8 +272,7 @@ final class Rules {
 	}
 
 	/**
-	 * Whether a record has been due for longer than {@code max-age}: timing.md, "Too old
-	 * to run".
+	 * Whether a record has been due for longer than {@code max-age}: recipes/too-old.md.
 	 * @param extraMillis added to its age
 	 */
 	boolean isTooOld(Trip trip, long extraMillis) {
@@ -284,14 +283,13 @@ final class Rules {
 	}
 
 	/**
-	 * Whether its queue waits for the brokers' clock, or lets old records run: timing.md,
-	 * "Too old to run".
+	 * Whether its queue waits for the brokers' clock, or lets old records run: recipes/too-old.md.
 	 */
 	boolean lacksClock(Instance instance) {
 		return this.world.hasReports && instance.queue.hasMaxAge() && !instance.queue.cluster().clock().isKnown();
 	}
 
-	/** timing.md: a record that waits for a time is late while a clock is behind. */
+	/** recipes/reminder.md: a record that waits for a time is late while a clock is behind. */
 	long dueOnAllClocks(Trip trip) {
 		long due = due(trip);
 		return (due > trip.sent) ? due + this.world.faults.behindMillis() : due;
@@ -305,8 +303,7 @@ final class Rules {
 	}
 
 	/**
-	 * Each instance saves a quarter of a second, and at least one record: sharing.md,
-	 * "Limits per second".
+	 * Each instance saves a quarter of a second, and at least one record: recipes/rate-limited-api.md.
 	 */
 	private void requireRate(Trip trip) {
 		Integer rate = lane(trip).properties().dispatch().rate().records();
@@ -332,9 +329,9 @@ final class Rules {
 	}
 
 	/**
-	 * A merged record runs between any two: ordering-and-batches.md, "When a record
+	 * A merged record runs between any two: concepts/order.md, "When a record
 	 * fails". So does one that was moved before the queue had its order. A handler
-	 * outlives the session of its instance: failure-details.md, "What happens when".
+	 * outlives the session of its instance: maintainers/engine.md, "What happens when".
 	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
@@ -354,8 +351,7 @@ final class Rules {
 	}
 
 	/**
-	 * A scheduled record that is late takes its turn when it arrives: timing.md,
-	 * "Schedule a record".
+	 * A scheduled record that is late takes its turn when it arrives: recipes/reminder.md.
 	 */
 	private boolean goesFirst(Trip one, Trip other) {
 		if (one.due == 0 || other.due == 0) {
@@ -368,7 +364,7 @@ final class Rules {
 	}
 
 	/**
-	 * A full window or memory stops an ordered partition: ordering-and-batches.md, "What
+	 * A full window or memory stops an ordered partition: concepts/order.md, "What
 	 * order costs".
 	 */
 	boolean isCramped() {

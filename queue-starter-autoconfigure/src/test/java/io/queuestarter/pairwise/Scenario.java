@@ -221,7 +221,7 @@ final class Scenario {
 			Instance instance = choice.apply(world);
 			world.faults.setClock(instance, offset);
 			if (Math.abs(offset) > MILLIS) {
-				// timing.md: the broker refuses such timestamps.
+				// recipes/reminder.md: the broker refuses such timestamps.
 				if (offset > 3_600_000) {
 					world.rules.writesFail(millis);
 				}

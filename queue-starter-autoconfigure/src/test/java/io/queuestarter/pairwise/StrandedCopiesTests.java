@@ -45,7 +45,7 @@ class StrandedCopiesTests {
 				this.world.kafka.delete(REMOVED);
 			}
 			if (!keepsCommits) {
-				// duplicates.md, row "offsets are lost or reset".
+				// concepts/commits.md, row "offsets are lost or reset".
 				this.world.faults.expectEachCopyAgain((trip) -> true);
 				this.world.kafka.commits.keySet().removeIf((partition) -> partition.topic().startsWith(REMOVED));
 			}

@@ -19,7 +19,7 @@ import io.queuestarter.testkit.ChildJvm;
 
 /**
  * Runs the product under traffic and faults, and then checks its history.
- * {@code src/docs/how-we-test.md} has the command.
+ * {@code src/docs/maintainers/how-we-test.md} has the command.
  */
 public final class Soak {
 

@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 final class GuidePermissions {
 
-	private static final Path GUIDE = Path.of("../src/docs/guide/production.md");
+	private static final Path GUIDE = Path.of("../src/docs/start/production.md");
 
 	private static final Pattern ROW = Pattern.compile("(?m)^\\| (topic|group) `([^`]+)` \\|([^|]+)\\|");
 

@@ -159,7 +159,7 @@ class FailoverTests {
 
 	private Predicate<String> fromGuide(String key) throws IOException {
 		Properties settings = new Properties();
-		settings.load(new StringReader(Files.readString(Path.of("../src/docs/guide/failover.md")).split("```")[1]));
+		settings.load(new StringReader(Files.readString(Path.of("../src/docs/operate/failover.md")).split("```")[1]));
 		return Pattern
 			.compile(settings.getProperty("primary->backup." + key)
 				.replace(", ", "|")

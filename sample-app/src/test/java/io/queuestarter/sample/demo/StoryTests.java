@@ -201,7 +201,7 @@ class StoryTests {
 	@Test
 	void scrapeHasTheMetersOfTheGuide() throws IOException {
 		Pattern name = Pattern.compile("kafka_queue_(?!lane_|process_)[a-z_]+");
-		String guide = Files.readString(Path.of("../src/docs/guide/monitoring.md"));
+		String guide = Files.readString(Path.of("../src/docs/reference/meters.md"));
 		String scrape = this.http.get()
 			.uri("/actuator/prometheus")
 			.exchange()

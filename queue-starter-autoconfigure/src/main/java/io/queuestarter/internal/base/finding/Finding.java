@@ -23,152 +23,280 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 	}
 
 	/**
-	 * Kind of problem.
+	 * Kind of problem. The manual's table of findings is generated from the comments: the first paragraph says what a finding means, and the second what to do. Links are relative to {@code src/docs}.
 	 */
 	public enum Kind {
 
 		/**
-		 * Kafka may delete records before they run, because the age of the oldest
-		 * unsettled record, or the queue's delay, is close to the retention. It is also
-		 * reported while a {@code fresh-first} queue runs its backlog before new records,
-		 * because that backlog has used half of the retention.
+		 * An unsettled record has reached three quarters of the topic's {@code retention.ms}. The broker will soon delete it. With {@code fresh-first}, it can also mean that <a href="maintainers/fresh-first.md#when-retention-threatens-the-backlog">old records now run first</a>, before they expire.
+		 * <p>
+		 * Fix what holds the record, or raise {@code retention.ms}.
 		 */
 		RETENTION,
 
-		/** Commits keep failing. */
+		/**
+		 * No commit has succeeded for a minute. After a rebalance, finished records would run again.
+		 * <p>
+		 * Read {@code commitProblem}. Check the broker and the group's permissions.
+		 */
 		COMMITS_FAILING,
 
-		/** The partition has lag, but its watermark does not move. */
+		/**
+		 * A partition has lag, but its committed offset has not moved for five minutes. It is not reported during a pause by an operator or the application, or for a delay that your code asked for, unless that delay stops other records.
+		 * <p>
+		 * <a href="operate/troubleshooting.md#why-is-it-stuck">Find the record</a> that holds it, or end the open transaction that the finding names. If an ordered queue has stopped for all keys, consider <a href="recipes/queue-per-provider.md">one queue for each provider</a>.
+		 */
 		WATERMARK_STUCK,
 
-		/** A subscribed topic does not exist, or no topic matches the pattern. */
+		/**
+		 * A topic of the queue does not exist, or its pattern matches none.
+		 * <p>
+		 * Check its name. The queue reads the topic as soon as it exists.
+		 */
 		TOPIC_MISSING,
 
-		/** No consumer of the group has partitions. */
+		/**
+		 * No consumer of the group has partitions.
+		 * <p>
+		 * Read {@code pollProblem}.
+		 */
 		NO_PARTITIONS,
 
-		/** No broker answers, or it denies what the queue needs. */
+		/**
+		 * No broker answers, or a permission is missing.
+		 * <p>
+		 * Read the text of the finding.
+		 */
 		BROKER,
 
 		/**
-		 * A consumer has so many partitions that its fetches can overload the brokers.
+		 * For ten minutes, a consumer has had more than 300 partitions, or more than 100 with {@code fetch.min.bytes} above 1. It can <a href="operate/broker-load.md">overload the brokers</a>.
+		 * <p>
+		 * Start more instances, raise {@code concurrency}, or remove {@code fetch.min.bytes}. The finding says which.
 		 */
 		FETCH_TOO_WIDE,
 
-		/** The topic pattern matches more and more topics. */
+		/**
+		 * Within a day, the topic pattern matched ten or more new topics, in at least three different hours. Each adds partitions to the consumers.
+		 * <p>
+		 * Use a fixed number of topics, or delete old ones.
+		 */
 		PATTERN_GROWING,
 
-		/** Consumers of the group restart again and again. */
+		/**
+		 * Consumers on one host keep restarting: within an hour, more than four times as many joined as ran at the same time, such as five joins on a host with one consumer. Each restart makes the whole group rebalance.
+		 * <p>
+		 * Read the log of the instance that the finding names.
+		 */
 		CONSUMERS_RESTARTING,
 
 		/**
-		 * A circuit breaker is open, or an operator or the application has paused the
-		 * queue, a lane or a partition.
+		 * Record after record failed, so the queue <a href="start/failures.md#pauses">pauses</a>. Or an operator paused the queue, a lane or a partition. Or the application paused its container. Or a job on dead letters has been paused for a minute.
+		 * <p>
+		 * After failures, fix the exception that the finding names. The queue then resumes by itself. A pause by an operator ends after its {@code duration}, or when you <a href="operate/commands.md#pause-a-queue">resume</a>.
 		 */
 		PAUSED,
 
-		/** A feature is off, because a permission is missing. */
+		/**
+		 * A function is off, because a <a href="operate/clusters.md#if-a-permission-is-missing">permission</a> is missing.
+		 * <p>
+		 * Run the commands in the finding. No restart is needed.
+		 */
 		PERMISSION_MISSING,
 
-		/** A topic that the queue writes to is missing or cannot be used. */
+		/**
+		 * A topic that the queue writes to cannot be created, or has too few partitions. Its records stay in memory.
+		 * <p>
+		 * Follow the text of the finding.
+		 */
 		TOPIC_UNUSABLE,
 
 		/**
-		 * A topic that the queue writes to has fewer replicas or less safe settings than
-		 * its source.
+		 * A topic that the queue writes to has <a href="operate/clusters.md#topic-settings">weaker settings</a> than its source, is compacted, deletes records early, or is a side topic with <a href="concepts/waiting.md#the-side-topic">too few partitions</a>.
+		 * <p>
+		 * Run the commands in the finding.
 		 */
 		TOPIC_WEAK,
 
-		/** State that the queue keeps in the cluster could not be read or renewed. */
+		/**
+		 * The queue could not read or renew what it stores in Kafka. Until it has read operators' pauses, it starts no record.
+		 * <p>
+		 * Check the brokers. The queue keeps trying.
+		 */
 		STATE_UNKNOWN,
 
-		/** Stored state is damaged, or has the format of a later version. */
+		/**
+		 * <a href="maintainers/formats.md">Stored data</a> is damaged, or a newer version wrote it. It is kept, and the function that needs it is off.
+		 * <p>
+		 * Follow the text of the finding.
+		 */
 		STATE_UNREADABLE,
 
-		/** A topic that the queue no longer writes to can be deleted. */
+		/**
+		 * No record waits any more in a <a href="operate/offsets.md#rename-a-queue">topic of an earlier version or id</a>.
+		 * <p>
+		 * Delete the topic. For nested topics, read <a href="maintainers/older-upgrades.md#from-release-3">their conditions</a>.
+		 */
 		TOPIC_DRAINED,
 
-		/** Dead letters are kept longer than the ids of the inbox. */
+		/**
+		 * Dead letters are kept longer than the ids of the <a href="start/duplicates.md">inbox</a>, so the inbox may no longer recognize an old letter as a duplicate when you merge it.
+		 * <p>
+		 * Raise {@code kafka-queue.inbox.retention}.
+		 */
 		INBOX_OUTLIVED,
 
-		/** Records are held back, because one of them may kill the process. */
+		/**
+		 * The owners of a partition crashed repeatedly. Its records run a few at a time, to find <a href="concepts/failures.md#records-that-kill-the-process">one that kills the process</a>.
+		 * <p>
+		 * Keep restarting the instances. If the log asks for it, retry or skip the record.
+		 */
 		CRASH_SEARCH,
 
-		/** The heap has no room for as many calls as {@code max-in-flight} allows. */
+		/**
+		 * After repeated crashes, the queue runs fewer calls than {@code max-in-flight} allows, because <a href="maintainers/crash-search.md#too-many-calls-for-the-heap">more would fill the heap</a>.
+		 * <p>
+		 * Set {@code dispatch.max-in-flight} to the value in the finding, or enlarge the heap.
+		 */
 		HEAP_LIMIT,
 
-		/** Handlers that ignore their interrupt keep slots. */
+		/**
+		 * So many handlers <a href="concepts/failures.md#stuck-handlers">ignore their interrupt</a> that some keep their slots.
+		 * <p>
+		 * The page shows their stacks. Give these calls a timeout. Restarting the application frees the slots.
+		 */
 		HANDLERS_STUCK,
 
-		/** Many records time out, while others succeed. */
+		/**
+		 * <a href="concepts/failures.md#a-service-hangs-for-some-records">Many records time out</a>, while others succeed. They are retried.
+		 * <p>
+		 * Find the service that hangs; the log has the line of code.
+		 */
 		PARTIAL_OUTAGE,
 
 		/**
-		 * The group's coordinator does not answer, so no record starts on this instance.
+		 * The instance has had no contact with its consumer group for nearly its <a href="concepts/rebalances.md#takeover-after-a-crash">session</a>. It starts no record, because another instance may be about to get its partitions.
+		 * <p>
+		 * Check the network and the brokers, and whether the process <a href="concepts/rebalances.md#if-an-instance-only-pauses">has paused</a>.
 		 */
 		CUT_OFF,
 
-		/** Records wait for a source topic that the queue no longer has. */
+		/**
+		 * Records wait in the side or schedule topic of a source that the group no longer reads.
+		 * <p>
+		 * Add the source again until they have run; if it was deleted, create it first. To drop them, delete the topic in which they wait.
+		 */
 		SOURCE_REMOVED,
 
 		/**
-		 * Slow records hold most slots while quick ones wait, and no header names the
-		 * tenant.
+		 * Slow records have held most slots for five seconds, while quick ones wait.
+		 * <p>
+		 * Set <a href="recipes/slow-provider.md">{@code dispatch.tenant-header}</a>, or use lanes.
 		 */
 		SLOW_RECORDS,
 
-		/** Many of the latest records have failed for good. */
+		/**
+		 * More than ten of the <a href="maintainers/verdict.md">latest records</a> on this instance have failed for good, and they are at least a quarter of those records, such as 11 of 40. This is checked every second, and the finding ends below a fifth.
+		 * <p>
+		 * Open a <a href="start/operating.md#retry-a-dead-letter">dead letter</a>, repair the cause, and retry them.
+		 */
 		RECORDS_FAILING,
 
-		/** A record for the queue has been due in the outbox for over a minute. */
+		/**
+		 * A record for this queue has been due in the outbox for a minute.
+		 * <p>
+		 * Read <a href="operate/outbox.md">its error</a>.
+		 */
 		OUTBOX_BEHIND,
 
-		/** The clock of an instance differs from that of the brokers. */
+		/**
+		 * The <a href="maintainers/clocks.md#if-clocks-jump-or-differ">clock</a> of an instance differs from the brokers' by ten seconds or more.
+		 * <p>
+		 * Synchronize the hosts.
+		 */
 		CLOCK_SKEW,
 
 		/**
-		 * An operator has reset the offsets of a source topic to skip records, but those
-		 * that had already moved to the queue's own topics still run.
+		 * Somebody has moved the group's offsets forward to skip records. Some of those had already moved to the side or schedule topic, so they still run.
+		 * <p>
+		 * Let them run, or <a href="operate/offsets.md#drop-a-flood">drop them</a>.
 		 */
 		SOURCE_RESET,
 
-		/** Records wait in the queue's topics for another group, which has no member. */
+		/**
+		 * Records wait in the side or schedule topic for another group that has no member, as after a <a href="operate/offsets.md#rename-a-group">renaming</a>.
+		 * <p>
+		 * Run that group until they are done, or drop them with the command in the finding.
+		 */
 		GROUP_STOPPED,
 
-		/** No record has the header that names the tenant or the circuit. */
+		/**
+		 * An instance has polled ten or more records, and none had the header in {@code dispatch.tenant-header} or {@code circuit-breaker.key-header}.
+		 * <p>
+		 * Correct the name, or set the header. If the setting comes from {@code kafka-queue.defaults} and does not suit this queue, set it to an empty value for the queue.
+		 */
 		HEADER_MISSING,
 
-		/** Records wait for a slot, while other instances have no partition. */
+		/**
+		 * Records wait for a slot, while some instances are idle because they have no partition. With 3 partitions and 5 instances, 2 are idle. It is reported after two such checks, ten seconds apart.
+		 * <p>
+		 * Raise {@code dispatch.max-in-flight}, add partitions, or <a href="recipes/more-instances.md">relay the records</a>.
+		 */
 		TOO_FEW_PARTITIONS,
 
 		/**
-		 * Handlers take all database connections in a way that the queue cannot limit.
+		 * All connections of a database pool have been in use for three seconds, and handlers take them <a href="concepts/limits.md#connections-that-need-no-permit">without a permit</a>.
+		 * <p>
+		 * Put their statements into a {@code @Transactional} method, or lower {@code dispatch.max-in-flight}.
 		 */
 		POOL_EXHAUSTED,
 
-		/** Rows wait in the outbox for a service name that no instance has. */
+		/**
+		 * Rows wait in the outbox for a service name that has not run for a minute, or in a schema that no instance reads. All queues of the application report it.
+		 * <p>
+		 * Start that service, or <a href="operate/outbox.md#rename-the-application">take its rows over</a>.
+		 */
 		OUTBOX_STRANDED,
 
-		/** A topic in which records waited was deleted, or is not on this mirror. */
+		/**
+		 * Records waited in a side or schedule topic that was deleted, or that a mirror lacks.
+		 * <p>
+		 * <a href="operate/failover.md#if-copies-are-missing">Mirror the topic, or run the originals again</a>.
+		 */
 		COPIES_MISSING,
 
 		/**
-		 * A job on dead letters makes no progress, and keeps other jobs from starting.
+		 * A <a href="operate/dead-letters.md#jobs">job</a> on dead letters has made no progress for a minute. No other job can start meanwhile.
+		 * <p>
+		 * Remove what it waits for, or cancel it.
 		 */
 		JOB_STUCK,
 
-		/** An ordered queue has paused, because many keys have failed in a row. */
+		/**
+		 * An ordered queue has <a href="concepts/order.md#when-many-keys-fail">paused</a>, because ten or more keys have failed in a row.
+		 * <p>
+		 * Fix the handler. If the records are bad, <a href="operate/commands.md#end-an-outage-pause">dead-letter them</a>.
+		 */
 		KEYS_FAILING,
 
-		/** The queue is ordered by key, but no record has a key. */
+		/**
+		 * The queue has {@code ordering: key}, and an instance has polled ten or more records, none with a key. They run in any order.
+		 * <p>
+		 * Let the producers set a key, or choose another {@code ordering}.
+		 */
 		KEY_MISSING,
 
-		/** Failing or busy keys stop their partition, because they cannot be deferred. */
+		/**
+		 * Failing or busy keys have stopped their partition, because they cannot be <a href="concepts/order.md#a-failing-or-busy-key">deferred</a>. Usually there are more than 64.
+		 * <p>
+		 * The finding names the reason and the cure.
+		 */
 		KEYS_BLOCKING,
 
 		/**
-		 * After a reset of an ordered queue's offsets, merged dead letters run that may
-		 * be older than other records of their keys.
+		 * After a reset of an ordered queue, <a href="operate/offsets.md#rebuild-from-an-ordered-queue">merged letters run</a> that may be older than other records of their keys.
+		 * <p>
+		 * Check these keys, and send their current state again if necessary.
 		 */
 		MERGES_REPEATED;
 

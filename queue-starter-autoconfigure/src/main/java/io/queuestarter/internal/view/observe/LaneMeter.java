@@ -21,8 +21,7 @@ public enum LaneMeter {
 	BUFFERED("buffered", Kind.GAUGE, QueueLane::buffered),
 
 	/**
-	 * Records that wait in memory for a retry, the end of a pause, or the limit of a busy
-	 * service.
+	 * Records that wait in memory for a retry.
 	 */
 	RETRY_WAITING("retry.waiting", Kind.GAUGE, QueueLane::retryWaiting),
 

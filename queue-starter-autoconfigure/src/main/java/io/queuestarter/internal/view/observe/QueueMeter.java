@@ -24,7 +24,9 @@ public enum QueueMeter {
 	/** Records in flight. */
 	IN_FLIGHT("in.flight", Kind.GAUGE, (queue) -> queue.figures().inFlight()),
 
-	/** Slots that may be used now. */
+	/**
+	 * Slots that may be used now. After the limit falls, more records can be in flight until their handlers return.
+	 */
 	LIMIT("limit", Kind.GAUGE, (queue) -> queue.figures().limit()),
 
 	/** Polled records that wait for a slot. */
@@ -33,17 +35,23 @@ public enum QueueMeter {
 	/** Records waiting for earlier records because of the queue's ordering. */
 	TURN_WAITING("turn.waiting", Kind.GAUGE, (queue) -> queue.figures().waitingForTurn()),
 
-	/** Keys whose first record has failed. */
+	/**
+	 * With {@code ordering: key}, the <a href="operate/troubleshooting.md#which-key-is-stuck">keys</a> whose first record has failed.
+	 */
 	KEYS_FAILING("keys.failing", Kind.GAUGE, (queue) -> queue.figures().keys().failing()),
 
-	/** Longest time for which the first record of a key has failed. */
+	/**
+	 * Longest time for which the first record of a key has failed on this instance.
+	 */
 	KEYS_FAILING_AGE("keys.failing.age", Kind.GAUGE, "seconds",
 			(queue) -> (double) queue.figures().keys().longestFailing().toSeconds()),
 
 	/** Highest number of unfinished records of one key. */
 	KEYS_DEEPEST("keys.deepest", Kind.GAUGE, (queue) -> (double) queue.figures().keys().deepest()),
 
-	/** Keys whose backlogs wait in the topic. */
+	/**
+	 * <a href="concepts/order.md#a-failing-or-busy-key">Deferred keys</a>.
+	 */
 	KEYS_DEFERRED("keys.deferred", Kind.GAUGE, sum((view) -> view.deferred().keys())),
 
 	/** Size of the records polled but not settled, without those of side topics. */
@@ -55,26 +63,36 @@ public enum QueueMeter {
 	 */
 	RETRY_WAITING("retry.waiting", Kind.GAUGE, (queue) -> queue.figures().retryWaiting()),
 
-	/** Lag: end offset minus committed offset, without scheduled records. */
+	/**
+	 * End of the log minus committed offset, in source and side topics. It includes finished records: if one record hangs and the 999 after it are finished, the lag is 1,000. Only the finished records behind a deferred key are left out.
+	 */
 	LAG("lag", Kind.GAUGE, sum(PartitionView::backlog)),
 
-	/** Records that are scheduled for later. */
+	/**
+	 * Records that are <a href="recipes/reminder.md">scheduled</a> for later. They are not part of the lag.
+	 */
 	SCHEDULED("scheduled", Kind.GAUGE, sum(PartitionView::notDue)),
 
 	/** Records polled but not settled. */
 	OUTSTANDING("outstanding", Kind.GAUGE, sum(PartitionView::outstanding)),
 
-	/** Fill level of the fullest partition's window, from 0 to 1. */
+	/**
+	 * How much of its <a href="concepts/commits.md#the-window">window</a> the fullest partition uses, from 0 to 1. At 1, it is not fetched.
+	 */
 	LEDGER_FILL("ledger.fill", Kind.GAUGE, max(PartitionView::fill)),
 
-	/** Shortest time until the broker may delete the record at a watermark. */
+	/**
+	 * Time until the broker may delete an unsettled record; {@code NaN} if none is at risk.
+	 */
 	RETENTION_LEFT("retention.left", Kind.GAUGE, "seconds", QueueMeter::secondsLeft),
 
-	/** Age of the oldest record at a watermark, since it was polled. */
+	/**
+	 * Time since the oldest record that holds back a committed offset was polled.
+	 */
 	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().headAge().toMillis() / 1000.0),
 
 	/**
-	 * Longest time for which a watermark has been stuck. Intended waiting does not count.
+	 * Longest time for which a running or failing record has held a committed offset. Pauses, outages, requested delays and backlogs do not count.
 	 */
 	STUCK("stuck", Kind.GAUGE, "seconds",
 			(queue) -> max((view) -> (double) view.stuckFor(queue.time().now()).toSeconds()).applyAsDouble(queue)),
@@ -87,25 +105,35 @@ public enum QueueMeter {
 	/** Partitions assigned to this instance. */
 	PARTITIONS("partitions", Kind.GAUGE, (queue) -> queue.partitions().size()),
 
-	/** Partitions whose fetching is paused because a buffer or ledger is full. */
+	/**
+	 * Partitions that are not fetched, because a buffer or window is full.
+	 */
 	PAUSED("paused", Kind.GAUGE, (queue) -> queue.partitions().stream().filter(PartitionView::paused).count()),
 
-	/** 1 while topic priorities are suspended, because lower ones waited too long. */
+	/**
+	 * 1 while <a href="recipes/priority.md">topic priorities</a> are suspended, because lower ones have waited too long.
+	 */
 	PRIORITY_SUSPENDED("priority.suspended", Kind.GAUGE, (queue) -> queue.figures().isPrioritySuspended() ? 1 : 0),
 
-	/** Age of the oldest new record that waits; without fresh-first, all are new. */
+	/**
+	 * With <a href="recipes/fresh-first.md">{@code fresh-first}</a>, the age of the oldest waiting record among the new ones. Without it, all records count as new.
+	 */
 	FRESH_AGE("fresh.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().freshFirst().ageSeconds()),
 
-	/** Old records that fresh-first reads beside the new ones. */
+	/**
+	 * Old records that {@code fresh-first} has jumped over, and that still have to run.
+	 */
 	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.figures().freshFirst().backlog()),
 
 	/**
-	 * Time until the old records of fresh-first are finished; NaN while that is unknown.
+	 * Time to finish the old records of {@code fresh-first} at the speed of the last ten seconds; {@code NaN} if there is no estimate.
 	 */
 	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
 			(queue) -> Objects.requireNonNullElse(queue.figures().freshFirst().secondsLeft(), Double.NaN)),
 
-	/** Polled records that a handler had already been called with. */
+	/**
+	 * Records polled again that a handler may have started before. It is an estimate: if the former owner had started offset 50, each unfinished record before it counts, too.
+	 */
 	REDELIVERED("redelivered", Kind.COUNTER, (queue) -> queue.intakeCounts().redelivered()),
 
 	/** Records skipped because the inbox contains their id. */
@@ -126,7 +154,7 @@ public enum QueueMeter {
 	TIMEOUTS("timeouts", Kind.COUNTER, (queue) -> queue.outcomes().timedOutCount()),
 
 	/**
-	 * Results that were ignored, because their attempt had timed out or was cancelled.
+	 * Results that arrived after their attempt had timed out or was cancelled. That work is done twice.
 	 */
 	LATE("late", Kind.COUNTER, (queue) -> queue.outcomes().lateCount()),
 
@@ -139,16 +167,24 @@ public enum QueueMeter {
 	 */
 	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lostToRetention()),
 
-	/** Stuck handlers whose slot was released. */
+	/**
+	 * <a href="concepts/failures.md#stuck-handlers">Stuck handlers</a> whose slot was released.
+	 */
 	LEAKED("leaked", Kind.GAUGE, (queue) -> queue.figures().leaked()),
 
-	/** Circuit breakers that currently pause their records. */
+	/**
+	 * <a href="start/failures.md#pauses">Outage pauses</a> in force: 0 or 1, or the number of paused circuit keys or tenants.
+	 */
 	CIRCUITS_PAUSED("circuits.paused", Kind.GAUGE, (queue) -> paused(queue.figures().circuitStates())),
 
-	/** Records waiting to be written to a dead-letter topic or other queue topic. */
+	/**
+	 * Records that are not yet written to the dead-letter, side or schedule topic.
+	 */
 	DLQ_WAITING("dlq.waiting", Kind.GAUGE, (queue) -> queue.copyWriter().counts().waiting()),
 
-	/** Failed writes to dead-letter and other queue topics; each is retried. */
+	/**
+	 * Failed writes to the dead-letter, side or schedule topic. Each is retried.
+	 */
 	DLQ_PUBLISH_FAILURES("dlq.publish.failures", Kind.COUNTER, (queue) -> queue.copyWriter().counts().failures());
 
 	private final Measure<Queue> measure;

@@ -31,80 +31,63 @@ import io.queuestarter.internal.engine.queue.QueueLane;
 
 /**
  * Registers the meters of every queue: those of {@link QueueMeter} and {@link LaneMeter},
- * and the following.
- * <ul>
- * <li>{@value #RECORDS}: counter of settled records. The tag {@code outcome} is
- * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or {@code skipped}.
- * The tag {@code reason} says why a record was dead-lettered or that a skipped one was
- * too old, else {@code none}.</li>
- * <li>{@value #LATEST_RECORDS}: gauge of the records that the verdict judges. The tag
- * {@code outcome} is {@code processed} or {@code failed}.</li>
- * <li>{@value #WAITING}: gauge of polled records that wait, by {@code reason}.</li>
- * <li>{@value #WAIT}: timer from the time at which a record is due to its first attempt,
- * by {@code lane}.</li>
- * <li>{@value #FINDINGS}: gauge of current findings by {@code kind}.</li>
- * <li>{@value #WANTED_CONCURRENCY}: gauge of the records that should be in flight, so
- * that the backlog is gone within a minute; {@value #WANTED_INSTANCES}: the same in
- * instances. Add up the values of all instances.</li>
- * <li>{@value #DLQ_DEPTH} and {@value #DLQ_OLDEST_AGE}: gauges of unresolved dead
- * letters, NaN without a count. Every instance reports the same topics, so do not add
- * them up.</li>
- * <li>{@value #JOBS_ACTIVE}: gauge of active jobs on this instance.</li>
- * <li>{@value #JOB_RECORDS}: counter of dead letters that jobs on this instance finished,
- * by {@code action} and {@code result}.</li>
- * </ul>
+ * and those named here. The manual's table of meters is generated from the comments on all these names. Links are relative to {@code src/docs}.
  */
 public final class QueueMeters implements MeterBinder {
 
 	/**
-	 * Counter of settled records.
+	 * Settled records, without those that an operator skipped. {@code outcome} is {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or {@code skipped}. {@code reason} says why a record was dead-lettered, is {@code too_old} for one that {@code max-age} has skipped, and otherwise {@code none}.
 	 */
 	public static final String RECORDS = "kafka.queue.records";
 
-	/** Gauge of the records that the verdict judges. */
+	/**
+	 * The records that the <a href="maintainers/verdict.md">verdict</a> judges. {@code outcome} is {@code processed} or {@code failed}.
+	 */
 	public static final String LATEST_RECORDS = "kafka.queue.latest.records";
 
 	/**
-	 * Gauge of polled records that wait.
+	 * Polled records that wait. {@code reason} is their <a href="operate/troubleshooting.md#why-is-it-stuck">{@code waitsFor}</a> in lower case, such as {@code slot}, {@code rate} or {@code outage}.
 	 */
 	public static final String WAITING = "kafka.queue.waiting";
 
 	/**
-	 * Gauge of current findings.
+	 * Current <a href="reference/findings.md">findings</a>.
 	 */
 	public static final String FINDINGS = "kafka.queue.findings";
 
 	/**
-	 * Gauge of the records that should be in flight.
+	 * How many concurrent calls would finish the backlog within a minute.
 	 */
 	public static final String WANTED_CONCURRENCY = "kafka.queue.wanted.concurrency";
 
 	/**
-	 * Gauge of the instances that should run.
+	 * How many instances would finish the backlog within a minute. Use it for <a href="recipes/keda.md">scaling</a>.
 	 */
 	public static final String WANTED_INSTANCES = "kafka.queue.wanted.instances";
 
 	/**
-	 * Gauge of unresolved dead letters.
+	 * Unresolved dead letters; {@code NaN} until a count is complete. All instances report the same value, so use the maximum, not the sum.
 	 */
 	public static final String DLQ_DEPTH = "kafka.queue.dlq.depth";
 
 	/**
-	 * Gauge of the age of the oldest unresolved dead letter.
+	 * Age of the oldest unresolved dead letter; {@code NaN} until a count is complete.
 	 */
 	public static final String DLQ_OLDEST_AGE = "kafka.queue.dlq.oldest.age";
 
 	/**
-	 * Gauge of active jobs.
+	 * <a href="operate/dead-letters.md#jobs">Jobs</a> that run on this instance.
 	 */
 	public static final String JOBS_ACTIVE = "kafka.queue.jobs.active";
 
 	/**
-	 * Counter of dead letters that jobs finished.
+	 * Dead letters that jobs on this instance have worked on. {@code result} is {@code moved}, {@code failed_again}, {@code skipped} or {@code failed}.
 	 */
 	public static final String JOB_RECORDS = "kafka.queue.job.records";
 
-	/** Timer of the waits for a first attempt. */
+	/**
+	 * Time from when a record is due until its first attempt starts.
+	 */
 	public static final String WAIT = "kafka.queue.wait";
 
 	/**

@@ -64,7 +64,7 @@ class FootprintTests {
 			.filter((topic) -> topic.contains(this.service.name()) && !topic.equals(this.service.name()))
 			.toList();
 		int partitions = topics.stream().mapToInt((topic) -> this.rig.partitions(topic).size()).sum();
-		assertThat(Files.readString(Path.of("../src/docs/guide/limits.md"))).contains(
+		assertThat(Files.readString(Path.of("../src/docs/reference/limits.md"))).contains(
 				"| topics | " + topics.size() + " |",
 				"| partitions | 2P + " + (partitions - 2 * RigService.PARTITIONS) + " |",
 				"| groups | " + groups().size() + " |");

@@ -149,7 +149,7 @@ final class SimulatedProcess {
 
 	/**
 	 * Without a dead-letter topic, a record that seems deadly waits for an operator:
-	 * failure-details.md, "Records that kill the process".
+	 * concepts/failures.md, "Records that kill the process".
 	 */
 	void retryConvicted() {
 		for (SimulatedMember member : this.members) {

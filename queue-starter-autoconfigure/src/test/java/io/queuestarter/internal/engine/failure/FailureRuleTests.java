@@ -18,7 +18,7 @@ import io.queuestarter.internal.engine.outage.Scope;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The picture in failure-details.md as tables, with three attempts and an hour until the
+ * The picture in concepts/failures.md as tables, with three attempts and an hour until the
  * queue gives up.
  */
 class FailureRuleTests {

@@ -83,7 +83,7 @@ class EveryInstanceWorksTests {
 
 	}
 
-	/** The example of tuning.md. */
+	/** The example of recipes/more-instances.md. */
 	static class Relay {
 
 		final Map<String, String> ids = new ConcurrentHashMap<>();

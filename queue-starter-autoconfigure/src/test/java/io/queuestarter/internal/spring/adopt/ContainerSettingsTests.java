@@ -46,7 +46,7 @@ class ContainerSettingsTests {
 	}
 
 	private static List<String> listedAs(String treatment) throws IOException {
-		return Files.readAllLines(Path.of("../src/docs/guide/adopted-listeners.md"))
+		return Files.readAllLines(Path.of("../src/docs/maintainers/adoption.md"))
 			.stream()
 			.filter((line) -> line.startsWith("| " + treatment + " |"))
 			.flatMap((line) -> Stream.of(line.split("\\|")[2].replaceAll("[` ]", "").split(",")))

@@ -179,7 +179,7 @@ class DeprecatedKeysTests {
 		assertThat(shown).isEqualTo(DeprecatedKey.ALL.stream()
 			.collect(Collectors.toMap((key) -> DEFAULTS + key.name(),
 					(key) -> (key.replacement() != null) ? DEFAULTS + key.replacement() : key.advice())));
-		assertThat(Path.of("../src/docs/guide/upgrading.md")).content()
+		assertThat(Path.of("../src/docs/maintainers/older-upgrades.md")).content()
 			.contains(DeprecatedKey.ALL.stream().map((key) -> "`" + key.name() + "`").toList());
 	}
 

@@ -77,8 +77,8 @@ class ZoneRecipeTests {
 
 	/** Only the names of topic and group change, because tests share the broker. */
 	private QueueApp start(boolean pushes, String place, String lanes) throws IOException {
-		String guide = Files.readString(Path.of("..", "src", "docs", "guide", "lanes.md"));
-		List<String> blocks = List.of(guide.split("## Keep records in their zone")[1].split("```yaml\n"));
+		String guide = Files.readString(Path.of("..", "src", "docs", "recipes", "zones.md"));
+		List<String> blocks = List.of(guide.split("```yaml\n"));
 		QueueApp.Builder app = QueueApp.of(pushes ? HttpPushTests.Nothing.class : Billing.class)
 			.with("topic", this.topic)
 			.with("ZONE_LANES", lanes);

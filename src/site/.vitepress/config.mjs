@@ -1,0 +1,48 @@
+// Settings of the site, which VitePress builds from the Markdown files in src/docs.
+
+import { fileURLToPath } from 'node:url';
+import { slug } from 'github-slugger';
+import { defineConfig } from 'vitepress';
+import { adaptLinks, REPOSITORY } from './links.mjs';
+import { readParts } from './parts.mjs';
+
+const parts = readParts();
+
+export default defineConfig({
+  title: 'Queue Starter',
+  description: 'Use a Kafka topic as a message queue in Spring Boot',
+  base: '/queue-starter/',
+  srcDir: '../docs',
+  outDir: 'target/site',
+  cacheDir: 'target/cache',
+  // These pages only keep the addresses alive that earlier releases print, which lead to the repository.
+  srcExclude: ['guide/**'],
+  rewrites: (path) => path.replace('README.md', 'index.md'),
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  markdown: {
+    // The anchors are those of GitHub, so that one link works in both places.
+    anchor: { slugify: (heading) => slug(heading) },
+    // Otherwise a text such as "{lane}" would become an attribute.
+    attrs: { disable: true },
+    config: adaptLinks
+  },
+  // The pages lie outside this folder, so they would not find Vue.
+  vite: { resolve: { alias: [{ find: /^vue(\/server-renderer)?$/, replacement: fileURLToPath(new URL('../node_modules/vue', import.meta.url)) + '$1' }] } },
+  themeConfig: {
+    nav: [{ text: 'Javadoc', link: '/javadoc/index.html', target: '_self' }, { text: 'Source', link: REPOSITORY }],
+    sidebar: parts,
+    outline: [2, 3],
+    search: {
+      provider: 'local',
+      options: {
+        detailedView: true,
+        miniSearch: {
+          searchOptions: {
+            // What users need comes before the pages for maintainers, and before the list of all pages.
+            boostDocument: (id) => /\/(start|concepts|recipes|operate|reference)\//.test(id) ? 1 : 0.3
+          }
+        }
+      }
+    }
+  }
+});
