@@ -14,7 +14,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -53,17 +52,23 @@ class QueuePerProviderTests {
 
 	@Test
 	void otherProvidersPassTheWindowAndEachRecordRunsOnceInOrder() throws IOException {
-Recipe recipe = new Recipe("queue-per-provider", this.folder, "trips").answering("charge", (arguments) -> {
-charge(JsonMapper.shared().convertValue(arguments[0], Shop.Trip.class));
-return null;
-});
-this.topic = recipe.named("trips");
-String group = recipe.named("billing-svc");
-String visaGroup = recipe.named("billing-svc-visa");
-send(0, BEFORE);
-try (QueueApp app = QueueApp.of().with("topic", this.topic).with("group", group).prepare((context) -> context.registerBean(SingleQueue.class, () -> new SingleQueue(this::charge))).start()) {
-awaitCommit(group, BEFORE);
-}
+		Recipe recipe = new Recipe("queue-per-provider", this.folder, "trips").answering("charge", (arguments) -> {
+			charge(JsonMapper.shared().convertValue(arguments[0], Shop.Trip.class));
+			return null;
+		});
+		// One key that cannot be deferred stands for the thousands that are too many.
+		recipe.with("kafka-queue.defaults.ledger.defer-keys", false);
+		this.topic = recipe.named("trips");
+		String group = recipe.named("billing-svc");
+		String visaGroup = recipe.named("billing-svc-visa");
+		send(0, BEFORE);
+		try (QueueApp app = QueueApp.of()
+			.with("topic", this.topic)
+			.with("group", group)
+			.prepare((context) -> context.registerBean(SingleQueue.class, () -> new SingleQueue(this::charge)))
+			.start()) {
+			awaitCommit(group, BEFORE);
+		}
 		TopicPartition partition = new TopicPartition(this.topic, 0);
 		Broker.await(Broker.admin()
 			.alterConsumerGroupOffsets(visaGroup, Map.of(partition, new OffsetAndMetadata(Broker.end(partition))))
@@ -72,7 +77,7 @@ awaitCommit(group, BEFORE);
 		send(BEFORE, RECORDS);
 
 		try (QueueApp app = recipe.start().app()) {
-awaitCommit(group, RECORDS);
+			awaitCommit(group, RECORDS);
 			QueueApp.eventually()
 				.until(() -> app.queue("billing-visa")
 					.partitions()
@@ -120,14 +125,14 @@ awaitCommit(group, RECORDS);
 			.add(trip.cents());
 	}
 
-/** The queue before it is split. */
-record SingleQueue(Consumer<Shop.Trip> provider) {
+	/** The queue before it is split. */
+	record SingleQueue(Consumer<Shop.Trip> provider) {
 
-@QueueListener(id = "billing", topics = "${topic}", groupId = "${group}", ordering = "key")
-void charge(Shop.Trip trip) {
-this.provider.accept(trip);
-}
+		@QueueListener(id = "billing", topics = "${topic}", groupId = "${group}", ordering = "key")
+		void charge(Shop.Trip trip) {
+			this.provider.accept(trip);
+		}
 
-}
+	}
 
 }

@@ -81,7 +81,7 @@ public abstract class Shop {
 
 		Map<Integer, Exception> book(List<Trip> trips);
 
-		void markFailed(String trip, String reason);
+		void bookOne(Trip trip);
 
 	}
 

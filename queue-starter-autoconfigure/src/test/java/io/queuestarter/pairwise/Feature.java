@@ -92,7 +92,7 @@ enum Feature {
 		}
 		setup.with("ordering", "key").with("ledger.defer-keys", true);
 		if (setup.keys.containsKey("batch.size")) {
-			// As in the preset. reference/limits.md, "Limits of deferring", says what
+			// As in the preset. maintainers/rare-limits.md, "Deferred keys", says what
 			// is repeated otherwise.
 			setup.with("batch.keep-order", true);
 		}

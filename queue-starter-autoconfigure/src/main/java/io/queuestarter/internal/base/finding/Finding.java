@@ -23,28 +23,40 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 	}
 
 	/**
-	 * Kind of problem. The manual's table of findings is generated from the comments: the first paragraph says what a finding means, and the second what to do. Links are relative to {@code src/docs}.
+	 * Kind of problem. The manual's table of findings is generated from the comments: the
+	 * first paragraph says what a finding means, and the second what to do. Links are
+	 * relative to {@code src/docs}.
 	 */
 	public enum Kind {
 
 		/**
-		 * An unsettled record has reached three quarters of the topic's {@code retention.ms}. The broker will soon delete it. With {@code fresh-first}, it can also mean that <a href="maintainers/fresh-first.md#when-retention-threatens-the-backlog">old records now run first</a>, before they expire.
+		 * An unsettled record has reached three quarters of the topic's
+		 * {@code retention.ms}. The broker will soon delete it. With {@code fresh-first},
+		 * it can also mean that
+		 * <a href="maintainers/fresh-first.md#when-retention-threatens-the-backlog">old
+		 * records now run first</a>, before they expire.
 		 * <p>
 		 * Fix what holds the record, or raise {@code retention.ms}.
 		 */
 		RETENTION,
 
 		/**
-		 * No commit has succeeded for a minute. After a rebalance, finished records would run again.
+		 * No commit has succeeded for a minute. After a rebalance, finished records would
+		 * run again.
 		 * <p>
 		 * Read {@code commitProblem}. Check the broker and the group's permissions.
 		 */
 		COMMITS_FAILING,
 
 		/**
-		 * A partition has lag, but its committed offset has not moved for five minutes. It is not reported during a pause by an operator or the application, or for a delay that your code asked for, unless that delay stops other records.
+		 * A partition has lag, but its committed offset has not moved for five minutes.
+		 * It is not reported during a pause by an operator or the application, or for a
+		 * delay that your code asked for, unless that delay stops other records.
 		 * <p>
-		 * <a href="operate/troubleshooting.md#why-is-it-stuck">Find the record</a> that holds it, or end the open transaction that the finding names. If an ordered queue has stopped for all keys, consider <a href="recipes/queue-per-provider.md">one queue for each provider</a>.
+		 * <a href="operate/troubleshooting.md#why-is-it-stuck">Find the record</a> that
+		 * holds it, or end the open transaction that the finding names. If an ordered
+		 * queue has stopped for all keys, consider
+		 * <a href="recipes/queue-per-provider.md">one queue for each provider</a>.
 		 */
 		WATERMARK_STUCK,
 
@@ -70,135 +82,178 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		BROKER,
 
 		/**
-		 * For ten minutes, a consumer has had more than 300 partitions, or more than 100 with {@code fetch.min.bytes} above 1. It can <a href="operate/broker-load.md">overload the brokers</a>.
+		 * For ten minutes, a consumer has had more than 300 partitions, or more than 100
+		 * with {@code fetch.min.bytes} above 1. It can
+		 * <a href="operate/broker-load.md">overload the brokers</a>.
 		 * <p>
-		 * Start more instances, raise {@code concurrency}, or remove {@code fetch.min.bytes}. The finding says which.
+		 * Start more instances, raise {@code concurrency}, or remove
+		 * {@code fetch.min.bytes}. The finding says which.
 		 */
 		FETCH_TOO_WIDE,
 
 		/**
-		 * Within a day, the topic pattern matched ten or more new topics, in at least three different hours. Each adds partitions to the consumers.
+		 * Within a day, the topic pattern matched ten or more new topics, in at least
+		 * three different hours. Each adds partitions to the consumers.
 		 * <p>
 		 * Use a fixed number of topics, or delete old ones.
 		 */
 		PATTERN_GROWING,
 
 		/**
-		 * Consumers on one host keep restarting: within an hour, more than four times as many joined as ran at the same time, such as five joins on a host with one consumer. Each restart makes the whole group rebalance.
+		 * Consumers on one host keep restarting: within an hour, more than four times as
+		 * many joined as ran at the same time, such as five joins on a host with one
+		 * consumer. Each restart makes the whole group rebalance.
 		 * <p>
 		 * Read the log of the instance that the finding names.
 		 */
 		CONSUMERS_RESTARTING,
 
 		/**
-		 * Record after record failed, so the queue <a href="start/failures.md#pauses">pauses</a>. Or an operator paused the queue, a lane or a partition. Or the application paused its container. Or a job on dead letters has been paused for a minute.
+		 * Record after record failed, so the queue
+		 * <a href="start/failures.md#pauses">pauses</a>. Or an operator paused the queue,
+		 * a lane or a partition. Or the application paused its container. Or a job on
+		 * dead letters has been paused for a minute.
 		 * <p>
-		 * After failures, fix the exception that the finding names. The queue then resumes by itself. A pause by an operator ends after its {@code duration}, or when you <a href="operate/commands.md#pause-a-queue">resume</a>.
+		 * After failures, fix the exception that the finding names. The queue then
+		 * resumes by itself. A pause by an operator ends after its {@code duration}, or
+		 * when you <a href="operate/commands.md#pause-a-queue">resume</a>.
 		 */
 		PAUSED,
 
 		/**
-		 * A function is off, because a <a href="operate/clusters.md#if-a-permission-is-missing">permission</a> is missing.
+		 * A function is off, because a
+		 * <a href="operate/clusters.md#if-a-permission-is-missing">permission</a> is
+		 * missing.
 		 * <p>
 		 * Run the commands in the finding. No restart is needed.
 		 */
 		PERMISSION_MISSING,
 
 		/**
-		 * A topic that the queue writes to cannot be created, or has too few partitions. Its records stay in memory.
+		 * A topic that the queue writes to cannot be created, or has too few partitions.
+		 * Its records stay in memory.
 		 * <p>
 		 * Follow the text of the finding.
 		 */
 		TOPIC_UNUSABLE,
 
 		/**
-		 * A topic that the queue writes to has <a href="operate/clusters.md#topic-settings">weaker settings</a> than its source, is compacted, deletes records early, or is a side topic with <a href="concepts/waiting.md#the-side-topic">too few partitions</a>.
+		 * A topic that the queue writes to has
+		 * <a href="operate/clusters.md#topic-settings">weaker settings</a> than its
+		 * source, is compacted, deletes records early, or is a side topic with
+		 * <a href="maintainers/engine.md#making-room">too few partitions</a>.
 		 * <p>
 		 * Run the commands in the finding.
 		 */
 		TOPIC_WEAK,
 
 		/**
-		 * The queue could not read or renew what it stores in Kafka. Until it has read operators' pauses, it starts no record.
+		 * The queue could not read or renew what it stores in Kafka. Until it has read
+		 * operators' pauses, it starts no record.
 		 * <p>
 		 * Check the brokers. The queue keeps trying.
 		 */
 		STATE_UNKNOWN,
 
 		/**
-		 * <a href="maintainers/formats.md">Stored data</a> is damaged, or a newer version wrote it. It is kept, and the function that needs it is off.
+		 * <a href="maintainers/formats.md">Stored data</a> is damaged, or a newer version
+		 * wrote it. It is kept, and the function that needs it is off.
 		 * <p>
 		 * Follow the text of the finding.
 		 */
 		STATE_UNREADABLE,
 
 		/**
-		 * No record waits any more in a <a href="operate/offsets.md#rename-a-queue">topic of an earlier version or id</a>.
+		 * No record waits any more in a <a href="operate/offsets.md#rename-a-queue">topic
+		 * of an earlier version or id</a>.
 		 * <p>
-		 * Delete the topic. For nested topics, read <a href="maintainers/older-upgrades.md#from-release-3">their conditions</a>.
+		 * Delete the topic. For nested topics, read
+		 * <a href="maintainers/older-upgrades.md#from-release-3">their conditions</a>.
 		 */
 		TOPIC_DRAINED,
 
 		/**
-		 * Dead letters are kept longer than the ids of the <a href="start/duplicates.md">inbox</a>, so the inbox may no longer recognize an old letter as a duplicate when you merge it.
+		 * Dead letters are kept longer than the ids of the
+		 * <a href="start/duplicates.md">inbox</a>, so the inbox may no longer recognize
+		 * an old letter as a duplicate when you merge it.
 		 * <p>
 		 * Raise {@code kafka-queue.inbox.retention}.
 		 */
 		INBOX_OUTLIVED,
 
 		/**
-		 * The owners of a partition crashed repeatedly. Its records run a few at a time, to find <a href="concepts/failures.md#records-that-kill-the-process">one that kills the process</a>.
+		 * The owners of a partition crashed repeatedly. Its records run a few at a time,
+		 * to find <a href="concepts/failures.md#records-that-kill-the-process">one that
+		 * kills the process</a>.
 		 * <p>
-		 * Keep restarting the instances. If the log asks for it, retry or skip the record.
+		 * Keep restarting the instances. If the log asks for it, retry or skip the
+		 * record.
 		 */
 		CRASH_SEARCH,
 
 		/**
-		 * After repeated crashes, the queue runs fewer calls than {@code max-in-flight} allows, because <a href="maintainers/crash-search.md#too-many-calls-for-the-heap">more would fill the heap</a>.
+		 * After repeated crashes, the queue runs fewer calls than {@code max-in-flight}
+		 * allows, because
+		 * <a href="maintainers/crash-search.md#too-many-calls-for-the-heap">more would
+		 * fill the heap</a>.
 		 * <p>
-		 * Set {@code dispatch.max-in-flight} to the value in the finding, or enlarge the heap.
+		 * Set {@code dispatch.max-in-flight} to the value in the finding, or enlarge the
+		 * heap.
 		 */
 		HEAP_LIMIT,
 
 		/**
-		 * So many handlers <a href="concepts/failures.md#stuck-handlers">ignore their interrupt</a> that some keep their slots.
+		 * So many handlers <a href="concepts/failures.md#stuck-handlers">ignore their
+		 * interrupt</a> that some keep their slots.
 		 * <p>
-		 * The page shows their stacks. Give these calls a timeout. Restarting the application frees the slots.
+		 * The page shows their stacks. Give these calls a timeout. Restarting the
+		 * application frees the slots.
 		 */
 		HANDLERS_STUCK,
 
 		/**
-		 * <a href="concepts/failures.md#a-service-hangs-for-some-records">Many records time out</a>, while others succeed. They are retried.
+		 * <a href="concepts/failures.md#a-service-hangs-for-some-records">Many records
+		 * time out</a>, while others succeed. They are retried.
 		 * <p>
 		 * Find the service that hangs; the log has the line of code.
 		 */
 		PARTIAL_OUTAGE,
 
 		/**
-		 * The instance has had no contact with its consumer group for nearly its <a href="concepts/rebalances.md#takeover-after-a-crash">session</a>. It starts no record, because another instance may be about to get its partitions.
+		 * The instance has had no contact with its consumer group for nearly its
+		 * <a href="concepts/rebalances.md#takeover-after-a-crash">session</a>. It starts
+		 * no record, because another instance may be about to get its partitions.
 		 * <p>
-		 * Check the network and the brokers, and whether the process <a href="concepts/rebalances.md#if-an-instance-only-pauses">has paused</a>.
+		 * Check the network and the brokers, and whether the process
+		 * <a href="concepts/rebalances.md#if-an-instance-only-pauses">has paused</a>.
 		 */
 		CUT_OFF,
 
 		/**
-		 * Records wait in the side or schedule topic of a source that the group no longer reads.
+		 * Records wait in the side or schedule topic of a source that the group no longer
+		 * reads.
 		 * <p>
-		 * Add the source again until they have run; if it was deleted, create it first. To drop them, delete the topic in which they wait.
+		 * Add the source again until they have run; if it was deleted, create it first.
+		 * To drop them, delete the topic in which they wait.
 		 */
 		SOURCE_REMOVED,
 
 		/**
 		 * Slow records have held most slots for five seconds, while quick ones wait.
 		 * <p>
-		 * Set <a href="recipes/slow-provider.md">{@code dispatch.tenant-header}</a>, or use lanes.
+		 * Set <a href="recipes/slow-provider.md">{@code dispatch.tenant-header}</a>, or
+		 * use lanes.
 		 */
 		SLOW_RECORDS,
 
 		/**
-		 * More than ten of the <a href="maintainers/verdict.md">latest records</a> on this instance have failed for good, and they are at least a quarter of those records, such as 11 of 40. This is checked every second, and the finding ends below a fifth.
+		 * More than ten of the <a href="maintainers/verdict.md">latest records</a> on
+		 * this instance have failed for good, and they are at least a quarter of those
+		 * records, such as 11 of 40. This is checked every second, and the finding ends
+		 * below a fifth.
 		 * <p>
-		 * Open a <a href="start/operating.md#retry-a-dead-letter">dead letter</a>, repair the cause, and retry them.
+		 * Open a <a href="start/operating.md#retry-a-dead-letter">dead letter</a>, repair
+		 * the cause, and retry them.
 		 */
 		RECORDS_FAILING,
 
@@ -210,91 +265,118 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		OUTBOX_BEHIND,
 
 		/**
-		 * The <a href="maintainers/clocks.md#if-clocks-jump-or-differ">clock</a> of an instance differs from the brokers' by ten seconds or more.
+		 * The <a href="maintainers/clocks.md#if-clocks-jump-or-differ">clock</a> of an
+		 * instance differs from the brokers' by ten seconds or more.
 		 * <p>
 		 * Synchronize the hosts.
 		 */
 		CLOCK_SKEW,
 
 		/**
-		 * Somebody has moved the group's offsets forward to skip records. Some of those had already moved to the side or schedule topic, so they still run.
+		 * Somebody has moved the group's offsets forward to skip records. Some of those
+		 * had already moved to the side or schedule topic, so they still run.
 		 * <p>
 		 * Let them run, or <a href="operate/offsets.md#drop-a-flood">drop them</a>.
 		 */
 		SOURCE_RESET,
 
 		/**
-		 * Records wait in the side or schedule topic for another group that has no member, as after a <a href="operate/offsets.md#rename-a-group">renaming</a>.
+		 * Records wait in the side or schedule topic for another group that has no
+		 * member, as after a <a href="operate/offsets.md#rename-a-group">renaming</a>.
 		 * <p>
-		 * Run that group until they are done, or drop them with the command in the finding.
+		 * Run that group until they are done, or drop them with the command in the
+		 * finding.
 		 */
 		GROUP_STOPPED,
 
 		/**
-		 * An instance has polled ten or more records, and none had the header in {@code dispatch.tenant-header} or {@code circuit-breaker.key-header}.
+		 * An instance has polled ten or more records, and none had the header in
+		 * {@code dispatch.tenant-header} or {@code circuit-breaker.key-header}.
 		 * <p>
-		 * Correct the name, or set the header. If the setting comes from {@code kafka-queue.defaults} and does not suit this queue, set it to an empty value for the queue.
+		 * Correct the name, or set the header. If the setting comes from
+		 * {@code kafka-queue.defaults} and does not suit this queue, set it to an empty
+		 * value for the queue.
 		 */
 		HEADER_MISSING,
 
 		/**
-		 * Records wait for a slot, while some instances are idle because they have no partition. With 3 partitions and 5 instances, 2 are idle. It is reported after two such checks, ten seconds apart.
+		 * Records wait for a slot, while some instances are idle because they have no
+		 * partition. With 3 partitions and 5 instances, 2 are idle. It is reported after
+		 * two such checks, ten seconds apart.
 		 * <p>
-		 * Raise {@code dispatch.max-in-flight}, add partitions, or <a href="recipes/more-instances.md">relay the records</a>.
+		 * Raise {@code dispatch.max-in-flight}, add partitions, or
+		 * <a href="recipes/more-instances.md">relay the records</a>.
 		 */
 		TOO_FEW_PARTITIONS,
 
 		/**
-		 * All connections of a database pool have been in use for three seconds, and handlers take them <a href="concepts/limits.md#connections-that-need-no-permit">without a permit</a>.
+		 * All connections of a database pool have been in use for three seconds, and
+		 * handlers take them
+		 * <a href="concepts/limits.md#connections-that-need-no-permit">without a
+		 * permit</a>.
 		 * <p>
-		 * Put their statements into a {@code @Transactional} method, or lower {@code dispatch.max-in-flight}.
+		 * Put their statements into a {@code @Transactional} method, or lower
+		 * {@code dispatch.max-in-flight}.
 		 */
 		POOL_EXHAUSTED,
 
 		/**
-		 * Rows wait in the outbox for a service name that has not run for a minute, or in a schema that no instance reads. All queues of the application report it.
+		 * Rows wait in the outbox for a service name that has not run for a minute, or in
+		 * a schema that no instance reads. All queues of the application report it.
 		 * <p>
-		 * Start that service, or <a href="operate/outbox.md#rename-the-application">take its rows over</a>.
+		 * Start that service, or <a href="operate/outbox.md#rename-the-application">take
+		 * its rows over</a>.
 		 */
 		OUTBOX_STRANDED,
 
 		/**
-		 * Records waited in a side or schedule topic that was deleted, or that a mirror lacks.
+		 * Records waited in a side or schedule topic that was deleted, or that a mirror
+		 * lacks.
 		 * <p>
-		 * <a href="operate/failover.md#if-copies-are-missing">Mirror the topic, or run the originals again</a>.
+		 * <a href="operate/failover.md#if-copies-are-missing">Mirror the topic, or run
+		 * the originals again</a>.
 		 */
 		COPIES_MISSING,
 
 		/**
-		 * A <a href="operate/dead-letters.md#jobs">job</a> on dead letters has made no progress for a minute. No other job can start meanwhile.
+		 * A <a href="operate/dead-letters.md#jobs">job</a> on dead letters has made no
+		 * progress for a minute. No other job can start meanwhile.
 		 * <p>
 		 * Remove what it waits for, or cancel it.
 		 */
 		JOB_STUCK,
 
 		/**
-		 * An ordered queue has <a href="concepts/order.md#when-many-keys-fail">paused</a>, because ten or more keys have failed in a row.
+		 * An ordered queue has
+		 * <a href="concepts/order.md#when-many-keys-fail">paused</a>, because ten or more
+		 * keys have failed in a row.
 		 * <p>
-		 * Fix the handler. If the records are bad, <a href="operate/commands.md#end-an-outage-pause">dead-letter them</a>.
+		 * Fix the handler. If the records are bad,
+		 * <a href="operate/commands.md#end-an-outage-pause">dead-letter them</a>.
 		 */
 		KEYS_FAILING,
 
 		/**
-		 * The queue has {@code ordering: key}, and an instance has polled ten or more records, none with a key. They run in any order.
+		 * The queue has {@code ordering: key}, and an instance has polled ten or more
+		 * records, none with a key. They run in any order.
 		 * <p>
 		 * Let the producers set a key, or choose another {@code ordering}.
 		 */
 		KEY_MISSING,
 
 		/**
-		 * Failing or busy keys have stopped their partition, because they cannot be <a href="concepts/order.md#a-failing-or-busy-key">deferred</a>. Usually there are more than 64.
+		 * Failing or busy keys have stopped their partition, because they cannot be
+		 * <a href="concepts/order.md#a-failing-or-busy-key">deferred</a>. Usually there
+		 * are more than 64.
 		 * <p>
 		 * The finding names the reason and the cure.
 		 */
 		KEYS_BLOCKING,
 
 		/**
-		 * After a reset of an ordered queue, <a href="operate/offsets.md#rebuild-from-an-ordered-queue">merged letters run</a> that may be older than other records of their keys.
+		 * After a reset of an ordered queue,
+		 * <a href="operate/offsets.md#rebuild-from-an-ordered-queue">merged letters
+		 * run</a> that may be older than other records of their keys.
 		 * <p>
 		 * Check these keys, and send their current state again if necessary.
 		 */
