@@ -42,7 +42,7 @@ record GivenUp(boolean dryRun, int records, boolean complete) {
 				by, reason.substring(0, Math.min(reason.length(), QueueCommands.MAX_REASON_LENGTH)));
 		try {
 			Group group = new GroupCommands(reports).askAll(queue, command);
-			return new GivenUp(false, GroupCommands.results(group, command).stream().mapToInt(Integer::intValue).sum(),
+			return new GivenUp(false, group.results(command).stream().mapToInt(Integer::intValue).sum(),
 					group.isComplete() && GroupCommands.haveAnswered(group, command));
 		}
 		catch (ClusterException | UnreadableException ex) {

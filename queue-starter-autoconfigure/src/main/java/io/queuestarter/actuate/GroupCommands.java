@@ -2,7 +2,6 @@ package io.queuestarter.actuate;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -78,7 +77,7 @@ record GroupCommands(Reports reports) {
 	 */
 	Group askOne(Queue queue, Command command) {
 		QueueControl.of(queue).commands().give(command);
-		return this.reports.await(queue, (group) -> !results(group, command).isEmpty());
+		return this.reports.await(queue, (group) -> !group.results(command).isEmpty());
 	}
 
 	/**
@@ -97,18 +96,6 @@ record GroupCommands(Reports reports) {
 			.map(Report::status)
 			.allMatch(
 					(status) -> status.partitions().isEmpty() || status.commands().results().containsKey(command.id()));
-	}
-
-	/**
-	 * For each instance that has tried a command, the number of records or jobs that were
-	 * affected.
-	 */
-	static List<Integer> results(Group group, Command command) {
-		return group.reports()
-			.stream()
-			.map((report) -> report.status().commands().results().get(command.id()))
-			.filter(Objects::nonNull)
-			.toList();
 	}
 
 }

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.StringUtils;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.internal.control.QueueControl;
@@ -47,26 +46,13 @@ import io.queuestarter.internal.view.search.KeyScan;
  */
 record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) {
 
-	private static final String SKIP = "skip-key";
+	private static final String SKIP = RecordActions.SKIP_KEY;
 
-	private static final String DEAD_LETTER = "dead-letter-key";
+	private static final String DEAD_LETTER = RecordActions.DEAD_LETTER_KEY;
 
 	private static final String CANCEL = "cancel-key";
 
 	static final List<String> NAMES = List.of(SKIP, DEAD_LETTER, CANCEL);
-
-	/** Those that an operator can start at a record, if it is the first of its key. */
-	static Stream<String> offeredAt(Queue queue, String partition, boolean hasDeadLetters) {
-		TopicPartition source = Command.partitionOf(partition);
-		return (isByKey(queue) && !queue.hasByteInterceptors() && source != null
-				&& queue.topics().consumes(source.topic()))
-						? Stream.of(DEAD_LETTER, SKIP).filter((name) -> hasDeadLetters || name.equals(SKIP))
-						: Stream.empty();
-	}
-
-	private static boolean isByKey(Queue queue) {
-		return queue.settings().properties().ordering() == Ordering.KEY;
-	}
 
 	/**
 	 * Plans, executes or cancels an action.
@@ -80,7 +66,7 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 		if (name.equals(CANCEL)) {
 			return new WebEndpointResponse<>(answer.apply(cancel(queue, request)));
 		}
-		if (!isByKey(queue)) {
+		if (!RecordActions.isByKey(queue)) {
 			return Problem
 				.of("queue/not-ordered-by-key", "No order by key", 409,
 						"Queue '" + queue.id() + "' does not have ordering: key.",
@@ -254,17 +240,15 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 				command.skips() ? "QUEUE_KEY_SKIPPED" : "QUEUE_KEY_DEAD_LETTERED", queue.id(), plan, stored);
 		Group asked = QueueCommands.auditedIfUnconfirmed(() -> new GroupCommands(this.reports).askOne(queue, stored),
 				event);
-		if (GroupCommands.results(asked, stored).contains(KeyCommands.NOT_FIRST)) {
+		if (asked.results(stored).contains(KeyCommands.NOT_FIRST)) {
 			QueueControl.of(queue).commands().end(stored.target());
 			return notFirst(queue, command.partition() + "@" + command.firstOffset()).response();
 		}
 		event.run();
-		Group group = GroupCommands.results(asked, stored).isEmpty() ? asked
-				: this.reports.await(queue,
-						(current) -> !isInForce(queue, stored) || GroupCommands.results(current, stored)
-							.stream()
-							.anyMatch((result) -> result != KeyCommands.BEGUN));
-		List<Integer> results = GroupCommands.results(group, stored);
+		Group group = asked.results(stored).isEmpty() ? asked
+				: this.reports.await(queue, (current) -> !isInForce(queue, stored)
+						|| current.results(stored).stream().anyMatch((result) -> result != KeyCommands.BEGUN));
+		List<Integer> results = group.results(stored);
 		boolean isDone = results.contains(KeyCommands.DONE);
 		String detail = isDone ? "The owner of the partition has carried it out." : results.contains(KeyCommands.BEGUN)
 				? "The owner of the partition has begun, and continues."
@@ -296,7 +280,7 @@ record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) 
 			boolean overlaps = other.partition().equals(command.partition())
 					&& other.firstOffset() <= command.lastOffset() && command.firstOffset() <= other.lastOffset()
 					&& other.skips() != command.skips();
-			if (overlaps && !GroupCommands.results(this.reports.of(queue), stored).contains(KeyCommands.DONE)
+			if (overlaps && !this.reports.of(queue).results(stored).contains(KeyCommands.DONE)
 					&& Stream.ofNullable(read(queue, other.partition(), other.sampleOffset()))
 						.anyMatch((record) -> Arrays.equals(record.key(), sample.key()))) {
 				return Problem.of("queue/key-action-running", "Another action is running", 409,

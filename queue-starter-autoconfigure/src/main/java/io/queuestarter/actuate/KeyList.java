@@ -112,7 +112,7 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 		static KeyAction of(Command stored, Group group) {
 			KeyCommand command = Objects.requireNonNull(KeyCommand.of(stored));
 			return new KeyAction(command.range(), command.skips(), stored.by(), stored.reason(),
-					GroupCommands.results(group, stored).contains(KeyCommands.DONE));
+					group.results(stored).contains(KeyCommands.DONE));
 		}
 
 	}

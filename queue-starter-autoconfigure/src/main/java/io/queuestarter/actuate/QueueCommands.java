@@ -140,8 +140,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 		event.run();
 		boolean isComplete = asked.isComplete() && GroupCommands.haveAnswered(asked, command);
 		return new CommandResult(isComplete,
-				String.format(Locale.ROOT, summary,
-						GroupCommands.results(asked, command).stream().mapToInt(Integer::intValue).sum())
+				String.format(Locale.ROOT, summary, asked.results(command).stream().mapToInt(Integer::intValue).sum())
 						+ (isComplete ? "" : " " + GroupCommands.explainMissingAnswer(asked)));
 	}
 
@@ -160,7 +159,7 @@ record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requ
 		Runnable event = () -> this.audit.publishCommand("QUEUE_" + command.action().past(), queue.id(),
 				command.target(), command.by(), command.reason(), null);
 		Group asked = auditedIfUnconfirmed(() -> this.groupCommands.askOne(queue, command), event);
-		List<Integer> results = GroupCommands.results(asked, command);
+		List<Integer> results = asked.results(command);
 		if (results.contains(OneTimeCommands.STILL_WAITS)) {
 			QueueControl.of(queue).commands().end(command.target());
 			return new WebEndpointResponse<>(answer.apply(new CommandResult(false,

@@ -143,7 +143,7 @@ public class QueueJobsEndpoint {
 		Integer local = new JobCommands(this.jobs).carryOut(command);
 		this.reports.reportNow(queue);
 		List<Integer> results = (local != null) ? List.of(local) : !GroupJobs.mayRun(before) ? List.of(0)
-				: GroupCommands.results(new GroupCommands(this.reports).askOne(queue, command), command);
+				: new GroupCommands(this.reports).askOne(queue, command).results(command);
 		if (results.isEmpty()) {
 			return Problem
 				.of("queue/job-silent", "No answer", 503,

@@ -6,6 +6,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.Ordering;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.WaitReason;
@@ -15,6 +18,10 @@ import io.queuestarter.internal.view.report.RecordDetail;
 
 /** Tells which actions would have an effect on an unfinished record. */
 final class RecordActions {
+
+	static final String SKIP_KEY = "skip-key";
+
+	static final String DEAD_LETTER_KEY = "dead-letter-key";
 
 	/** The waits that a retry ends. A queued record starts as soon as it can anyway. */
 	private static final Set<WaitReason> ENDED_BY_RETRY = EnumSet.of(WaitReason.RETRY, WaitReason.RETRY_AFTER,
@@ -46,7 +53,7 @@ final class RecordActions {
 		}
 		actions.add(Command.Action.SKIP.id());
 		if (isServed && mayHaveKey && !record.follower() && record.waitsFor() != WaitReason.SCHEDULE) {
-			KeyActions.offeredAt(queue, partition, hasDeadLetters).forEach(actions::add);
+			keyActions(queue, partition, hasDeadLetters).forEach(actions::add);
 		}
 		return actions;
 	}
@@ -54,7 +61,7 @@ final class RecordActions {
 	/** The actions on the first record of a key, and on the whole key. */
 	static List<String> of(Queue queue, KeyStatus key) {
 		Stream<String> onKey = (key.sourcePosition() != null)
-				? KeyActions.offeredAt(queue, key.source(), hasDeadLetters(queue, key.first().lane())) : Stream.empty();
+				? keyActions(queue, key.source(), hasDeadLetters(queue, key.first().lane())) : Stream.empty();
 		return Stream.concat(of(queue, key.partition(), key.first(), false).stream(), onKey).toList();
 	}
 
@@ -71,6 +78,22 @@ final class RecordActions {
 		return queue.engines()
 			.stream()
 			.anyMatch((engine) -> engine.lane().equals(lane) && engine.settings().properties().dlq().enabled());
+	}
+
+	/**
+	 * The actions on a key that an operator can start at a record, if it is the first of
+	 * its key.
+	 */
+	private static Stream<String> keyActions(Queue queue, String partition, boolean hasDeadLetters) {
+		TopicPartition source = Command.partitionOf(partition);
+		return (isByKey(queue) && !queue.hasByteInterceptors() && source != null
+				&& queue.topics().consumes(source.topic()))
+						? Stream.of(DEAD_LETTER_KEY, SKIP_KEY).filter((name) -> hasDeadLetters || name.equals(SKIP_KEY))
+						: Stream.empty();
+	}
+
+	static boolean isByKey(Queue queue) {
+		return queue.settings().properties().ordering() == Ordering.KEY;
 	}
 
 }

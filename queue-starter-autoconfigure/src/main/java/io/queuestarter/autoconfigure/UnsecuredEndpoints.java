@@ -28,14 +28,20 @@ record UnsecuredEndpoints(KafkaQueueProperties.Security settings, ObjectProvider
 		ObjectProvider<WebEndpointsSupplier> exposed,
 		IgnoredRolesGuard ignoredRoles) implements OperationInvokerAdvisor, SmartInitializingSingleton {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(UnsecuredEndpoints.class);
+	/** The manual and the warning tell users to set the level of this name. */
+	private static final Logger LOGGER = LoggerFactory.getLogger("io.queuestarter.autoconfigure.UnsecuredEndpoints");
 
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
 			OperationInvoker invoker) {
-		return this.ignoredRoles.guard(endpoint, type, (hasRoles() && !isSecured())
-				? EndpointRoles.of(this.settings, this.ignoredRoles::refusal).apply(endpoint, type, parameters, invoker)
-				: invoker);
+		OperationInvoker guarded = invoker;
+		if (hasRoles() && !isSecured()) {
+			// The roles were bound too late for a filter chain, so the operation itself
+			// must check them.
+			guarded = EndpointRoles.of(this.settings, this.ignoredRoles::refusal)
+				.apply(endpoint, type, parameters, invoker);
+		}
+		return this.ignoredRoles.guard(endpoint, type, guarded);
 	}
 
 	@Override

@@ -42,11 +42,15 @@ public final class LoginWatch {
 			return false;
 		}
 		Map<String, Object> login = ClientProperties.login(current);
-		// The second read skips an update that is under way, and a factory that creates
-		// another token for each call.
-		return login.equals(ClientProperties.login(this.application.get()))
-				&& this.known.compareAndSet(before, new HashMap<>(current))
-				&& !login.equals(ClientProperties.login(before));
+		if (!login.equals(ClientProperties.login(this.application.get()))) {
+			// Two reads differ if an update is under way, which a later call notices.
+			// They also differ if the factory creates another token for each call, which
+			// is no change of its credentials.
+			return false;
+		}
+		// If several threads see the same change, only the first reports it.
+		boolean isFirst = this.known.compareAndSet(before, new HashMap<>(current));
+		return isFirst && !login.equals(ClientProperties.login(before));
 	}
 
 	/**

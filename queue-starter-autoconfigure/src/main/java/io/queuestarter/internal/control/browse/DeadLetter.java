@@ -18,6 +18,9 @@ import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
  */
 public final class DeadLetter {
 
+	/** Header that marks a note, which lists resolved offsets. */
+	static final String NOTE_HEADER = "kafka_queue-resolved";
+
 	/**
 	 * Stands for a missing exception or reason.
 	 */
@@ -154,6 +157,15 @@ public final class DeadLetter {
 	 */
 	public Instant timestamp() {
 		return Instant.ofEpochMilli(this.record.timestamp());
+	}
+
+	/**
+	 * Whether this is no letter, but a note of any group. The header alone is no proof,
+	 * because any producer can set it on a record that is later dead-lettered. But such a
+	 * letter names its source topic.
+	 */
+	public boolean isNote() {
+		return record().headers().lastHeader(NOTE_HEADER) != null && originTopic() == null && group() != null;
 	}
 
 }

@@ -49,7 +49,7 @@ public record LetterSource(ReadAccess access, Set<String> topics, String group, 
 	 * no other queue needs this record.
 	 */
 	public boolean mayDelete(DeadLetter letter) {
-		return (letter.group() != null) ? (owns(letter) || ResolvedNotes.isNote(letter)) : !isFromElsewhere(letter);
+		return (letter.group() != null) ? (owns(letter) || letter.isNote()) : !isFromElsewhere(letter);
 	}
 
 	/** Returns a copy that is limited to the given topics. */

@@ -30,7 +30,7 @@ final class LetterStatistics {
 					Long::sum);
 			this.times.accept(letter.record().timestamp());
 		}
-		else if (!ResolvedNotes.isNote(letter)) {
+		else if (!letter.isNote()) {
 			this.others++;
 		}
 	}

@@ -46,7 +46,7 @@ public final class ResolvedNotes {
 	/**
 	 * Header that marks a note.
 	 */
-	public static final String HEADER = "kafka_queue-resolved";
+	public static final String HEADER = DeadLetter.NOTE_HEADER;
 
 	/**
 	 * How many offset ranges are passed to the codec for one note; more than its text can
@@ -55,16 +55,6 @@ public final class ResolvedNotes {
 	private static final int MAX_RANGES_PER_NOTE = 13_000;
 
 	private ResolvedNotes() {
-	}
-
-	/**
-	 * Whether a record is a note, of any group. The header alone is no proof, because any
-	 * producer can set it on a record that is later dead-lettered. But such a letter
-	 * names its source topic.
-	 */
-	public static boolean isNote(DeadLetter record) {
-		return record.record().headers().lastHeader(HEADER) != null && record.originTopic() == null
-				&& record.group() != null;
 	}
 
 	/**
@@ -165,7 +155,7 @@ public final class ResolvedNotes {
 			Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends, Duration timeout) {
 		Map<TopicPartition, Map<Long, OffsetRanges>> found = new HashMap<>();
 		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, timeout, (record) -> {
-			if (isNote(record) && Resolved.group(source.group()).equals(record.group())) {
+			if (record.isNote() && Resolved.group(source.group()).equals(record.group())) {
 				found.computeIfAbsent(record.partition(), (partition) -> new HashMap<>())
 					.put(record.offset(), offsetsIn(record.record())
 						.orElseThrow(() -> unreadable(source, record.partition(), record.offset())));

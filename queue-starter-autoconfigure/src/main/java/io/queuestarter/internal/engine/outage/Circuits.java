@@ -305,4 +305,11 @@ public final class Circuits {
 		return all().flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage().since()));
 	}
 
+	/**
+	 * Notices that an operator has opened or closed a circuit breaker. Call it regularly.
+	 */
+	public void followBreakers() {
+		all().forEach((circuit) -> circuit.pauseOfAll().followBreaker());
+	}
+
 }

@@ -192,7 +192,7 @@ public final class OutagePause {
 	 * @return {@code false} if the record must wait
 	 */
 	public boolean tryAcquire() {
-		if (!isPaused()) {
+		if (!followBreaker()) {
 			return true;
 		}
 		long last = this.lastTrial.get();
@@ -217,7 +217,7 @@ public final class OutagePause {
 	void succeeded(long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
 		this.withoutSuccess.reset();
-		if (!isPaused()) {
+		if (!followBreaker()) {
 			if (this.lastError != null) {
 				this.lastError = null;
 			}
@@ -240,7 +240,7 @@ public final class OutagePause {
 	/** Ends a pause. */
 	void end() {
 		callBreaker(this.breaker::transitionToClosedState);
-		isPaused();
+		followBreaker();
 	}
 
 	/**
@@ -250,7 +250,7 @@ public final class OutagePause {
 	 */
 	void failed(FailedCall call, Traffic traffic, Supplier<List<String>> otherTenants) {
 		this.lastUsed = call.endedNanos();
-		if (isPaused()) {
+		if (followBreaker()) {
 			this.row.addTenant(call.tenant());
 			return;
 		}
@@ -261,7 +261,7 @@ public final class OutagePause {
 		if (this.row.isLongEnough() && !(call.isOutage() && this.row.spares(otherTenants))) {
 			pauseUnlessCallsRun(call, canPause() ? traffic.runningSince(this.row.middleNanos(), this.tenant) : 0);
 		}
-		isPaused();
+		followBreaker();
 	}
 
 	private void pauseUnlessCallsRun(FailedCall call, int running) {
@@ -269,13 +269,13 @@ public final class OutagePause {
 			pause(call.error());
 		}
 		else if (call.isOutage()) {
-			for (int left = this.row.takeWithheld(running); left > 0 && !isPaused()
+			for (int left = this.row.takeWithheld(running); left > 0 && !followBreaker()
 					&& this.row.isLongEnough(); left--) {
 				reportOutage(call);
 			}
 		}
 		// A call that had just stopped running may have reported its success meanwhile.
-		if (isPaused() && !isForced() && !this.row.isLongEnough()) {
+		if (followBreaker() && !isForced() && !this.row.isLongEnough()) {
 			end();
 		}
 	}
@@ -324,7 +324,7 @@ public final class OutagePause {
 		if (canPause()) {
 			callBreaker(this.breaker::transitionToOpenState);
 		}
-		isPaused();
+		followBreaker();
 	}
 
 	/**
@@ -364,15 +364,21 @@ public final class OutagePause {
 		}
 	}
 
-	/**
-	 * Whether an outage pause is in effect. It also records and logs a change of the
-	 * breaker's state, which is why some callers ignore the result.
-	 */
+	/** Whether an outage pause is in effect. */
 	public boolean isPaused() {
-		boolean paused = switch (this.breaker.getState()) {
+		return switch (this.breaker.getState()) {
 			case OPEN, HALF_OPEN, FORCED_OPEN -> true;
 			default -> false;
 		};
+	}
+
+	/**
+	 * Records and logs the start or end of a pause, if the breaker's state has changed
+	 * since the last call. An operator can change that state at any time.
+	 * @return whether a pause is in effect
+	 */
+	boolean followBreaker() {
+		boolean paused = isPaused();
 		if (paused != this.observed.state.paused()) {
 			changed(paused);
 		}
@@ -461,7 +467,7 @@ public final class OutagePause {
 
 	/** Current state, for endpoints and meters. */
 	public CircuitState state() {
-		isPaused();
+		followBreaker();
 		return this.observed.state.in(this.breaker.getState().name());
 	}
 

@@ -464,6 +464,7 @@ public final class LaneEngine {
 			if (this.cpuLimiter != null) {
 				this.cpuLimiter.expireTurns();
 			}
+			this.circuits.followBreakers();
 			this.circuits.endIdlePauses();
 			this.settler.runPeriodicChecks();
 			QueueProperties.Retry retry = this.settings.properties().retry();

@@ -51,15 +51,29 @@ public final class OutageRecords implements RecordHolder {
 	public boolean admitOrPark(StartRequest request) {
 		Delivery delivery = request.delivery();
 		OutagePause pause = request.circuit().pauseOf(delivery.tenantOrNull());
-		if (!pause.isPaused() || (pause.permitsFirstAttempts() && !delivery.isBegun())
-				|| pause.tryFirstTrialOf(delivery.tenantOrNull())
-				|| (mayBeTrial(delivery, pause) && pause.tryAcquire())) {
+		if (!pause.isPaused() || tryToRunInPause(delivery, pause)) {
 			return true;
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.OUTAGE, Delivery.NOT_KNOWN)) {
 			hold(delivery, pause);
 		}
 		return false;
+	}
+
+	/**
+	 * Decides whether a record runs although its service is paused. If it runs as a
+	 * trial, this uses up that trial.
+	 */
+	private boolean tryToRunInPause(Delivery delivery, OutagePause pause) {
+		if (pause.permitsFirstAttempts() && !delivery.isBegun()) {
+			// A dead-letter listener is called once for each new letter.
+			return true;
+		}
+		if (pause.tryFirstTrialOf(delivery.tenantOrNull())) {
+			// Its tenant has not failed yet, and may be healthy.
+			return true;
+		}
+		return mayBeTrial(delivery, pause) && pause.tryAcquire();
 	}
 
 	/**

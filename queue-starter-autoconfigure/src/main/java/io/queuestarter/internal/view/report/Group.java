@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -13,6 +14,7 @@ import java.util.stream.IntStream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
@@ -122,6 +124,17 @@ public record Group(List<Report> reports, @Nullable String problem) {
 	 */
 	public boolean isComplete() {
 		return !sources().isEmpty() && unreported().isEmpty();
+	}
+
+	/**
+	 * For each instance that has tried a command, the number of records or jobs that were
+	 * affected.
+	 */
+	public List<Integer> results(Command command) {
+		return reports().stream()
+			.map((report) -> report.status().commands().results().get(command.id()))
+			.filter(Objects::nonNull)
+			.toList();
 	}
 
 	/**

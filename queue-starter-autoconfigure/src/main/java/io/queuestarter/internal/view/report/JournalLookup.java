@@ -29,6 +29,7 @@ import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Finds out what has happened to some records, such as processed, skipped or merged. Each
@@ -72,7 +73,9 @@ public final class JournalLookup {
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.PARTLY_COMMITTED, RecordEvent.Kind.MERGE_BEGUN,
 			RecordEvent.Kind.LATE, RecordEvent.Kind.MAY_HAVE_RUN);
 
-	private final Reporter reporter;
+	private final Queue queue;
+
+	private final Supplier<List<JournalPage>> pagesInMemory;
 
 	private final Supplier<@Nullable String> topicProblem;
 
@@ -94,8 +97,10 @@ public final class JournalLookup {
 
 	private @Nullable String problem;
 
-	JournalLookup(Reporter reporter, Supplier<@Nullable String> topicProblem, Collection<Origin> records) {
-		this.reporter = reporter;
+	JournalLookup(Queue queue, Supplier<List<JournalPage>> pagesInMemory, Supplier<@Nullable String> topicProblem,
+			Collection<Origin> records) {
+		this.queue = queue;
+		this.pagesInMemory = pagesInMemory;
 		this.topicProblem = topicProblem;
 		records.forEach((record) -> this.events.put(record, new HashSet<>()));
 	}
@@ -111,8 +116,8 @@ public final class JournalLookup {
 
 	/** Reads what is new since the last call. Waits for the broker. */
 	public void read(LetterScanner scanner, Duration timeout) {
-		this.reporter.pagesInMemory().forEach(this::add);
-		String topic = this.reporter.topic();
+		this.pagesInMemory.get().forEach(this::add);
+		String topic = this.queue.settings().reportTopicOf(this.queue.group());
 		this.problem = (this.problem != null) ? this.problem : this.topicProblem.get();
 		if (topic == null || this.problem != null) {
 			return;
@@ -131,8 +136,8 @@ public final class JournalLookup {
 	 * @throws BrowseException if the broker did not answer in time, or refused
 	 */
 	public void readMerged(LetterScanner scanner, Duration timeout) {
-		this.reporter.pagesInMemory().forEach(this::add);
-		String topic = this.reporter.topic();
+		this.pagesInMemory.get().forEach(this::add);
+		String topic = this.queue.settings().reportTopicOf(this.queue.group());
 		if (topic != null) {
 			TopicPartition pages = new TopicPartition(topic, ReportKey.Kind.JOB.partition);
 			Map<TopicPartition, LogSpan> before = this.readSpans;
@@ -175,7 +180,7 @@ public final class JournalLookup {
 	}
 
 	private Deadline deadline(Duration time) {
-		return new Deadline(time, this.reporter.queue().time()::nanoTime);
+		return new Deadline(time, this.queue.time()::nanoTime);
 	}
 
 	private boolean eachHas(Predicate<RecordEvent> wanted) {
@@ -195,7 +200,7 @@ public final class JournalLookup {
 		if (isEnough.getAsBoolean()) {
 			return span.start() >= span.end();
 		}
-		Predicate<byte[]> isPage = ReportKey.pagesOf(this.reporter.queue().group());
+		Predicate<byte[]> isPage = ReportKey.pagesOf(this.queue.group());
 		Scan scan = scanner.scan(Map.of(partition, span.start()), Map.of(partition, span.end()), Long.MAX_VALUE,
 				deadline.remaining(), (found) -> {
 					ConsumerRecord<byte[], byte[]> record = found.record();

@@ -30,6 +30,9 @@ public record KeyStatus(String source, String partition, RecordDetail first, Ins
 		long lastOffset, long records, int copies, boolean isEstimate, @Nullable Duration failingFor,
 		double perSecond) {
 
+	/** A key is busy if its backlog takes longer than this to process. */
+	static final Duration BUSY_FROM = Duration.ofSeconds(10);
+
 	static KeyStatus of(KeyView key) {
 		Duration failingFor = key.failingFor();
 		return new KeyStatus(key.source().toString(), key.partition().toString(), RecordDetail.of(key.first(), 0),
@@ -41,7 +44,7 @@ public record KeyStatus(String source, String partition, RecordDetail first, Ins
 	/** Whether its records succeed, but need over ten seconds at their rate. */
 	public boolean isBusy() {
 		return this.failingFor == null && this.first.waitsFor() != WaitReason.DEAD_LETTER && this.perSecond > 0
-				&& this.records > this.perSecond * Verdict.SLOW.toSeconds();
+				&& this.records > this.perSecond * BUSY_FROM.toSeconds();
 	}
 
 	/**

@@ -52,8 +52,6 @@ final class ReportChannel {
 
 	private final ReportReader reader;
 
-	private final NoticeReader notices;
-
 	/** By name. */
 	private final Map<String, ReportTopic> topics = new ConcurrentHashMap<>();
 
@@ -96,11 +94,6 @@ final class ReportChannel {
 		this.reporters = reporters;
 		this.producers = cluster.newReportProducers();
 		this.reader = new ReportReader(cluster, this::received);
-		this.notices = new NoticeReader(cluster);
-	}
-
-	NoticeReader notices() {
-		return this.notices;
 	}
 
 	private @Nullable ReportTopic topicOf(Reporter reporter) {
@@ -124,7 +117,6 @@ final class ReportChannel {
 			this.generation = this.cluster.generation();
 			this.producers.reset();
 		}
-		this.notices.closeIfUnused();
 		List<Reporter> all = this.reporters.get();
 		forgetTopicsExcept(all);
 		try {
@@ -326,7 +318,6 @@ final class ReportChannel {
 		this.isClosed = true;
 		this.producers.reset();
 		this.reader.close();
-		this.notices.close();
 	}
 
 	/** Writes the last reports of a queue, and deletes its status. */

@@ -31,8 +31,10 @@ import io.queuestarter.internal.engine.queue.QueueState;
  * @param reporter returns the queue's reporter
  * @param channel returns the channel of its cluster, which may change when the queue
  * starts
+ * @param reader returns the reader of notices on that cluster
  */
-record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> channel) implements HandoverChannel {
+record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> channel,
+		Supplier<NoticeReader> reader) implements HandoverChannel {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ReportedHandovers.class);
 
@@ -80,8 +82,7 @@ record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> ch
 		Reporter own = this.reporter.get();
 		String prefix = new String(keyOf(own.queue(), "").bytes(), StandardCharsets.UTF_8);
 		NavigableMap<Long, HandoverNotice> notices = new TreeMap<>();
-		long end = this.channel.get()
-			.notices()
+		long end = this.reader.get()
 			.read(new TopicPartition(Objects.requireNonNull(own.topic()), ReportKey.Kind.JOB.partition), from,
 					(record) -> {
 						if (record.key() != null && record.value() != null

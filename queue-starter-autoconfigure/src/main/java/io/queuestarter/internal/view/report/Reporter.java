@@ -46,8 +46,6 @@ import io.queuestarter.outage.CircuitState;
  */
 final class Reporter {
 
-	static final String COMMITS_FAIL = "The last commit has failed";
-
 	private final Queue queue;
 
 	private final Instance instance;
@@ -309,7 +307,7 @@ final class Reporter {
 		return Stream
 			.of(error("The queue stopped", QueuesHealth.failure(this.queue)),
 					error("Polling fails", this.queue.figures().pollProblem()),
-					error(COMMITS_FAIL, this.queue.figures().commitProblem()),
+					error(Status.COMMITS_FAIL, this.queue.figures().commitProblem()),
 					error("Dead letters cannot be written", this.queue.copyWriter().problem()))
 			.flatMap(Function.identity())
 			.toList();

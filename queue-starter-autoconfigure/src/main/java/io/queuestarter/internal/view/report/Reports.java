@@ -120,8 +120,8 @@ public final class Reports implements AutoCloseable {
 		this.queues.forEachPresentAndFuture((queue) -> {
 			if (queue.settings().reportTopicOf(queue.group()) != null) {
 				listener.accept(queue.handovers()
-					.connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel()),
-							queue::isClosed));
+					.connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel(),
+							() -> link(queue.cluster()).notices()), queue::isClosed));
 			}
 		});
 	}
@@ -193,13 +193,15 @@ public final class Reports implements AutoCloseable {
 		return this.links.computeIfAbsent(cluster, (added) -> {
 			ReportChannel channel = new ReportChannel(cluster,
 					() -> queuesOf(cluster).stream().map(this::reporter).toList());
+			NoticeReader notices = new NoticeReader(cluster);
 			RecurringTask writer = new RecurringTask(() -> {
+				notices.closeIfUnused();
 				channel.write(this.jobs::all);
 				return Duration.ofMillis(1060 - this.time.now().toEpochMilli() % 1000);
 			}, () -> false);
 			this.onCluster.accept(cluster, writer);
 			writer.wake();
-			return new Link(channel, writer);
+			return new Link(channel, notices, writer);
 		});
 	}
 
@@ -294,7 +296,8 @@ public final class Reports implements AutoCloseable {
 	/** Prepares to look up what has happened to records. */
 	public JournalLookup journal(Queue queue, Collection<Origin> records) {
 		Reporter reporter = reporter(queue);
-		return new JournalLookup(reporter, () -> link(queue.cluster()).channel().topicProblem(reporter), records);
+		return new JournalLookup(queue, reporter::pagesInMemory,
+				() -> link(queue.cluster()).channel().topicProblem(reporter), records);
 	}
 
 	/**
@@ -319,10 +322,13 @@ public final class Reports implements AutoCloseable {
 	/** Writes the last reports. Call it after the jobs have ended. */
 	@Override
 	public void close() {
-		this.links.values().forEach((link) -> link.channel().close(this.jobs.all()));
+		this.links.values().forEach((link) -> {
+			link.channel().close(this.jobs.all());
+			link.notices().close();
+		});
 	}
 
-	private record Link(ReportChannel channel, RecurringTask writer) {
+	private record Link(ReportChannel channel, NoticeReader notices, RecurringTask writer) {
 	}
 
 }

@@ -51,6 +51,9 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 		List<TenantStatus> tenants, RecentOutcomes recent, boolean awaitsCalls, StuckCalls stuckCalls,
 		Application application, Keys keys, Map<String, ErrorMessage> messages) {
 
+	/** The start of the error that says that commits fail. */
+	static final String COMMITS_FAIL = "The last commit has failed";
+
 	/**
 	 * Records of a queue, on one instance or on all.
 	 *

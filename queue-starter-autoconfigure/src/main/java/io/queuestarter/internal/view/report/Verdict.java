@@ -40,7 +40,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * A partition that is stuck this long is mentioned, and so is a backlog that takes
 	 * longer to process.
 	 */
-	static final Duration SLOW = Duration.ofSeconds(10);
+	static final Duration SLOW = KeyStatus.BUSY_FROM;
 
 	/** Findings that stop or endanger records, and that no other fact explains. */
 	private static final Set<Finding.Kind> SERIOUS = EnumSet.of(Finding.Kind.BROKER, Finding.Kind.TOPIC_MISSING,
@@ -109,7 +109,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.flatMap((report) -> report.status()
 				.errors()
 				.stream()
-				.filter((error) -> !error.startsWith(Reporter.COMMITS_FAIL))
+				.filter((error) -> !error.startsWith(Status.COMMITS_FAIL))
 				.map((error) -> new Verdict(Level.BAD, error.split(": ", 2)[0] + " on " + group.nameOf(report) + ".",
 						null)));
 	}

@@ -31,7 +31,6 @@ import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.LetterLog;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.LetterSource;
-import io.queuestarter.internal.control.browse.ResolvedNotes;
 import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
@@ -214,7 +213,7 @@ public final class RecordSearch {
 			if (log == null) {
 				visit(record);
 			}
-			else if (letters.owns(record) && !ResolvedNotes.isNote(record)) {
+			else if (letters.owns(record) && !record.isNote()) {
 				visitLetter(record, log.resolved().contains(record.offset()));
 			}
 			return ScanDecision.NEXT;

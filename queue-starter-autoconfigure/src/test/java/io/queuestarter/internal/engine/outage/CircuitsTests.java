@@ -123,15 +123,18 @@ class CircuitsTests {
 
 	@Test
 	void clockOfWorkStandsStillDuringPauses() {
-		Circuit circuit = circuits(null).of(null);
+		Circuits circuits = circuits(null);
+		Circuit circuit = circuits.of(null);
 		CircuitBreaker breaker = this.registry.circuitBreaker("orders");
 		this.clock.advance(Duration.ofSeconds(1));
 		long before = circuit.workingNanos(null, now());
 		breaker.transitionToOpenState();
+		circuits.followBreakers();
 		assertThat(circuit.isPaused()).isTrue();
 		this.clock.advance(Duration.ofHours(1));
 		assertThat(circuit.workingNanos(null, now())).isEqualTo(before);
 		breaker.transitionToClosedState();
+		circuits.followBreakers();
 		assertThat(circuit.isPaused()).isFalse();
 		this.clock.advance(Duration.ofSeconds(2));
 

@@ -12,7 +12,6 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.control.browse.DeadLetter;
-import io.queuestarter.internal.control.browse.ResolvedNotes;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.control.jobs.model.SkipReason;
@@ -197,7 +196,7 @@ final class LetterLoop {
 		}
 		// A note is no dead letter, but a list of resolved offsets that a job has
 		// written.
-		if (!matches && ResolvedNotes.isNote(letter)) {
+		if (!matches && letter.isNote()) {
 			this.resolved.of(partition).add(record.offset(), record.offset());
 		}
 		this.job.scanned(moves && isKept);

@@ -18,12 +18,17 @@ final class PermitWaiters {
 
 	private static final long MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-	/** A call that is seen at a random moment is only half done. */
-	private static final int FACTOR = 3;
+	/**
+	 * Estimates the length of a whole call from {@link #typicalNanos}. That is the age of
+	 * calls that still run, which on average are half done. So a call takes about twice
+	 * as long, and the rest is a reserve for slower ones.
+	 */
+	private static final int LENGTH_PER_AGE = 3;
 
 	/**
-	 * How long calls have run since their first permit: the highest median seen so far.
-	 * So one slow call does not count.
+	 * The median time for which the running calls have had their first permit, or an
+	 * earlier median of this drain if that was higher. Unlike a mean, it is not raised by
+	 * one slow call.
 	 */
 	private long typicalNanos;
 
@@ -55,7 +60,7 @@ final class PermitWaiters {
 			this.typicalNanos = Math.max(this.typicalNanos, ages[(ages.length - 1) / 2]);
 		}
 		int cancelled = 0;
-		if (leftNanos < Math.min(this.halfOfDrainNanos, FACTOR * this.typicalNanos + MARGIN_NANOS)) {
+		if (leftNanos < Math.min(this.halfOfDrainNanos, LENGTH_PER_AGE * this.typicalNanos + MARGIN_NANOS)) {
 			for (Attempt attempt : open) {
 				cancelled += (waitsForFirstPermit(attempt) && attempt.delivery().release()) ? 1 : 0;
 			}

@@ -94,7 +94,8 @@ public final class LaneTimer {
 			this.usedNanos = now;
 		}
 		setSlow(now - this.usedNanos >= UNUSED_NANOS);
-		// A mark from before that change has not seen it.
+		// If markBusy() ran just before the line above, it found the timer still quick,
+		// and did nothing. Its record would then wait for the slow period.
 		if (this.isUsed) {
 			setSlow(false);
 		}

@@ -65,7 +65,11 @@ final class ThreadProbe {
 				return state;
 			}
 			this.samplesUntilTrace = Math.max(0, this.samplesUntilTrace - 1);
-			if (this.wasInIo || (this.samplesUntilTrace == 0 && ThreadProbe.this.futileTraces < MAX_FUTILE_TRACES)) {
+			// Only a stack trace tells I/O from computing. A thread that was in I/O is
+			// traced again at once, to notice when it leaves. Any other is traced rarely,
+			// and otherwise counts as computing.
+			boolean mayTrace = this.samplesUntilTrace == 0 && ThreadProbe.this.futileTraces < MAX_FUTILE_TRACES;
+			if (this.wasInIo || mayTrace) {
 				this.wasInIo = isInIo();
 				if (this.wasInIo) {
 					return Activity.WAITS;
