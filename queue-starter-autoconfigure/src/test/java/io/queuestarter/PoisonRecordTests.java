@@ -36,7 +36,7 @@ import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Payload;
 import org.springframework.messaging.handler.annotation.support.MethodArgumentNotValidException;
 
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.JsonClasses;

@@ -27,7 +27,7 @@ import org.springframework.context.annotation.Configuration;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;

@@ -12,6 +12,8 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
+import io.queuestarter.actuate.content.ContentView;
+import io.queuestarter.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.jobs.model.JobView;
 

@@ -16,8 +16,11 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
+import io.queuestarter.actuate.answer.Problem;
+import io.queuestarter.actuate.command.DeadLetterActions;
+import io.queuestarter.actuate.command.GroupCommands;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Command.Action;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;

@@ -15,22 +15,38 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 import org.springframework.util.StringUtils;
 
+import io.queuestarter.actuate.answer.CommandResult;
+import io.queuestarter.actuate.answer.KeyList;
+import io.queuestarter.actuate.answer.PartitionRecords;
+import io.queuestarter.actuate.answer.Problem;
+import io.queuestarter.actuate.answer.QueueDetail;
+import io.queuestarter.actuate.answer.QueueSummary;
+import io.queuestarter.actuate.answer.TenantDetail;
+import io.queuestarter.actuate.command.DeadLetterActions;
+import io.queuestarter.actuate.command.GroupCommands;
+import io.queuestarter.actuate.command.KeyActions;
+import io.queuestarter.actuate.command.QueueAudit;
+import io.queuestarter.actuate.command.QueueCommands;
+import io.queuestarter.actuate.content.ContentView;
+import io.queuestarter.actuate.content.GroupContents;
+import io.queuestarter.actuate.guard.OperationGuard;
+import io.queuestarter.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
-import io.queuestarter.internal.control.browse.InvalidParameterException;
-import io.queuestarter.internal.control.browse.RecordLookup;
+import io.queuestarter.internal.control.browse.scan.RecordLookup;
+import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.topics.GroupPartition;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.outbox.OutboxStatus;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
-import io.queuestarter.internal.view.report.Group;
-import io.queuestarter.internal.view.report.GroupDetail;
-import io.queuestarter.internal.view.report.GroupSummary;
-import io.queuestarter.internal.view.report.KeyVerdict;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.report.verdict.Group;
+import io.queuestarter.internal.view.report.verdict.GroupDetail;
+import io.queuestarter.internal.view.report.verdict.GroupSummary;
+import io.queuestarter.internal.view.report.verdict.KeyVerdict;
 
 /**
  * Endpoint {@code queues}: shows the queues, their partitions and their unfinished

@@ -14,7 +14,7 @@ import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.settings.Preset;
-import io.queuestarter.internal.control.browse.SearchSettings;
+import io.queuestarter.internal.control.browse.search.SearchSettings;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.view.observe.DoctorSettings;
 import io.queuestarter.setting.Compatibility;

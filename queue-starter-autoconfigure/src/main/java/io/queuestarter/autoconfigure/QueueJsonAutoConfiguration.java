@@ -24,6 +24,8 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
+import io.queuestarter.autoconfigure.beans.JacksonSettings;
+import io.queuestarter.autoconfigure.beans.JacksonType;
 import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 

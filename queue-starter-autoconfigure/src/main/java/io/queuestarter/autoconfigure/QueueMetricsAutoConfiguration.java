@@ -11,6 +11,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
+import io.queuestarter.autoconfigure.condition.ConditionalOnSwitch;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.spring.compat.DeprecatedMeters;

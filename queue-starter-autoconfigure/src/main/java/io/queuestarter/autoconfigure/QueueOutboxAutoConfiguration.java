@@ -35,6 +35,8 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueOutbox;
+import io.queuestarter.autoconfigure.beans.ApplicationLookup;
+import io.queuestarter.autoconfigure.condition.ConditionalOnSwitch;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
@@ -197,18 +199,23 @@ public final class QueueOutboxAutoConfiguration {
 	@ConditionalOnClass(MeterRegistry.class)
 	static class Meters {
 
-/** Rows of the outbox that are due and not sent. */
-private static final String DUE = "kafka.queue.outbox.due";
+		/** Rows of the outbox that are due and not sent. */
+		private static final String DUE = "kafka.queue.outbox.due";
 
-/** Rows of the outbox that are scheduled for later. In a large table, this count can be two minutes old. */
-private static final String SCHEDULED = "kafka.queue.outbox.scheduled";
+		/**
+		 * Rows of the outbox that are scheduled for later. In a large table, this count
+		 * can be two minutes old.
+		 */
+		private static final String SCHEDULED = "kafka.queue.outbox.scheduled";
 
-/** Rows of the outbox that <a href="operate/outbox.md#rename-the-application">no instance sends</a>. */
-private static final String STRANDED = "kafka.queue.outbox.stranded";
+		/**
+		 * Rows of the outbox that <a href="operate/outbox.md#rename-the-application">no
+		 * instance sends</a>.
+		 */
+		private static final String STRANDED = "kafka.queue.outbox.stranded";
 
-/** How long the oldest row of the outbox has been due. */
-private static final String OLDEST_AGE = "kafka.queue.outbox.oldest.age";
-
+		/** How long the oldest row of the outbox has been due. */
+		private static final String OLDEST_AGE = "kafka.queue.outbox.oldest.age";
 
 		/**
 		 * The watch is looked up late, because producers and pools may need the registry.
@@ -218,10 +225,8 @@ private static final String OLDEST_AGE = "kafka.queue.outbox.oldest.age";
 			SingletonSupplier<OutboxWatch> watch = SingletonSupplier.of(watches::getObject);
 			return (registry) -> {
 				Gauge.builder(DUE, () -> orNaN(watch.obtain().status().due())).register(registry);
-				Gauge.builder(SCHEDULED, () -> orNaN(watch.obtain().status().scheduled()))
-					.register(registry);
-				Gauge.builder(STRANDED, () -> orNaN(watch.obtain().strandedCount()))
-					.register(registry);
+				Gauge.builder(SCHEDULED, () -> orNaN(watch.obtain().status().scheduled())).register(registry);
+				Gauge.builder(STRANDED, () -> orNaN(watch.obtain().strandedCount())).register(registry);
 				Gauge.builder(OLDEST_AGE, () -> orNaN(watch.obtain().status().oldestSeconds()))
 					.baseUnit("seconds")
 					.register(registry);

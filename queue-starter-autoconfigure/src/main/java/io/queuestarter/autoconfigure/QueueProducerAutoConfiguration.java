@@ -18,6 +18,7 @@ import org.springframework.core.Ordered;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.util.StringUtils;
 
+import io.queuestarter.autoconfigure.condition.ConditionalOnSwitch;
 import io.queuestarter.context.ContextInterceptor;
 
 /**

@@ -13,20 +13,20 @@ import org.springframework.aot.hint.TypeReference;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
-import io.queuestarter.actuate.PartitionRecords;
 import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
+import io.queuestarter.actuate.answer.PartitionRecords;
 import io.queuestarter.context.ContextInterceptor;
 import io.queuestarter.internal.base.names.StarterRelease;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.control.jobs.model.JobView;
-import io.queuestarter.internal.spring.listener.CommitRelay;
-import io.queuestarter.internal.spring.listener.CustomConsumerFactory;
+import io.queuestarter.internal.spring.listener.consumer.CommitRelay;
+import io.queuestarter.internal.spring.listener.consumer.CustomConsumerFactory;
 import io.queuestarter.internal.spring.push.PushHandler;
-import io.queuestarter.internal.view.report.JournalPage;
-import io.queuestarter.internal.view.report.LastHour;
-import io.queuestarter.internal.view.report.Sample;
-import io.queuestarter.internal.view.report.Status;
+import io.queuestarter.internal.view.report.journal.JournalPage;
+import io.queuestarter.internal.view.report.status.Sample;
+import io.queuestarter.internal.view.report.status.Status;
+import io.queuestarter.internal.view.report.verdict.LastHour;
 
 /**
  * Tells Spring's AOT engine which files, proxies and members the starter finds by name.

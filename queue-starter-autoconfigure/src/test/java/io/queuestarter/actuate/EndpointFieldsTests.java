@@ -27,7 +27,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import tools.jackson.databind.JsonNode;
 
-import io.queuestarter.internal.view.report.LastHour;
+import io.queuestarter.actuate.command.GivenUp;
+import io.queuestarter.actuate.guard.PayloadAccess;
+import io.queuestarter.actuate.guard.RequestPathFilter;
+import io.queuestarter.internal.view.report.verdict.LastHour;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;

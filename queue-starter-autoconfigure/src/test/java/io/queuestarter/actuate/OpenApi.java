@@ -26,7 +26,7 @@ import io.queuestarter.testkit.Http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Sends requests, and fails unless they and their answers fit {@code openapi.yaml}. */
-final class OpenApi {
+public final class OpenApi {
 
 	static final JsonNode FILE = read();
 
@@ -63,7 +63,7 @@ final class OpenApi {
 		return resolve(operation.at("/requestBody/content/application~1json/schema"));
 	}
 
-	Http.Answer get(Http http, String path) {
+	public Http.Answer get(Http http, String path) {
 		return check(operation("get", path), json(http).get(path));
 	}
 
@@ -71,7 +71,7 @@ final class OpenApi {
 		return check(operation("delete", path), json(http).delete(path));
 	}
 
-	Http.Answer post(Http http, String path, Map<String, ?> body) {
+	public Http.Answer post(Http http, String path, Map<String, ?> body) {
 		JsonNode operation = operation("post", path);
 		validate(bodyOf(operation), JsonMapper.shared().valueToTree(body));
 		return check(operation, json(http).post(path, body));

@@ -63,8 +63,8 @@ class QueueUiTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(page.getByText("paused by")).hasCount(0);
 
 				link(page, topic + "-1").click();
-// The view of the queue has the next text, too.
-sees(page, "Partition " + topic + "-1");
+				// The view of the queue has the next text, too.
+				sees(page, "Partition " + topic + "-1");
 				PlaywrightAssertions.assertThat(page.getByText("Offset 0 is running")).isVisible();
 				look(page, "partition");
 				button(page, "Skip").click();

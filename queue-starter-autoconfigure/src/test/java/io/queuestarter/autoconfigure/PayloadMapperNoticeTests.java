@@ -13,6 +13,7 @@ import org.springframework.kafka.support.converter.MessagingMessageConverter;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.autoconfigure.startup.StartupWarnings;
 import io.queuestarter.testkit.JsonClasses;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;
@@ -20,7 +21,7 @@ import io.queuestarter.testkit.SpringCaches;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests for {@link PayloadMapperNotice}, on Spring Boot 3 and 4.
+ * Tests for {@code PayloadMapperNotice}, on Spring Boot 3 and 4.
  */
 class PayloadMapperNoticeTests {
 

@@ -25,6 +25,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.ConfigurationReload;
 import io.queuestarter.autoconfigure.settings.Preset;
+import io.queuestarter.autoconfigure.startup.StartupWarnings;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;

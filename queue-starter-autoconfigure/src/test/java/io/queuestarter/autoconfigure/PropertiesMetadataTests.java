@@ -111,26 +111,31 @@ class PropertiesMetadataTests {
 	}
 
 	@Test
-void manualHasATableOfAllKeys() throws IOException {
-GeneratedTable.require("reference/configuration.md", "keys", List.of("Key", "Default", "Description"),
-list("properties").stream().filter((property) -> nameOf(property).startsWith("kafka-queue.") && !property.containsKey("deprecation"))
-.map((property) -> List.of("`" + nameOf(property).replace(OF_QUEUE, "") + "`", defaultWithPreset(property), String.valueOf(property.get("description")))));
-}
+	void manualHasATableOfAllKeys() throws IOException {
+		GeneratedTable.require("reference/configuration.md", "keys", List.of("Key", "Default", "Description"),
+				list("properties").stream()
+					.filter((property) -> nameOf(property).startsWith("kafka-queue.")
+							&& !property.containsKey("deprecation"))
+					.map((property) -> List.of("`" + nameOf(property).replace(OF_QUEUE, "") + "`",
+							defaultWithPreset(property), String.valueOf(property.get("description")))));
+	}
 
-private static String defaultWithPreset(Map<String, Object> property) {
-String ofPreset = Preset.LATEST.rows().get(nameOf(property).replace("kafka-queue.", ""));
-Object value = (ofPreset != null) ? ofPreset : property.get("defaultValue");
-return (value != null) ? "`" + value + "`" : "";
-}
+	private static String defaultWithPreset(Map<String, Object> property) {
+		String ofPreset = Preset.LATEST.rows().get(nameOf(property).replace("kafka-queue.", ""));
+		Object value = (ofPreset != null) ? ofPreset : property.get("defaultValue");
+		return (value != null) ? "`" + value + "`" : "";
+	}
 
-@Test
-void manualHasEachRowOfThePresets() throws IOException {
-Preset older = Preset.of("2027", new StandardEnvironment());
-String page = Files.readString(Path.of("../src/docs/reference/presets.md"));
+	@Test
+	void manualHasEachRowOfThePresets() throws IOException {
+		Preset older = Preset.of("2027", new StandardEnvironment());
+		String page = Files.readString(Path.of("../src/docs/reference/presets.md"));
 
-Preset.LATEST.rows().forEach((key, value) -> assertThat(page).contains("| `%s` | `%s` | %s".formatted(
-("kafka-queue." + key).replace(OF_QUEUE, ""), value, older.rows().containsKey(key) ? "`" + value + "` |" : "")));
-}
+		Preset.LATEST.rows()
+			.forEach((key, value) -> assertThat(page)
+				.contains("| `%s` | `%s` | %s".formatted(("kafka-queue." + key).replace(OF_QUEUE, ""), value,
+						older.rows().containsKey(key) ? "`" + value + "` |" : "")));
+	}
 
 	private static String nameOf(Map<String, Object> property) {
 		return String.valueOf(property.get("name"));

@@ -15,7 +15,7 @@ import org.springframework.util.ReflectionUtils;
 import io.queuestarter.QueueListener;
 import io.queuestarter.autoconfigure.settings.QueueSettingsResolver;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * Resolves the settings of a queue as an application does, without starting one.

@@ -27,7 +27,7 @@ import io.queuestarter.SuspendHandler;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;
 

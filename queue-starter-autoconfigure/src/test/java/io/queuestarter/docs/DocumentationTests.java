@@ -37,10 +37,10 @@ class DocumentationTests {
 
 	private static final Pattern PRINTED = Pattern.compile("/blob/main/src/docs/([\\w/.#-]+)");
 
-private static final Path DOCS = Examples.ROOT.resolve("src/docs");
+	private static final Path DOCS = Examples.ROOT.resolve("src/docs");
 
-@Test
-void javaExamplesCompile(@TempDir Path folder) throws IOException {
+	@Test
+	void javaExamplesCompile(@TempDir Path folder) throws IOException {
 		assertThat(Examples.compile(folder)).hasSizeGreaterThan(20);
 	}
 
@@ -86,46 +86,66 @@ void javaExamplesCompile(@TempDir Path folder) throws IOException {
 	}
 
 	@Test
-void indexListsEveryPage() throws IOException {
-assertThat(DOCS.resolve("README.md")).content().contains(Examples.pages().stream().filter((page) -> page.startsWith(DOCS))
-.map((page) -> DOCS.relativize(page).toString().replace(File.separatorChar, '/')).filter((page) -> !page.startsWith("guide/") && !page.equals("README.md"))
-.map((page) -> "(" + page + ")").toList());
-}
+	void indexListsEveryPage() throws IOException {
+		assertThat(DOCS.resolve("README.md")).content()
+			.contains(Examples.pages()
+				.stream()
+				.filter((page) -> page.startsWith(DOCS))
+				.map((page) -> DOCS.relativize(page).toString().replace(File.separatorChar, '/'))
+				.filter((page) -> !page.startsWith("guide/") && !page.equals("README.md"))
+				.map((page) -> "(" + page + ")")
+				.toList());
+	}
 
-@Test
-void everyRecipeHasATest() throws IOException {
-List<String> testedElsewhere = List.of("queue-per-provider", "testing", "zones");
+	@Test
+	void everyRecipeHasATest() throws IOException {
+		List<String> testedElsewhere = List.of("queue-per-provider", "testing", "zones");
 
-assertThat(Path.of("src/test/java/io/queuestarter/docs/RecipeTests.java")).content().contains(Examples.pages().stream().filter((page) -> page.getParent().endsWith("recipes"))
-.map((page) -> page.getFileName().toString().replace(".md", "")).filter((name) -> !testedElsewhere.contains(name)).map((name) -> "(\"" + name + "\"").toList());
-}
+		assertThat(Path.of("src/test/java/io/queuestarter/docs/RecipeTests.java")).content()
+			.contains(Examples.pages()
+				.stream()
+				.filter((page) -> page.getParent().endsWith("recipes"))
+				.map((page) -> page.getFileName().toString().replace(".md", ""))
+				.filter((name) -> !testedElsewhere.contains(name))
+				.map((name) -> "(\"" + name + "\"")
+				.toList());
+	}
 
-/** Operators keep the alert rules that they have loaded, and old instances keep their findings. */
-@ParameterizedTest
-@ValueSource(strings = { "guide/operations.md#alerts", "guide/operations.md#overloaded-brokers", "guide/monitoring.md#alerts", "guide/broker-load.md", "guide/proxy.md#change-queues", "guide/outbox.md#operate-it", "guide/outbox.md#rename-the-application", "guide/ordering-and-batches.md#one-queue-for-each-provider" })
-void addressThatAReleasePrintsStillExists(String address) throws IOException {
-assertThat(exists(address)).isTrue();
-}
+	/**
+	 * Operators keep the alert rules that they have loaded, and old instances keep their
+	 * findings.
+	 */
+	@ParameterizedTest
+	@ValueSource(strings = { "guide/operations.md#alerts", "guide/operations.md#overloaded-brokers",
+			"guide/monitoring.md#alerts", "guide/broker-load.md", "guide/proxy.md#change-queues",
+			"guide/outbox.md#operate-it", "guide/outbox.md#rename-the-application",
+			"guide/ordering-and-batches.md#one-queue-for-each-provider" })
+	void addressThatAReleasePrintsStillExists(String address) throws IOException {
+		assertThat(exists(address)).isTrue();
+	}
 
-@Test
-void addressesInAlertsAndFindingsExist() throws IOException {
-List<String> addresses = new ArrayList<>();
-for (String folder : List.of("src/dashboards", "queue-starter-autoconfigure/src/main/java")) {
-try (Stream<Path> files = Files.walk(Examples.ROOT.resolve(folder))) {
-for (Path file : files.filter(Files::isRegularFile).toList()) {
-PRINTED.matcher(Files.readString(file)).results().forEach((address) -> addresses.add(address.group(1)));
-}
-}
-}
+	@Test
+	void addressesInAlertsAndFindingsExist() throws IOException {
+		List<String> addresses = new ArrayList<>();
+		for (String folder : List.of("src/dashboards", "queue-starter-autoconfigure/src/main/java")) {
+			try (Stream<Path> files = Files.walk(Examples.ROOT.resolve(folder))) {
+				for (Path file : files.filter(Files::isRegularFile).toList()) {
+					PRINTED.matcher(Files.readString(file))
+						.results()
+						.forEach((address) -> addresses.add(address.group(1)));
+				}
+			}
+		}
 
-assertThat(addresses).hasSizeGreaterThan(10).allSatisfy((address) -> assertThat(exists(address)).as(address).isTrue());
-}
+		assertThat(addresses).hasSizeGreaterThan(10)
+			.allSatisfy((address) -> assertThat(exists(address)).as(address).isTrue());
+	}
 
-private static boolean exists(String address) throws IOException {
-String[] parts = address.split("#");
-Path page = DOCS.resolve(parts[0]);
-return Files.exists(page) && (parts.length == 1 || hasHeading(page, parts[1]));
-}
+	private static boolean exists(String address) throws IOException {
+		String[] parts = address.split("#");
+		Path page = DOCS.resolve(parts[0]);
+		return Files.exists(page) && (parts.length == 1 || hasHeading(page, parts[1]));
+	}
 
 	private static boolean hasHeading(Path page, String anchor) throws IOException {
 		return Files.readAllLines(page)

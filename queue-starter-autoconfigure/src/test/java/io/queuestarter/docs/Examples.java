@@ -82,17 +82,22 @@ final class Examples {
 	}
 
 	static List<Path> pages() throws IOException {
-try (Stream<Path> manual = Files.walk(ROOT.resolve("src/docs"))) {
-return Stream.concat(Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "src/README.md").map(ROOT::resolve), manual.filter((file) -> file.toString().endsWith(".md"))).sorted().toList();
-}
+		try (Stream<Path> manual = Files.walk(ROOT.resolve("src/docs"))) {
+			return Stream
+				.concat(Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "src/README.md")
+					.map(ROOT::resolve), manual.filter((file) -> file.toString().endsWith(".md")))
+				.sorted()
+				.toList();
+		}
 	}
 
 	/** All examples, except those that begin a recipe, which {@link Recipe} runs. */
-static List<Example> withoutRecipes() throws IOException {
-return in((page, text) -> page.getParent().endsWith("recipes") ? text.substring(Recipe.beginningOf(text).length()) : text);
-}
+	static List<Example> withoutRecipes() throws IOException {
+		return in((page, text) -> page.getParent().endsWith("recipes")
+				? text.substring(Recipe.beginningOf(text).length()) : text);
+	}
 
-private static List<Example> in(BiFunction<Path, String, String> part) throws IOException {
+	private static List<Example> in(BiFunction<Path, String, String> part) throws IOException {
 		List<Example> examples = new ArrayList<>();
 		for (Path page : pages()) {
 			Matcher block = BLOCK.matcher(part.apply(page, Files.readString(page)));

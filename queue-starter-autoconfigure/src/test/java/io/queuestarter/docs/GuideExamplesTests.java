@@ -46,9 +46,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Runs the examples of README and manual, with default settings. {@link RecipeTests} has those of the recipes. Each listener gets a
- * trip and must process it. Those that only show Spring Kafka's own listeners are not
- * run.
+ * Runs the examples of README and manual, with default settings. {@link RecipeTests} has
+ * those of the recipes. Each listener gets a trip and must process it. Those that only
+ * show Spring Kafka's own listeners are not run.
  */
 @Tag("slow")
 class GuideExamplesTests {

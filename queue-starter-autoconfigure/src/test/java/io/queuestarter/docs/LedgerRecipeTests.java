@@ -82,8 +82,7 @@ class LedgerRecipeTests {
 
 	/** The settings as the guide shows them. */
 	private static Stream<String> recipe() throws IOException {
-		String yaml = Files.readString(Path.of("../src/docs/recipes/ledger.md"))
-			.split("```yaml\n")[1].split("```")[0];
+		String yaml = Files.readString(Path.of("../src/docs/recipes/ledger.md")).split("```yaml\n")[1].split("```")[0];
 		YamlPropertiesFactoryBean parser = new YamlPropertiesFactoryBean();
 		parser.setResources(new ByteArrayResource(yaml.getBytes(StandardCharsets.UTF_8)));
 		return parser.getObject().entrySet().stream().map((setting) -> setting.getKey() + "=" + setting.getValue());

@@ -185,7 +185,8 @@ final class Accounts {
 		}
 		// start/failures.md, rule 3: an outage of an hour, while other records succeed.
 		boolean isGivenUp = this.rules.attempts.isPastGiveUp(trip);
-		// concepts/failures.md, "Records that kill the process": it looks like one in every
+		// concepts/failures.md, "Records that kill the process": it looks like one in
+		// every
 		// way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
 		boolean isOneOfFew = reason.equals("timeout") && trip.hungIn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;

@@ -80,7 +80,8 @@ final class AttemptRules {
 		}
 		String exemption = mayBePausedSince(run, run.started()) ? "outage pause" : (trip.causesToRepeat > 0)
 				? "second copy" : trip.isMerged ? "merged" : run.instance().member.isMember() ? null : "former owner";
-		// concepts/rebalances.md, "Slow calls in a rebalance": the new owner begins with the
+		// concepts/rebalances.md, "Slow calls in a rebalance": the new owner begins with
+		// the
 		// first attempt.
 		if (exemption == null && this.rebalancesAtStart.getOrDefault(trip, known.rebalances) != known.rebalances) {
 			exemption = "former owner";
@@ -131,7 +132,8 @@ final class AttemptRules {
 		Failures known = this.failures.getOrDefault(trip, new Failures(Trip.NEVER));
 		boolean hasGivenUp = known.outages + known.timeouts >= known.leastAttempts
 				&& this.world.millis() + this.world.faults.clockErrorMillis() - known.first >= known.leastGiveUpMillis;
-		// operate/dead-letters.md: a merged record goes back without waiting for an outage to
+		// operate/dead-letters.md: a merged record goes back without waiting for an
+		// outage to
 		// end.
 		int faults = known.faults + known.timeouts + (trip.isMerged ? known.outages : 0);
 		// concepts/failures.md: while many records hang, a timeout counts like an outage.
@@ -153,7 +155,10 @@ final class AttemptRules {
 				&& this.world.millis() + this.world.faults.clockErrorMillis() - known.first >= known.leastGiveUpMillis);
 	}
 
-	/** recipes/slow-provider.md, "If a provider is down": with a setting, it needs no attempt. */
+	/**
+	 * recipes/slow-provider.md, "If a provider is down": with a setting, it needs no
+	 * attempt.
+	 */
 	private boolean isGivenUpWithItsTenant(Trip trip) {
 		return retry(trip).giveUpOnTenants() && this.world.down.contains(trip.tenant)
 				&& this.world.millis() - trip.sent >= retry(trip).giveUpAfter().toMillis();
@@ -182,7 +187,8 @@ final class AttemptRules {
 	}
 
 	/**
-	 * A tenant can pause alone or with its lane: concepts/failures.md, "Circuit breakers".
+	 * A tenant can pause alone or with its lane: concepts/failures.md, "Circuit
+	 * breakers".
 	 */
 	private Stream<FailureRow> rowsOf(Handler.Run run) {
 		Trip trip = run.trip();

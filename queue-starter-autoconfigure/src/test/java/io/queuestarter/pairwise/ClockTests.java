@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.base.clock.BrokerClock;
 import io.queuestarter.internal.base.clock.TimeWithSkew;
 import io.queuestarter.internal.base.finding.Finding;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.move.MoveResult;

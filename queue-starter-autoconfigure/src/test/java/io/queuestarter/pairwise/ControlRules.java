@@ -10,7 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.verdict.Group;
 
 /**
  * The {@link Rules} about commands, live limits, the placement of side partitions, and

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -54,7 +54,8 @@ final class FairSlots {
 	}
 
 	/**
-	 * A slow lane holds a tiny window or buffer with records that do not move: maintainers/tenants.md, "When quick records still wait".
+	 * A slow lane holds a tiny window or buffer with records that do not move:
+	 * maintainers/tenants.md, "When quick records still wait".
 	 */
 	static Set<String> lanesThatHoldOthers(World world) {
 		boolean hasLimit = world.settings.properties().dispatch().tenantMaxInFlight() != null;
@@ -72,8 +73,9 @@ final class FairSlots {
 	}
 
 	/**
-	 * Why the call may pass a tenant with fewer slots, or null: maintainers/tenants.md, "With other
-	 * features". A batch takes slots for records that its handler may not get.
+	 * Why the call may pass a tenant with fewer slots, or null: maintainers/tenants.md,
+	 * "With other features". A batch takes slots for records that its handler may not
+	 * get.
 	 */
 	private static String exemption(Handler.Run run, QueueProperties settings, World world) {
 		if (settings.batch() != null) {

@@ -87,8 +87,8 @@ final class Faults {
 	}
 
 	/**
-	 * concepts/commits.md, row "offsets are lost or reset": each record and each copy runs once
-	 * more.
+	 * concepts/commits.md, row "offsets are lost or reset": each record and each copy
+	 * runs once more.
 	 */
 	void expectEachCopyAgain(Predicate<Trip> which) {
 		this.world.kafka.ids.keySet()
@@ -105,8 +105,8 @@ final class Faults {
 	}
 
 	/**
-	 * By how much a stored time may be misjudged: maintainers/rare-limits.md, "Time and rates". With
-	 * reports, that is the time of a write.
+	 * By how much a stored time may be misjudged: maintainers/rare-limits.md, "Time and
+	 * rates". With reports, that is the time of a write.
 	 */
 	long clockErrorMillis() {
 		long differences = this.mostAheadMillis + this.mostBehindMillis;
@@ -143,8 +143,8 @@ final class Faults {
 	}
 
 	/**
-	 * maintainers/offsets.md: a record that has run early, or straight from the schedule topic, looks
-	 * unfinished.
+	 * maintainers/offsets.md: a record that has run early, or straight from the schedule
+	 * topic, looks unfinished.
 	 */
 	private boolean seemsToWait(Trip trip) {
 		ConsumerRecord<byte[], byte[]> copy = trip.lastCopy;

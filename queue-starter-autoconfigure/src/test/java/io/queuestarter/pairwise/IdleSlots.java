@@ -43,7 +43,8 @@ final class IdleSlots {
 	private static final long ADAPTIVE_MILLIS = 30_000;
 
 	/**
-	 * Time in which an instance gets back the rate that it has lent: recipes/rate-limited-api.md.
+	 * Time in which an instance gets back the rate that it has lent:
+	 * recipes/rate-limited-api.md.
 	 */
 	private static final long LOAN_MILLIS = 4_000;
 
@@ -172,9 +173,9 @@ final class IdleSlots {
 	}
 
 	/**
-	 * A call of minutes can hold a small window: maintainers/tenants.md, "When quick records still wait". A crash
-	 * search may have to wait for it: concepts/failures.md, "Records that kill the
-	 * process".
+	 * A call of minutes can hold a small window: maintainers/tenants.md, "When quick
+	 * records still wait". A crash search may have to wait for it: concepts/failures.md,
+	 * "Records that kill the process".
 	 */
 	private boolean mayHoldOthers(Handler.Run run) {
 		return run.trip().extendsTimeout && (this.rules.isCramped() || run.trip().interruptions > 0
@@ -200,7 +201,8 @@ final class IdleSlots {
 			.filter((trip) -> !trip.starts.isEmpty() || this.world.down.contains(trip.tenant) || isTooOld(trip))
 			.forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		secondCopies().forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
-		// reference/limits.md, "Order": a call that ignores its cancellation keeps its key with its
+		// reference/limits.md, "Order": a call that ignores its cancellation keeps its
+		// key with its
 		// slot.
 		running.stream().filter(Handler.Run::isOver).forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
 		blocked.remove(null);
@@ -235,7 +237,8 @@ final class IdleSlots {
 	}
 
 	/**
-	 * A finished record may have a second copy, which holds its key again: concepts/commits.md.
+	 * A finished record may have a second copy, which holds its key again:
+	 * concepts/commits.md.
 	 */
 	private Stream<Trip> secondCopies() {
 		if (!this.world.settings.properties().isOrdered()
@@ -253,8 +256,8 @@ final class IdleSlots {
 	}
 
 	/**
-	 * Without circuit keys or tenants, an outage may pause all records: start/failures.md,
-	 * "Pauses".
+	 * Without circuit keys or tenants, an outage may pause all records:
+	 * start/failures.md, "Pauses".
 	 */
 	private boolean isServiceDown(Trip trip) {
 		return this.world.down.contains(trip.tenant)
@@ -317,7 +320,8 @@ final class IdleSlots {
 		if (this.world.millis() < use.timedOut + TIMEOUT_MILLIS) {
 			return "timeouts";
 		}
-		// operate/tuning.md, "Memory": records outside of window or buffer are not read yet.
+		// operate/tuning.md, "Memory": records outside of window or buffer are not read
+		// yet.
 		return this.rules.isCramped() ? "small window" : null;
 	}
 
@@ -332,7 +336,8 @@ final class IdleSlots {
 	}
 
 	/**
-	 * A batch needs slots for all its records. Large tenants leave a reserve: recipes/slow-provider.md.
+	 * A batch needs slots for all its records. Large tenants leave a reserve:
+	 * recipes/slow-provider.md.
 	 */
 	private int fullUse(Trip trip, List<Handler.Run> own) {
 		int limit = limit(trip);
@@ -357,7 +362,8 @@ final class IdleSlots {
 	}
 
 	/**
-	 * An instance has the share of the rate that it has of the partitions: recipes/rate-limited-api.md. Half of that counts as used.
+	 * An instance has the share of the rate that it has of the partitions:
+	 * recipes/rate-limited-api.md. Half of that counts as used.
 	 */
 	private boolean usesItsRate(Trip trip) {
 		Integer live = this.world.operator.limit(LiveSetting.RATE);
@@ -380,7 +386,9 @@ final class IdleSlots {
 	}
 
 	/**
-	 * Older records of another lane wait for the rate that both lanes share: recipes/rate-limited-api.md. This record could start only in the place of one of them.
+	 * Older records of another lane wait for the rate that both lanes share:
+	 * recipes/rate-limited-api.md. This record could start only in the place of one of
+	 * them.
 	 */
 	private boolean isBehindLaneThatUsesTheRate(Trip trip) {
 		return usesItsRate(trip) && this.world.trips.stream()

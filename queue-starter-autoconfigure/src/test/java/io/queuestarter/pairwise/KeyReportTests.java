@@ -13,10 +13,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
-import io.queuestarter.internal.view.report.GroupSummary;
-import io.queuestarter.internal.view.report.KeyVerdict;
-import io.queuestarter.internal.view.report.LastHour;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.GroupSummary;
+import io.queuestarter.internal.view.report.verdict.KeyVerdict;
+import io.queuestarter.internal.view.report.verdict.LastHour;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.ArgumentMatchers.any;

@@ -105,8 +105,9 @@ final class Life {
 	}
 
 	/**
-	 * Only a success ends a pause, so bad records alone need an operator: start/failures.md,
-	 * "Pauses". The rules still object if a healthy record is among them.
+	 * Only a success ends a pause, so bad records alone need an operator:
+	 * start/failures.md, "Pauses". The rules still object if a healthy record is among
+	 * them.
 	 */
 	private void giveUpPaused() {
 		this.world.history.add("an operator dead-letters the records of outage pauses");

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.internal.view.search.RecordOutcome;
 import io.queuestarter.testkit.Effort;
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -48,7 +48,8 @@ final class NewestWins {
 
 	private String exemptionOf(Handler.Run run) {
 		Trip trip = run.trip();
-		// maintainers/offsets.md: with max-age, the original may not run, so its copy does.
+		// maintainers/offsets.md: with max-age, the original may not run, so its copy
+		// does.
 		if (run.attempt().mergeCount() > 0 && (!trip.isMergedBeforeReset || run.instance().queue.hasMaxAge())) {
 			return "merged";
 		}

@@ -18,7 +18,7 @@ import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -17,7 +17,10 @@ import io.queuestarter.internal.control.commands.RetryAll;
  */
 final class Operator {
 
-	/** Time in which an idle instance reads the commands: maintainers/engine.md, "Threads". */
+	/**
+	 * Time in which an idle instance reads the commands: maintainers/engine.md,
+	 * "Threads".
+	 */
 	static final long LEARN_MILLIS = 6_500;
 
 	private static final long BRIEF_MILLIS = 15_000;

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.internal.view.search.RecordOutcome;
 import io.queuestarter.internal.view.search.RecordStatus;
 
@@ -20,8 +20,8 @@ import io.queuestarter.internal.view.search.RecordStatus;
 final class OutcomeRules {
 
 	/**
-	 * Time in which an event reaches all instances: operate/find-a-record.md, "Was order 4711
-	 * charged?".
+	 * Time in which an event reaches all instances: operate/find-a-record.md, "Was order
+	 * 4711 charged?".
 	 */
 	private static final long REPORTED_MILLIS = 6_000;
 

@@ -12,9 +12,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.messaging.converter.MessageConversionException;
 
 import io.queuestarter.internal.base.finding.Finding;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.commands.Command;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
 import io.queuestarter.internal.view.search.RecordOutcome;

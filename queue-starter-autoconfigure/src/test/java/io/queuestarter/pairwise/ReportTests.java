@@ -11,9 +11,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.view.report.PartitionStatus;
-import io.queuestarter.internal.view.report.RecordDetail;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.status.PartitionStatus;
+import io.queuestarter.internal.view.report.status.RecordDetail;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

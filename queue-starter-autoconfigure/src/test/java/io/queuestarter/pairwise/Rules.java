@@ -32,8 +32,8 @@ import io.queuestarter.setting.QueueProperties;
 final class Rules {
 
 	/**
-	 * Time to recover from a pause, an outage or a rebalance: maintainers/outages.md, "Slow
-	 * start".
+	 * Time to recover from a pause, an outage or a rebalance: maintainers/outages.md,
+	 * "Slow start".
 	 */
 	private static final long RECOVERY_MILLIS = 8_000;
 
@@ -139,8 +139,8 @@ final class Rules {
 	}
 
 	/**
-	 * reference/upgrading.md, "Before a rollback": a queue that cannot defer keys
-	 * repeats all from the committed offset.
+	 * reference/upgrading.md, "Before a rollback": a queue that cannot defer keys repeats
+	 * all from the committed offset.
 	 */
 	private void expectRepeatsBehindDeferredKeys() {
 		this.world.kafka.commits.forEach((partition, commit) -> {
@@ -249,12 +249,13 @@ final class Rules {
 	/**
 	 * A retry delay that was only in memory ends with the instance's assignment. After a
 	 * crash or an unanswered write, a moved record may have a second copy, which knows no
-	 * delay of the first. See maintainers/engine.md, "What happens when". A deployment may
-	 * shorten {@code delay}.
+	 * delay of the first. See maintainers/engine.md, "What happens when". A deployment
+	 * may shorten {@code delay}.
 	 */
 	private void requireDue(Trip trip) {
 		long now = this.world.millis();
-		// recipes/reminder.md: waits follow the instance's clock. The wait for a zone also ends
+		// recipes/reminder.md: waits follow the instance's clock. The wait for a zone
+		// also ends
 		// when a clock that was behind is corrected.
 		boolean keepsDelays = trip.sent > this.deployed
 				&& (trip.zone == null || this.world.faults.mostBehindMillis == 0);
@@ -283,13 +284,17 @@ final class Rules {
 	}
 
 	/**
-	 * Whether its queue waits for the brokers' clock, or lets old records run: recipes/too-old.md.
+	 * Whether its queue waits for the brokers' clock, or lets old records run:
+	 * recipes/too-old.md.
 	 */
 	boolean lacksClock(Instance instance) {
 		return this.world.hasReports && instance.queue.hasMaxAge() && !instance.queue.cluster().clock().isKnown();
 	}
 
-	/** recipes/reminder.md: a record that waits for a time is late while a clock is behind. */
+	/**
+	 * recipes/reminder.md: a record that waits for a time is late while a clock is
+	 * behind.
+	 */
 	long dueOnAllClocks(Trip trip) {
 		long due = due(trip);
 		return (due > trip.sent) ? due + this.world.faults.behindMillis() : due;
@@ -303,7 +308,8 @@ final class Rules {
 	}
 
 	/**
-	 * Each instance saves a quarter of a second, and at least one record: recipes/rate-limited-api.md.
+	 * Each instance saves a quarter of a second, and at least one record:
+	 * recipes/rate-limited-api.md.
 	 */
 	private void requireRate(Trip trip) {
 		Integer rate = lane(trip).properties().dispatch().rate().records();
@@ -329,9 +335,9 @@ final class Rules {
 	}
 
 	/**
-	 * A merged record runs between any two: concepts/order.md, "When a record
-	 * fails". So does one that was moved before the queue had its order. A handler
-	 * outlives the session of its instance: maintainers/engine.md, "What happens when".
+	 * A merged record runs between any two: concepts/order.md, "When a record fails". So
+	 * does one that was moved before the queue had its order. A handler outlives the
+	 * session of its instance: maintainers/engine.md, "What happens when".
 	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
@@ -351,7 +357,8 @@ final class Rules {
 	}
 
 	/**
-	 * A scheduled record that is late takes its turn when it arrives: recipes/reminder.md.
+	 * A scheduled record that is late takes its turn when it arrives:
+	 * recipes/reminder.md.
 	 */
 	private boolean goesFirst(Trip one, Trip other) {
 		if (one.due == 0 || other.due == 0) {
@@ -364,8 +371,8 @@ final class Rules {
 	}
 
 	/**
-	 * A full window or memory stops an ordered partition: concepts/order.md, "What
-	 * order costs".
+	 * A full window or memory stops an ordered partition: concepts/order.md, "What order
+	 * costs".
 	 */
 	boolean isCramped() {
 		IntakeLimits limits = this.world.settings.limits();

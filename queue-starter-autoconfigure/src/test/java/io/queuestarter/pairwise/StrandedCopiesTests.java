@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
-import io.queuestarter.internal.view.report.Verdict;
+import io.queuestarter.internal.view.report.verdict.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.control.QueueControl;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;

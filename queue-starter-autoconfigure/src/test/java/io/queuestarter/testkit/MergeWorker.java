@@ -16,7 +16,7 @@ import org.springframework.context.annotation.Configuration;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobRunningException;
 import io.queuestarter.internal.control.jobs.model.JobAction;

@@ -25,7 +25,7 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.springframework.core.io.ClassPathResource;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.control.browse.Resolved;
-import io.queuestarter.internal.control.browse.ResolvedCommit;
-import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.resolved.ResolvedCommit;
+import io.queuestarter.internal.control.browse.resolved.ResolvedNotes;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
-import io.queuestarter.internal.view.report.ReportSamples;
+import io.queuestarter.internal.view.report.transport.ReportSamples;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;

@@ -18,7 +18,7 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.control.browse.resolved.ResolvedNotes;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;

@@ -20,7 +20,7 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
-import io.queuestarter.internal.view.report.ReportSamples;
+import io.queuestarter.internal.view.report.transport.ReportSamples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -30,7 +30,7 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
-import io.queuestarter.internal.view.report.ReportSamples;
+import io.queuestarter.internal.view.report.transport.ReportSamples;
 import io.queuestarter.testkit.Broker;
 
 /**

@@ -24,8 +24,8 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 
-import io.queuestarter.autoconfigure.JacksonSettings;
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
+import io.queuestarter.autoconfigure.beans.JacksonSettings;
 import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 

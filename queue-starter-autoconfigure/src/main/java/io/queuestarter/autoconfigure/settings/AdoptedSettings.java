@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.spring.listener.AdoptedListener;
+import io.queuestarter.internal.spring.listener.definition.AdoptedListener;
 import io.queuestarter.setting.QueueProperties;
 
 /**

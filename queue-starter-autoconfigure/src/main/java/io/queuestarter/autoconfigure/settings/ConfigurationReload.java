@@ -32,7 +32,7 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.internal.spring.compat.DeprecatedSettings;
 import io.queuestarter.internal.spring.compat.Deprecations;
-import io.queuestarter.internal.spring.listener.QueueSettingsSource;
+import io.queuestarter.internal.spring.listener.definition.QueueSettingsSource;
 import io.queuestarter.setting.QueueProperties;
 
 /**

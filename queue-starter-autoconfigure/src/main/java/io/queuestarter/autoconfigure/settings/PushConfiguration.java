@@ -17,7 +17,7 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.push.PushHandler;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Push;

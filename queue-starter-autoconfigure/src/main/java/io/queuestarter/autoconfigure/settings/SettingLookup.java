@@ -32,8 +32,8 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.base.names.Quotes;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
-import io.queuestarter.internal.spring.listener.AdoptedListener;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.AdoptedListener;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
 

@@ -30,7 +30,7 @@ import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;

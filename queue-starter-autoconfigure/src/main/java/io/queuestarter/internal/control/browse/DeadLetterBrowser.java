@@ -22,6 +22,28 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.control.browse.count.DeadLetterCounter;
+import io.queuestarter.internal.control.browse.count.SourceOverview;
+import io.queuestarter.internal.control.browse.resolved.LetterLog;
+import io.queuestarter.internal.control.browse.resolved.LetterLogs;
+import io.queuestarter.internal.control.browse.scan.BrowseException;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
+import io.queuestarter.internal.control.browse.scan.RecordLookup;
+import io.queuestarter.internal.control.browse.scan.Scan;
+import io.queuestarter.internal.control.browse.scan.ScanDecision;
+import io.queuestarter.internal.control.browse.scan.Scanners;
+import io.queuestarter.internal.control.browse.scan.StoppedBy;
+import io.queuestarter.internal.control.browse.search.BackwardCursor;
+import io.queuestarter.internal.control.browse.search.BackwardSearch;
+import io.queuestarter.internal.control.browse.search.LetterCursor;
+import io.queuestarter.internal.control.browse.search.LetterPage;
+import io.queuestarter.internal.control.browse.search.LetterPass;
+import io.queuestarter.internal.control.browse.search.LetterSearch;
+import io.queuestarter.internal.control.browse.search.LetterView;
+import io.queuestarter.internal.control.browse.search.ScanPlan;
+import io.queuestarter.internal.control.browse.search.SearchSettings;
 
 /**
  * Searches and counts dead letters. Read-only: it commits no offsets and joins no

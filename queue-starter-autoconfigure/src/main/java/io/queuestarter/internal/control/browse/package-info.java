@@ -1,5 +1,5 @@
 /**
- * Searches dead letters and determines which are resolved.
+ * The entry point for searching and counting dead letters.
  */
 @NullMarked
 package io.queuestarter.internal.control.browse;

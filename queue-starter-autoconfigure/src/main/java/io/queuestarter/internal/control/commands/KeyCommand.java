@@ -9,7 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
 
 /**
  * A command to skip or dead-letter the records of one key. It does not hold the key,

@@ -17,9 +17,9 @@ import org.springframework.context.SmartLifecycle;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
-import io.queuestarter.internal.control.browse.LetterSource;
-import io.queuestarter.internal.control.browse.Resolved;
-import io.queuestarter.internal.control.browse.UnreadableCommits;
+import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.resolved.UnreadableCommits;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.lock.JobLock;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;

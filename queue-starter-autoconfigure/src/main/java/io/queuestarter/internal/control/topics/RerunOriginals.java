@@ -11,8 +11,8 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.control.browse.LetterScanner;
-import io.queuestarter.internal.control.browse.ScanDecision;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.control.browse.scan.ScanDecision;
 
 /**
  * Finds the merged copies whose originals are still in the part of the source that runs

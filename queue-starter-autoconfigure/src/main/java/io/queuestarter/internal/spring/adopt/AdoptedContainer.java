@@ -24,7 +24,7 @@ import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.listener.Handler;
-import io.queuestarter.internal.spring.listener.QueueMessageListenerContainer;
+import io.queuestarter.internal.spring.listener.container.QueueMessageListenerContainer;
 
 /**
  * The container that Spring Kafka's registry holds for an adopted listener, a

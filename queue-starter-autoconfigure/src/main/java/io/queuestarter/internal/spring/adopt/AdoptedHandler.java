@@ -20,8 +20,8 @@ import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.spring.inbox.LaneInbox;
-import io.queuestarter.internal.spring.listener.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.Handler;
+import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
 import io.queuestarter.internal.spring.observe.ListenerObservers;
 
 /**

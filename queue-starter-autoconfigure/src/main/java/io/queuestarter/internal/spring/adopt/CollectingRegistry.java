@@ -15,7 +15,7 @@ import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 
-import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
+import io.queuestarter.internal.spring.listener.container.SuppliedContainerFactory;
 
 /**
  * Stands in for the application's registry while Spring Kafka registers the listener

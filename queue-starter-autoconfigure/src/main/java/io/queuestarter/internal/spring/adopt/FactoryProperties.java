@@ -13,7 +13,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.springframework.beans.BeanUtils;
 
-import io.queuestarter.internal.spring.listener.CustomConsumerFactory;
+import io.queuestarter.internal.spring.listener.consumer.CustomConsumerFactory;
 
 /**
  * The consumer properties that a custom consumer factory sets in its code, and so does

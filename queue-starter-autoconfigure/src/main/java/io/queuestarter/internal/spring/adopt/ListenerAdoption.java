@@ -25,12 +25,12 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.inbox.Inbox;
-import io.queuestarter.internal.spring.listener.ApplicationFactory;
-import io.queuestarter.internal.spring.listener.QueueBuilder;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
-import io.queuestarter.internal.spring.listener.QueueDefinitions;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
-import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueBuilder;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.SuppliedContainerFactory;
+import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.setting.QueueProperties;
 
 /**

@@ -13,7 +13,7 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.internal.spring.listener.QueueDefinitions;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 
 /**
  * Reports why a {@code @KafkaListener} that {@code kafka-queue.adopt} selects cannot run

@@ -33,9 +33,9 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.reflect.PrivateField;
-import io.queuestarter.internal.spring.listener.AdoptedListener;
-import io.queuestarter.internal.spring.listener.ConsumerDefaults;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.consumer.ConsumerDefaults;
+import io.queuestarter.internal.spring.listener.definition.AdoptedListener;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * Reads the settings of a {@code @KafkaListener} that is to run as a queue, from the

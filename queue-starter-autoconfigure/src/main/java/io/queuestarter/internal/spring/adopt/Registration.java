@@ -28,7 +28,7 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 
 /**
  * A listener endpoint that Spring Kafka is about to register. Its methods inspect the

@@ -17,7 +17,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.inbox.InboxHandler;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * Gives the inbox of an adopted listener to the listeners of its retry topics, which stay

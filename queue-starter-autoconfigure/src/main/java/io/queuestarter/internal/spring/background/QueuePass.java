@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.view.report.Sample;
+import io.queuestarter.internal.view.report.status.Sample;
 
 /**
  * Does the frequent background work for all queues in one pass each second. Queues in

@@ -21,8 +21,8 @@ import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
-import io.queuestarter.internal.spring.listener.QueueSettingsSource;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueSettingsSource;
 
 /**
  * Applies the deprecated settings that no current key can express, on top of the resolved

@@ -30,12 +30,12 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.BoundQueue;
-import io.queuestarter.internal.spring.listener.Expressions;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
-import io.queuestarter.internal.spring.listener.QueueDefinitions;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
-import io.queuestarter.internal.spring.listener.QueueMessageListenerContainer;
-import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueMessageListenerContainer;
+import io.queuestarter.internal.spring.listener.container.SuppliedContainerFactory;
+import io.queuestarter.internal.spring.listener.definition.Expressions;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 
 /**
  * Sets up the {@code @QueueDeadLetterListener} methods, once all queues exist. The

@@ -15,12 +15,12 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Header;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.internal.control.browse.DeadLetter;
-import io.queuestarter.internal.control.browse.LetterScanner;
-import io.queuestarter.internal.control.browse.LetterSource;
-import io.queuestarter.internal.control.browse.ReadAccess;
-import io.queuestarter.internal.control.browse.Scan;
-import io.queuestarter.internal.control.browse.ScanDecision;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
+import io.queuestarter.internal.control.browse.scan.Scan;
+import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.queue.Queue;
 

@@ -27,7 +27,7 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
@@ -40,7 +40,7 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.handler.decode.Signature;
 import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 import io.queuestarter.internal.spring.listener.BoundQueue;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * Calls one {@code @QueueDeadLetterListener} method for a dead letter. The payload is

@@ -19,7 +19,7 @@ import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.internal.engine.handler.decode.NullablePayloads;
 import io.queuestarter.internal.engine.handler.decode.Signature;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * A method with {@link QueueDeadLetterListener}, and the startup checks of its signature.

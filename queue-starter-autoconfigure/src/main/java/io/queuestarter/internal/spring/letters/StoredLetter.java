@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;

@@ -22,8 +22,8 @@ import io.queuestarter.internal.base.reflect.PrivateField;
  * @param takingAnyObject the methods whose value may be text or an object, depending on
  * its type header
  */
-record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Object, Object> filter, List<Method> methods,
-		boolean needsBytes, List<Method> takingAnyObject) implements Handler {
+public record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Object, Object> filter,
+		List<Method> methods, boolean needsBytes, List<Method> takingAnyObject) implements Handler {
 
 	/**
 	 * Takes the adapter from a container, and separates the filter from it. Inside Spring
@@ -31,7 +31,7 @@ record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Object, O
 	 * batch.
 	 */
 	@SuppressWarnings("unchecked")
-	static Handler of(MessageListenerContainer container, List<Method> methods, Conversion conversion) {
+	public static Handler of(MessageListenerContainer container, List<Method> methods, Conversion conversion) {
 		Object listener = Objects.requireNonNull(container.getContainerProperties().getMessageListener());
 		if (listener instanceof AbstractFilteringMessageListener<?, ?, ?> filtering) {
 			return new AnnotatedHandler(filtering.getDelegate(),
@@ -45,7 +45,7 @@ record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Object, O
 	 * What the built-in converter does for the methods. With a converter of the
 	 * application, the flag is false and the list is empty.
 	 */
-	record Conversion(boolean needsBytes, List<Method> takingAnyObject) {
+	public record Conversion(boolean needsBytes, List<Method> takingAnyObject) {
 	}
 
 }

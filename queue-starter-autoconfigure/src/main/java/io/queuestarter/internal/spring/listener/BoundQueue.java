@@ -14,6 +14,7 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.handler.decode.Signature;
 import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
 
 /**
  * A queue that is connected to its handler, with everything that it uses to read records.

@@ -9,6 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.Acknowledgment;
 
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
+
 /**
  * Warns once if a handler of a queue takes its {@link Acknowledgment} from the headers of
  * a message. The queue waits for an acknowledgment only if it is a parameter.

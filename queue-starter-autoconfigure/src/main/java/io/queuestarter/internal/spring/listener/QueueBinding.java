@@ -34,13 +34,17 @@ import io.queuestarter.internal.spring.inbox.InboxHandler;
 import io.queuestarter.internal.spring.inbox.InboxIds;
 import io.queuestarter.internal.spring.inbox.InboxLookup;
 import io.queuestarter.internal.spring.inbox.LaneInbox;
+import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
+import io.queuestarter.internal.spring.listener.consumer.Interceptors;
+import io.queuestarter.internal.spring.listener.consumer.QueueConsumerFactory;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * Connects each lane of one queue to its handler. It builds the chain that a worker
  * thread runs for a record or batch: deserializers, interceptors and filter, inbox, and
  * then the handler. Closing it closes the deserializers and interceptors.
  */
-final class QueueBinding implements AutoCloseable {
+public final class QueueBinding implements AutoCloseable {
 
 	private final QueueConsumerFactory consumers;
 
@@ -66,7 +70,7 @@ final class QueueBinding implements AutoCloseable {
 	 * Binds all lanes to the queue's own handler. Its filter also applies to lanes that
 	 * later get another handler.
 	 */
-	QueueBinding(QueueConsumerFactory consumers, Handler handler, ApplicationBeans application,
+	public QueueBinding(QueueConsumerFactory consumers, Handler handler, ApplicationBeans application,
 			@Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
 		this.application = application;
@@ -78,7 +82,7 @@ final class QueueBinding implements AutoCloseable {
 	}
 
 	/** Binds all lanes that have no handler of their own. */
-	void bindOwn(Handler handler) {
+	public void bindOwn(Handler handler) {
 		queue().engines()
 			.stream()
 			.filter((engine) -> !this.boundLanes.contains(engine.lane()))
@@ -104,7 +108,7 @@ final class QueueBinding implements AutoCloseable {
 				: List.of(QueueSchedule.HEADER);
 	}
 
-	Queue queue() {
+	public Queue queue() {
 		return this.consumers.queue();
 	}
 
@@ -114,7 +118,7 @@ final class QueueBinding implements AutoCloseable {
 	 * placeholder as their converter.
 	 * @param converter replaces the queue's converter, or {@code null}
 	 */
-	BoundQueue describe(MessageListenerContainer container, @Nullable RecordMessageConverter converter,
+	public BoundQueue describe(MessageListenerContainer container, @Nullable RecordMessageConverter converter,
 			Set<String> ownLanes, ApplicationBeans.Source source) {
 		ApplicationBeans beans = (queue().settings().adopted() != null)
 				? source.with(this.application.consumers(), null) : this.application;
@@ -125,15 +129,15 @@ final class QueueBinding implements AutoCloseable {
 				this.ownHandler.hasRecoverer(), this.ownHandler.methods());
 	}
 
-	TypeSettings typeSettings() {
+	public TypeSettings typeSettings() {
 		return this.consumers.typeSettings();
 	}
 
-	int fetchMinBytes() {
+	public int fetchMinBytes() {
 		return this.consumers.fetchMinBytes();
 	}
 
-	void bindLane(String lane, Handler handler) {
+	public void bindLane(String lane, Handler handler) {
 		this.boundLanes.add(lane);
 		queue().engines()
 			.stream()

@@ -1,5 +1,6 @@
 /**
- * Creates the listener containers of annotated methods, from their settings.
+ * Connects a queue to its handler, and gives that handler what a plain listener would
+ * get.
  */
 @NullMarked
 package io.queuestarter.internal.spring.listener;

@@ -11,8 +11,8 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.spring.listener.DraftEndpoint;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.definition.DraftEndpoint;
 
 /**
  * A queue that was built from a recipe, with its handler and container.

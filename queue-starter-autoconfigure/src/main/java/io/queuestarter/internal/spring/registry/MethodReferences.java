@@ -18,7 +18,7 @@ import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * Refuses a reference to a method whose work goes on after it has returned. Java accepts

@@ -3,9 +3,9 @@ package io.queuestarter.internal.spring.registry;
 import java.util.Collection;
 
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.spring.listener.DraftEndpoint;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.definition.DraftEndpoint;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
  * Says how to build a queue that has no annotated method. It is used again if a

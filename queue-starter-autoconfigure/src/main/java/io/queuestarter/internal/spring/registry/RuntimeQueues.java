@@ -34,9 +34,9 @@ import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.spring.listener.QueueDefinition;
-import io.queuestarter.internal.spring.listener.QueueDefinitions;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 
 /**
  * Runs the queues that have no annotated method: push queues, and those from code. A

@@ -12,7 +12,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
-import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 
 /**
  * Removes the queues whose container the application has unregistered and stopped, as it

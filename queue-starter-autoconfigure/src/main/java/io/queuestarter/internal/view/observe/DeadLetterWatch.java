@@ -24,8 +24,8 @@ import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
-import io.queuestarter.internal.control.browse.LetterSource;
-import io.queuestarter.internal.control.browse.SourceOverview;
+import io.queuestarter.internal.control.browse.count.SourceOverview;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**

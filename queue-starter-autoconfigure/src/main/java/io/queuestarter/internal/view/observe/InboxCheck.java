@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.finding.Finding;
-import io.queuestarter.internal.control.browse.SourceOverview;
-import io.queuestarter.internal.control.browse.TopicOverview;
+import io.queuestarter.internal.control.browse.count.SourceOverview;
+import io.queuestarter.internal.control.browse.count.TopicOverview;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**

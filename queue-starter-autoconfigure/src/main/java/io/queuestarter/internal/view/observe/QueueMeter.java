@@ -25,7 +25,8 @@ public enum QueueMeter {
 	IN_FLIGHT("in.flight", Kind.GAUGE, (queue) -> queue.figures().inFlight()),
 
 	/**
-	 * Slots that may be used now. After the limit falls, more records can be in flight until their handlers return.
+	 * Slots that may be used now. After the limit falls, more records can be in flight
+	 * until their handlers return.
 	 */
 	LIMIT("limit", Kind.GAUGE, (queue) -> queue.figures().limit()),
 
@@ -36,7 +37,9 @@ public enum QueueMeter {
 	TURN_WAITING("turn.waiting", Kind.GAUGE, (queue) -> queue.figures().waitingForTurn()),
 
 	/**
-	 * With {@code ordering: key}, the <a href="operate/troubleshooting.md#which-key-is-stuck">keys</a> whose first record has failed.
+	 * With {@code ordering: key}, the
+	 * <a href="operate/troubleshooting.md#which-key-is-stuck">keys</a> whose first record
+	 * has failed.
 	 */
 	KEYS_FAILING("keys.failing", Kind.GAUGE, (queue) -> queue.figures().keys().failing()),
 
@@ -64,12 +67,15 @@ public enum QueueMeter {
 	RETRY_WAITING("retry.waiting", Kind.GAUGE, (queue) -> queue.figures().retryWaiting()),
 
 	/**
-	 * End of the log minus committed offset, in source and side topics. It includes finished records: if one record hangs and the 999 after it are finished, the lag is 1,000. Only the finished records behind a deferred key are left out.
+	 * End of the log minus committed offset, in source and side topics. It includes
+	 * finished records: if one record hangs and the 999 after it are finished, the lag is
+	 * 1,000. Only the finished records behind a deferred key are left out.
 	 */
 	LAG("lag", Kind.GAUGE, sum(PartitionView::backlog)),
 
 	/**
-	 * Records that are <a href="recipes/reminder.md">scheduled</a> for later. They are not part of the lag.
+	 * Records that are <a href="recipes/reminder.md">scheduled</a> for later. They are
+	 * not part of the lag.
 	 */
 	SCHEDULED("scheduled", Kind.GAUGE, sum(PartitionView::notDue)),
 
@@ -77,12 +83,14 @@ public enum QueueMeter {
 	OUTSTANDING("outstanding", Kind.GAUGE, sum(PartitionView::outstanding)),
 
 	/**
-	 * How much of its <a href="concepts/commits.md#the-window">window</a> the fullest partition uses, from 0 to 1. At 1, it is not fetched.
+	 * How much of its <a href="concepts/commits.md#the-window">window</a> the fullest
+	 * partition uses, from 0 to 1. At 1, it is not fetched.
 	 */
 	LEDGER_FILL("ledger.fill", Kind.GAUGE, max(PartitionView::fill)),
 
 	/**
-	 * Time until the broker may delete an unsettled record; {@code NaN} if none is at risk.
+	 * Time until the broker may delete an unsettled record; {@code NaN} if none is at
+	 * risk.
 	 */
 	RETENTION_LEFT("retention.left", Kind.GAUGE, "seconds", QueueMeter::secondsLeft),
 
@@ -92,7 +100,8 @@ public enum QueueMeter {
 	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().headAge().toMillis() / 1000.0),
 
 	/**
-	 * Longest time for which a running or failing record has held a committed offset. Pauses, outages, requested delays and backlogs do not count.
+	 * Longest time for which a running or failing record has held a committed offset.
+	 * Pauses, outages, requested delays and backlogs do not count.
 	 */
 	STUCK("stuck", Kind.GAUGE, "seconds",
 			(queue) -> max((view) -> (double) view.stuckFor(queue.time().now()).toSeconds()).applyAsDouble(queue)),
@@ -111,12 +120,14 @@ public enum QueueMeter {
 	PAUSED("paused", Kind.GAUGE, (queue) -> queue.partitions().stream().filter(PartitionView::paused).count()),
 
 	/**
-	 * 1 while <a href="recipes/priority.md">topic priorities</a> are suspended, because lower ones have waited too long.
+	 * 1 while <a href="recipes/priority.md">topic priorities</a> are suspended, because
+	 * lower ones have waited too long.
 	 */
 	PRIORITY_SUSPENDED("priority.suspended", Kind.GAUGE, (queue) -> queue.figures().isPrioritySuspended() ? 1 : 0),
 
 	/**
-	 * With <a href="recipes/fresh-first.md">{@code fresh-first}</a>, the age of the oldest waiting record among the new ones. Without it, all records count as new.
+	 * With <a href="recipes/fresh-first.md">{@code fresh-first}</a>, the age of the
+	 * oldest waiting record among the new ones. Without it, all records count as new.
 	 */
 	FRESH_AGE("fresh.age", Kind.GAUGE, "seconds", (queue) -> queue.figures().freshFirst().ageSeconds()),
 
@@ -126,13 +137,16 @@ public enum QueueMeter {
 	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.figures().freshFirst().backlog()),
 
 	/**
-	 * Time to finish the old records of {@code fresh-first} at the speed of the last ten seconds; {@code NaN} if there is no estimate.
+	 * Time to finish the old records of {@code fresh-first} at the speed of the last ten
+	 * seconds; {@code NaN} if there is no estimate.
 	 */
 	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
 			(queue) -> Objects.requireNonNullElse(queue.figures().freshFirst().secondsLeft(), Double.NaN)),
 
 	/**
-	 * Records polled again that a handler may have started before. It is an estimate: if the former owner had started offset 50, each unfinished record before it counts, too.
+	 * Records polled again that a handler may have started before. It is an estimate: if
+	 * the former owner had started offset 50, each unfinished record before it counts,
+	 * too.
 	 */
 	REDELIVERED("redelivered", Kind.COUNTER, (queue) -> queue.intakeCounts().redelivered()),
 
@@ -154,7 +168,8 @@ public enum QueueMeter {
 	TIMEOUTS("timeouts", Kind.COUNTER, (queue) -> queue.outcomes().timedOutCount()),
 
 	/**
-	 * Results that arrived after their attempt had timed out or was cancelled. That work is done twice.
+	 * Results that arrived after their attempt had timed out or was cancelled. That work
+	 * is done twice.
 	 */
 	LATE("late", Kind.COUNTER, (queue) -> queue.outcomes().lateCount()),
 
@@ -168,12 +183,14 @@ public enum QueueMeter {
 	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lostToRetention()),
 
 	/**
-	 * <a href="concepts/failures.md#stuck-handlers">Stuck handlers</a> whose slot was released.
+	 * <a href="concepts/failures.md#stuck-handlers">Stuck handlers</a> whose slot was
+	 * released.
 	 */
 	LEAKED("leaked", Kind.GAUGE, (queue) -> queue.figures().leaked()),
 
 	/**
-	 * <a href="start/failures.md#pauses">Outage pauses</a> in force: 0 or 1, or the number of paused circuit keys or tenants.
+	 * <a href="start/failures.md#pauses">Outage pauses</a> in force: 0 or 1, or the
+	 * number of paused circuit keys or tenants.
 	 */
 	CIRCUITS_PAUSED("circuits.paused", Kind.GAUGE, (queue) -> paused(queue.figures().circuitStates())),
 

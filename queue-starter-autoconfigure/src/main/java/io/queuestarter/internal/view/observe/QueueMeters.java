@@ -31,22 +31,30 @@ import io.queuestarter.internal.engine.queue.QueueLane;
 
 /**
  * Registers the meters of every queue: those of {@link QueueMeter} and {@link LaneMeter},
- * and those named here. The manual's table of meters is generated from the comments on all these names. Links are relative to {@code src/docs}.
+ * and those named here. The manual's table of meters is generated from the comments on
+ * all these names. Links are relative to {@code src/docs}.
  */
 public final class QueueMeters implements MeterBinder {
 
 	/**
-	 * Settled records, without those that an operator skipped. {@code outcome} is {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or {@code skipped}. {@code reason} says why a record was dead-lettered, is {@code too_old} for one that {@code max-age} has skipped, and otherwise {@code none}.
+	 * Settled records, without those that an operator skipped. {@code outcome} is
+	 * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or
+	 * {@code skipped}. {@code reason} says why a record was dead-lettered, is
+	 * {@code too_old} for one that {@code max-age} has skipped, and otherwise
+	 * {@code none}.
 	 */
 	public static final String RECORDS = "kafka.queue.records";
 
 	/**
-	 * The records that the <a href="maintainers/verdict.md">verdict</a> judges. {@code outcome} is {@code processed} or {@code failed}.
+	 * The records that the <a href="maintainers/verdict.md">verdict</a> judges.
+	 * {@code outcome} is {@code processed} or {@code failed}.
 	 */
 	public static final String LATEST_RECORDS = "kafka.queue.latest.records";
 
 	/**
-	 * Polled records that wait. {@code reason} is their <a href="operate/troubleshooting.md#why-is-it-stuck">{@code waitsFor}</a> in lower case, such as {@code slot}, {@code rate} or {@code outage}.
+	 * Polled records that wait. {@code reason} is their
+	 * <a href="operate/troubleshooting.md#why-is-it-stuck">{@code waitsFor}</a> in lower
+	 * case, such as {@code slot}, {@code rate} or {@code outage}.
 	 */
 	public static final String WAITING = "kafka.queue.waiting";
 
@@ -61,12 +69,14 @@ public final class QueueMeters implements MeterBinder {
 	public static final String WANTED_CONCURRENCY = "kafka.queue.wanted.concurrency";
 
 	/**
-	 * How many instances would finish the backlog within a minute. Use it for <a href="recipes/keda.md">scaling</a>.
+	 * How many instances would finish the backlog within a minute. Use it for
+	 * <a href="recipes/keda.md">scaling</a>.
 	 */
 	public static final String WANTED_INSTANCES = "kafka.queue.wanted.instances";
 
 	/**
-	 * Unresolved dead letters; {@code NaN} until a count is complete. All instances report the same value, so use the maximum, not the sum.
+	 * Unresolved dead letters; {@code NaN} until a count is complete. All instances
+	 * report the same value, so use the maximum, not the sum.
 	 */
 	public static final String DLQ_DEPTH = "kafka.queue.dlq.depth";
 
@@ -81,7 +91,8 @@ public final class QueueMeters implements MeterBinder {
 	public static final String JOBS_ACTIVE = "kafka.queue.jobs.active";
 
 	/**
-	 * Dead letters that jobs on this instance have worked on. {@code result} is {@code moved}, {@code failed_again}, {@code skipped} or {@code failed}.
+	 * Dead letters that jobs on this instance have worked on. {@code result} is
+	 * {@code moved}, {@code failed_again}, {@code skipped} or {@code failed}.
 	 */
 	public static final String JOB_RECORDS = "kafka.queue.job.records";
 

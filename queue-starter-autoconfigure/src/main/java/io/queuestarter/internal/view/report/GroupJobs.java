@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.view.report.transport.ReceivedReports;
 
 /**
  * The dead-letter jobs of all instances: those of this instance, and those that others

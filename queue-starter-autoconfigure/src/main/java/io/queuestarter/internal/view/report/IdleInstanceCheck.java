@@ -9,6 +9,7 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.view.report.verdict.Group;
 
 /**
  * Reports the finding {@code TOO_FEW_PARTITIONS} if records of a queue wait for a slot

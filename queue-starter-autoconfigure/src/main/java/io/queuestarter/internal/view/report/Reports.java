@@ -35,7 +35,16 @@ import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.JobCheck;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
-import io.queuestarter.internal.view.report.ReportKey.Kind;
+import io.queuestarter.internal.view.report.exchange.ReportChannel;
+import io.queuestarter.internal.view.report.exchange.Reporter;
+import io.queuestarter.internal.view.report.handover.NoticeReader;
+import io.queuestarter.internal.view.report.handover.ReportedHandovers;
+import io.queuestarter.internal.view.report.journal.JournalLookup;
+import io.queuestarter.internal.view.report.status.Application;
+import io.queuestarter.internal.view.report.transport.ReceivedReports;
+import io.queuestarter.internal.view.report.transport.ReportKey.Kind;
+import io.queuestarter.internal.view.report.verdict.Group;
+import io.queuestarter.internal.view.report.verdict.LastHour;
 
 /**
  * Exchanges reports with the other instances of each consumer group, through a Kafka

@@ -8,14 +8,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
-import io.queuestarter.internal.control.browse.ReadAccess;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.run.MergeResults;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.view.report.JournalLookup;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.report.journal.JournalLookup;
 
 /**
  * Finds the results of merged letters in the journal, which all instances write to the

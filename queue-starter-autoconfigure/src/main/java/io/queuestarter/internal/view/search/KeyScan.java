@@ -11,15 +11,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.control.browse.LetterScanner;
-import io.queuestarter.internal.control.browse.Scan;
-import io.queuestarter.internal.control.browse.ScanDecision;
-import io.queuestarter.internal.control.browse.StoppedBy;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.control.browse.scan.Scan;
+import io.queuestarter.internal.control.browse.scan.ScanDecision;
+import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.commands.KeyCommand;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.view.report.KeyStatus;
+import io.queuestarter.internal.view.report.status.KeyStatus;
 
 /**
  * The records of one key and lane in a source partition, from one of them to the end of

@@ -11,9 +11,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.control.browse.DeadLetter;
-import io.queuestarter.internal.control.browse.InvalidParameterException;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.control.browse.search.InvalidParameterException;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;

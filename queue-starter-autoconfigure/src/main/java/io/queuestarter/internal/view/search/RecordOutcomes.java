@@ -17,13 +17,13 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
-import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.view.report.JournalLookup;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.report.journal.JournalLookup;
 
 /**
  * Looks up how settled records have ended, such as processed or skipped. It reads the

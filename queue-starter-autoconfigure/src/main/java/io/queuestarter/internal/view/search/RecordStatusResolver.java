@@ -18,9 +18,9 @@ import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.view.report.Group;
-import io.queuestarter.internal.view.report.PartitionStatus;
-import io.queuestarter.internal.view.report.RecordDetail;
+import io.queuestarter.internal.view.report.status.PartitionStatus;
+import io.queuestarter.internal.view.report.status.RecordDetail;
+import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.internal.view.search.RecordStatus.State;
 
 /**

@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.springframework.util.Assert;
 
 import io.queuestarter.internal.base.cluster.TopicState;
-import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 
 /**
  * The progress of a search for records, which takes several requests. The client sends it

@@ -20,7 +20,7 @@ import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.internal.base.finding.Finding;
-import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;

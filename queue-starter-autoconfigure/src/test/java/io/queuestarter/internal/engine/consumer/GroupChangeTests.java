@@ -51,7 +51,8 @@ class GroupChangeTests {
 	@Test
 	void newGroupMayHaveQuotes() {
 		String group = "\"" + this.topic + "\"";
-		try (QueueApp app = app(group).logging("io.queuestarter.internal.spring.listener.GroupNames", Level.WARN)
+		try (QueueApp app = app(group)
+			.logging("io.queuestarter.internal.spring.listener.definition.GroupNames", Level.WARN)
 			.start()) {
 			assertThat(app.queue(Charges.ID).group()).isEqualTo(group);
 			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("quotes are part of its name");
@@ -71,7 +72,8 @@ class GroupChangeTests {
 			.groups()
 			.commit(group, Map.of(new TopicPartition(this.topic, 0), new OffsetAndMetadata(0)));
 
-		try (QueueApp app = app(group).logging("io.queuestarter.internal.spring.listener.GroupNames", Level.WARN)
+		try (QueueApp app = app(group)
+			.logging("io.queuestarter.internal.spring.listener.definition.GroupNames", Level.WARN)
 			.start()) {
 			assertThat(app.queue(Charges.ID).group()).isEqualTo(group);
 			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("that group has commits");

@@ -18,8 +18,8 @@ import io.queuestarter.internal.engine.outage.Scope;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The picture in concepts/failures.md as tables, with three attempts and an hour until the
- * queue gives up.
+ * The picture in concepts/failures.md as tables, with three attempts and an hour until
+ * the queue gives up.
  */
 class FailureRuleTests {
 

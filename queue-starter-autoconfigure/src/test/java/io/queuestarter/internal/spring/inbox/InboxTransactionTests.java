@@ -29,7 +29,7 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;

@@ -20,7 +20,7 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;

@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.actuate.QueueDetail;
-import io.queuestarter.actuate.QueueDetail.LaneDetail;
 import io.queuestarter.actuate.QueuesEndpoint;
+import io.queuestarter.actuate.answer.QueueDetail;
+import io.queuestarter.actuate.answer.QueueDetail.LaneDetail;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;

@@ -4,8 +4,8 @@ import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.internal.control.browse.InvalidParameterException;
-import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.search.InvalidParameterException;
+import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.testkit.Fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 
 /**
  * The status and counters of a job that merges, replays or purges dead letters. The job's

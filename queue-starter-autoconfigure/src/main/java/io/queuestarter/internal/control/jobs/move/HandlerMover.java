@@ -11,7 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;

@@ -4,7 +4,7 @@ import java.util.function.BiConsumer;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 
 /**
  * Moves dead letters to the target of a job: the handler, a topic, or nowhere for a

@@ -5,7 +5,7 @@ import java.util.function.BiConsumer;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 
 /**
  * The {@link Mover} of a purge. It moves nothing and reports every dead letter as done,

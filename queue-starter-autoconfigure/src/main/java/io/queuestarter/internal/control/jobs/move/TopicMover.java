@@ -20,7 +20,7 @@ import io.queuestarter.internal.base.clock.CopyTimestamps;
 import io.queuestarter.internal.base.cluster.Compression;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.cluster.WriteWindow;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;

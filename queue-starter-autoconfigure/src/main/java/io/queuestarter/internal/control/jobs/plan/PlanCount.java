@@ -9,9 +9,9 @@ import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.control.browse.CountedNames;
-import io.queuestarter.internal.control.browse.DeadLetter;
-import io.queuestarter.internal.control.browse.LetterPass;
+import io.queuestarter.internal.control.browse.count.CountedNames;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.control.browse.search.LetterPass;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobTarget;

@@ -8,10 +8,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
-import io.queuestarter.internal.control.browse.LetterSource;
-import io.queuestarter.internal.control.browse.ListenerProgress;
+import io.queuestarter.internal.control.browse.resolved.ListenerProgress;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.run.LetterSelector;

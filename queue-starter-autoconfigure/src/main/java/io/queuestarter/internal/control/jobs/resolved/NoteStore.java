@@ -21,9 +21,9 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.Compression;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.control.browse.LetterScanner;
-import io.queuestarter.internal.control.browse.LetterSource;
-import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.control.browse.resolved.ResolvedNotes;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 

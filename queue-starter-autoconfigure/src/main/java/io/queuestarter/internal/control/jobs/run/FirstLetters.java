@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobOptions;
 import io.queuestarter.internal.control.jobs.model.JobTarget;

@@ -2,7 +2,7 @@ package io.queuestarter.internal.control.jobs.run;
 
 import org.springframework.util.StringUtils;
 
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.journal.OperatorAction;

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.control.jobs.model.SkipReason;

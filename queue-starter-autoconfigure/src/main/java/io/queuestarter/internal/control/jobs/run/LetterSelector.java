@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.control.QueueControl;
-import io.queuestarter.internal.control.browse.DeadLetter;
-import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;

@@ -7,8 +7,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.ClusterException;
-import io.queuestarter.internal.control.browse.DeadLetter;
-import io.queuestarter.internal.control.browse.ListenerProgress;
+import io.queuestarter.internal.control.browse.resolved.ListenerProgress;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.control.jobs.model.JobOptions;

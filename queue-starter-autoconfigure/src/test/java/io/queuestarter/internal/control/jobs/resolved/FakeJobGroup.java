@@ -17,7 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.WakeupException;
 
-import io.queuestarter.internal.control.browse.FakeLetterTopic;
+import io.queuestarter.internal.control.browse.resolved.FakeLetterTopic;
 import io.queuestarter.test.ManualClock;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.UnreadableException;
-import io.queuestarter.internal.control.browse.FakeLetterTopic;
+import io.queuestarter.internal.control.browse.resolved.FakeLetterTopic;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 
 import static org.assertj.core.api.Assertions.assertThat;

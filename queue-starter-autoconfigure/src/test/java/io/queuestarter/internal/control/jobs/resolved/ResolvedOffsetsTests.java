@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.control.browse.Resolved;
-import io.queuestarter.internal.control.browse.ResolvedCommit;
-import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.resolved.ResolvedCommit;
+import io.queuestarter.internal.control.browse.resolved.ResolvedNotes;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;

@@ -13,7 +13,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.internal.control.browse.FakeLetterTopic;
+import io.queuestarter.internal.control.browse.resolved.FakeLetterTopic;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -10,8 +10,8 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.control.browse.Resolved;
-import io.queuestarter.internal.control.browse.ResolvedCommit;
+import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.resolved.ResolvedCommit;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;

@@ -1,0 +1,108 @@
+package io.queuestarter.actuate.guard;
+
+import java.io.IOException;
+import java.util.Objects;
+
+import jakarta.servlet.http.HttpServletResponse;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.InvocationContext;
+import org.springframework.boot.actuate.endpoint.OperationType;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
+import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
+import org.springframework.util.MimeType;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
+
+/**
+ * Keeps the application's mapper from shaping the web answers of the queue endpoints, by
+ * writing them as {@link JsonText}. Spring Boot's isolated mapper would not do, because
+ * it omits nulls and can be switched off. <em>Thread-safe.</em>
+ *
+ * @since 0.1.0
+ */
+public final class StandardJson implements OperationInvokerAdvisor {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(StandardJson.class);
+
+	private final boolean forAllClients;
+
+	/**
+	 * Creates the advisor. It must wrap all advisors that read or replace an answer.
+	 * @param forAllClients whether it applies to all web requests, or only to the page's
+	 */
+	public StandardJson(boolean forAllClients) {
+		this.forAllClients = forAllClients;
+	}
+
+	@Override
+	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
+			OperationInvoker invoker) {
+		return OperationGuard.ENDPOINTS.contains(endpoint.toLowerCaseString()) ? (context) -> invoke(invoker, context)
+				: invoker;
+	}
+
+	private @Nullable Object invoke(OperationInvoker invoker, InvocationContext context) {
+		AcceptedType accepted = AcceptedType.of(context);
+		boolean applies = context.canResolve(WebServerNamespace.class)
+				&& (this.forAllClients || accepted == AcceptedType.PAGE);
+		Object answer = invoker.invoke(context);
+		if (!applies || answer == null) {
+			return answer;
+		}
+		WebEndpointResponse<?> response = (answer instanceof WebEndpointResponse<?> given) ? given
+				: new WebEndpointResponse<>(answer);
+		Object body = response.getBody();
+		if (body == null || !isOurs(body)) {
+			return answer;
+		}
+		byte[] json = JsonText.write(body);
+		int status = response.getStatus();
+		MimeType contentType = Objects.requireNonNullElse(response.getContentType(), accepted.contentType());
+		return (RequestPath.HAS_SERVLETS && SpringMvc.send(json, status, contentType))
+				? new WebEndpointResponse<>(status) : new WebEndpointResponse<>(json, status, contentType);
+	}
+
+	/** An application that extends an endpoint may answer with types of its own. */
+	private static boolean isOurs(Object body) {
+		return (body instanceof Record && body.getClass().getName().startsWith("io.queuestarter."))
+				|| OperationGuard.ALLOWED.equals(body);
+	}
+
+	/**
+	 * Bypasses Spring MVC's message converters. If an application has put its JSON
+	 * converter first, that converter would write our bytes as Base64. Loaded only if the
+	 * application has servlets.
+	 */
+	private static final class SpringMvc {
+
+		private static final String HANDLER = "org.springframework.web.servlet.HandlerMapping.bestMatchingHandler";
+
+		/** Returns {@code false} if another framework handles the request. */
+		static boolean send(byte[] json, int status, MimeType contentType) {
+			HttpServletResponse response = (RequestContextHolder
+				.getRequestAttributes() instanceof ServletRequestAttributes current
+					&& current.getRequest().getAttribute(HANDLER) != null) ? current.getResponse() : null;
+			if (response == null) {
+				return false;
+			}
+			response.setStatus(status);
+			response.setContentType(contentType.toString());
+			response.setContentLength(json.length);
+			try {
+				response.getOutputStream().write(json);
+			}
+			catch (IOException ex) {
+				LOGGER.debug("The client disconnected before it had the answer", ex);
+			}
+			return true;
+		}
+
+	}
+
+}

@@ -1,0 +1,174 @@
+package io.queuestarter.internal.control.browse.scan;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.LogReader;
+import io.queuestarter.internal.base.cluster.LogSpan;
+
+/**
+ * Reads spans of offsets from several partitions in parallel, and passes each record to a
+ * visitor. It is made for dead-letter topics, so it wraps each record as a
+ * {@link DeadLetter}, but other topics are read with it too. Its consumer joins no group
+ * and commits no offsets. <em>Not thread-safe.</em>
+ */
+public final class LetterScanner implements AutoCloseable {
+
+	private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
+	private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
+
+	private final LogReader reader;
+
+	private final LongSupplier nanoTime;
+
+	private LetterScanner(LogReader reader, LongSupplier nanoTime) {
+		this.reader = reader;
+		this.nanoTime = nanoTime;
+	}
+
+	/** Opens a scanner, which the caller must close. */
+	public static LetterScanner open(ReadAccess access, LongSupplier nanoTime) {
+		return new LetterScanner(
+				new LogReader(access.cluster(),
+						Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString()), POLL_TIMEOUT),
+				nanoTime);
+	}
+
+	/**
+	 * Reads the start and end offsets of partitions.
+	 * @throws BrowseException if the broker did not answer in time, or refused
+	 */
+	public Map<TopicPartition, LogSpan> spans(Collection<TopicPartition> partitions, Duration timeout) {
+		if (partitions.isEmpty()) {
+			return Map.of();
+		}
+		Deadline deadline = new Deadline(timeout, this.nanoTime);
+		return ask("start and end offsets of " + partitions, (consumer) -> {
+			// Kafka logs a line for each partition that is asked for and not assigned.
+			consumer.assign(partitions);
+			return this.reader.spans(partitions, deadline);
+		});
+	}
+
+	/**
+	 * Finds the first offset at or after a time. Partitions without such a record are
+	 * missing from the result.
+	 * @throws BrowseException if the broker did not answer in time, or refused
+	 */
+	public Map<TopicPartition, Long> offsetsFrom(Collection<TopicPartition> partitions, Instant from,
+			Duration timeout) {
+		Map<TopicPartition, Long> times = new HashMap<>();
+		partitions.forEach((partition) -> times.put(partition, from.toEpochMilli()));
+		return ask("offsets for time " + from, (consumer) -> {
+			consumer.assign(partitions);
+			return this.reader.offsetsFrom(times, new Deadline(timeout, this.nanoTime));
+		});
+	}
+
+	/**
+	 * Reads records until the end offsets, the visitor or a limit stops the scan.
+	 * @param positions start offsets by partition
+	 * @param ends end offsets by partition, exclusive
+	 * @param maxScan maximum number of records to read
+	 * @param timeout maximum duration, checked between polls
+	 * @param visitor called on this thread for each record, in offset order within a
+	 * partition
+	 * @throws BrowseException if the broker returned an error
+	 */
+	public Scan scan(Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends, long maxScan,
+			Duration timeout, Function<DeadLetter, ScanDecision> visitor) {
+		Deadline deadline = new Deadline(timeout, this.nanoTime);
+		ScanProgress progress = new ScanProgress(positions, ends, maxScan, visitor);
+		Set<TopicPartition> open = progress.open();
+		if (open.isEmpty()) {
+			return progress.result(StoppedBy.END);
+		}
+		String question = "records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList();
+		return ask(question, (consumer) -> {
+			// Only these partitions stay assigned. Others would keep their fetched
+			// records in memory, and cause warnings once they are deleted.
+			if (!consumer.assignment().equals(open)) {
+				consumer.assign(open);
+			}
+			open.forEach((partition) -> consumer.seek(partition, progress.position(partition)));
+			Map<TopicPartition, Long> openEnds = new HashMap<>(ends);
+			openEnds.keySet().retainAll(open);
+			return progress.result(read(openEnds, progress, deadline));
+		});
+	}
+
+	/**
+	 * Reads one record. Returns null if the offset has none.
+	 * @throws BrowseException if the broker did not answer in time, or refused
+	 */
+	public @Nullable ConsumerRecord<byte[], byte[]> record(TopicPartition partition, long offset, Duration timeout) {
+		Deadline deadline = new Deadline(timeout, this.nanoTime);
+		LogSpan span = Objects.requireNonNull(spans(List.of(partition), timeout).get(partition));
+		if (offset < span.start() || offset >= span.end()) {
+			return null;
+		}
+		AtomicReference<@Nullable ConsumerRecord<byte[], byte[]>> found = new AtomicReference<>();
+		Scan scan = scan(Map.of(partition, offset), Map.of(partition, offset + 1), 1, deadline.remaining(),
+				(letter) -> {
+					found.set((letter.offset() == offset) ? letter.record() : null);
+					return ScanDecision.STOP;
+				});
+		if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
+			throw new BrowseException(partition + "@" + offset + " could not be read before the timeout", null);
+		}
+		return found.get();
+	}
+
+	private StoppedBy read(Map<TopicPartition, Long> ends, ScanProgress progress, Deadline deadline) {
+		AtomicReference<@Nullable StoppedBy> limit = new AtomicReference<>();
+		try {
+			boolean isComplete = this.reader.readUpTo(ends, deadline, (records) -> {
+				limit.set(progress.accept(records));
+				return limit.get() == null;
+			}, progress::advanceTo);
+			return isComplete ? StoppedBy.END : Objects.requireNonNullElse(limit.get(), StoppedBy.TIMEOUT);
+		}
+		catch (TimeoutException ex) {
+			return StoppedBy.TIMEOUT;
+		}
+	}
+
+	private <T> T ask(String question, Function<Consumer<byte[], byte[]>, T> call) {
+		try {
+			this.reader.connect();
+			return call.apply(this.reader.consumer());
+		}
+		catch (InterruptException ex) {
+			throw ex;
+		}
+		catch (KafkaException ex) {
+			throw new BrowseException("Could not read " + question + ": " + ex, ex);
+		}
+	}
+
+	@Override
+	public void close() {
+		this.reader.disconnect(CLOSE_TIMEOUT);
+	}
+
+}

@@ -1,0 +1,344 @@
+package io.queuestarter.internal.control.browse.search;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.LenientHeaders;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
+
+/**
+ * The filter of a search or job, parsed from request parameters. It selects the dead
+ * letters that match all its conditions. A filter on keys or payloads counts the records
+ * that it could not compare, so it must not be shared between requests or jobs.
+ */
+public final class LetterFilter {
+
+	/**
+	 * Filter without conditions: matches every dead letter.
+	 */
+	public static final LetterFilter NONE = new LetterFilter(
+			new Parser(ContextRules.NONE, new ContentSearch(null, null)));
+
+	/**
+	 * Names of the conditions.
+	 */
+	public static final List<String> PARAMETERS = List.of("exception", "reason", "header", "key", "contains", "topic",
+			"partition", "offsets", "from", "to", "lane");
+
+	private final Map<String, Object> parsedValues;
+
+	private final List<Predicate<DeadLetter>> conditions;
+
+	private final @Nullable String topic;
+
+	private final @Nullable Integer partition;
+
+	private final @Nullable LetterOffsets offsets;
+
+	private final @Nullable Instant from;
+
+	private final ContentSearch content;
+
+	private LetterFilter(Parser parser) {
+		this.content = parser.content;
+		this.parsedValues = Collections.unmodifiableMap(new LinkedHashMap<>(parser.parsedValues));
+		this.conditions = Stream.concat(parser.conditions.stream(), parser.contentConditions.stream()).toList();
+		this.topic = parser.topic;
+		this.partition = parser.partition;
+		this.offsets = parser.offsets;
+		this.from = parser.from;
+	}
+
+	/** Compares keys and payloads for this filter. */
+	public ContentSearch content() {
+		return this.content;
+	}
+
+	/**
+	 * Parses conditions for a queue without lanes.
+	 * @throws InvalidParameterException if a name is unknown or a value is invalid
+	 * @see #parse(Map, ContextRules)
+	 */
+	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters) {
+		return parse(parameters, ContextRules.NONE);
+	}
+
+	/**
+	 * Parses conditions. Blank values are ignored.
+	 * @param parameters values by name of the condition; see {@link #PARAMETERS}
+	 * @param rules determine the lane of a dead letter from its headers
+	 * @throws InvalidParameterException if a name is unknown or a value is invalid
+	 */
+	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules) {
+		return parse(parameters, rules, new ContentSearch(null, null));
+	}
+
+	/**
+	 * Parses conditions, of which {@code key} and {@code contains} also compare the
+	 * decoded content.
+	 */
+	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules,
+			ContentSearch content) {
+		Parser parser = new Parser(rules, content);
+		parameters.forEach((name, value) -> {
+			if (!PARAMETERS.contains(name)) {
+				throw new InvalidParameterException(name, (value != null) ? value : "", PARAMETERS);
+			}
+		});
+		for (String name : PARAMETERS) {
+			String value = parameters.get(name);
+			if (value != null && !value.isBlank()) {
+				parser.accept(name, value);
+			}
+		}
+		return new LetterFilter(parser);
+	}
+
+	/** Whether a dead letter matches all conditions. */
+	public boolean matches(DeadLetter letter) {
+		for (Predicate<DeadLetter> condition : this.conditions) {
+			if (!condition.test(letter)) {
+				return false;
+			}
+		}
+		return true;
+	}
+
+	/**
+	 * Returns the skipped letters of a plan or job by reason, plus the letters whose key
+	 * or payload could not be compared. Thread-safe.
+	 */
+	public Map<String, Long> withUncompared(Map<String, Long> skipped) {
+		Map<String, Long> all = new TreeMap<>(skipped);
+		all.putAll(this.content.skipped());
+		return all;
+	}
+
+	/** The parsed values, by name of the condition. */
+	public Map<String, Object> parsedValues() {
+		return this.parsedValues;
+	}
+
+	/**
+	 * Whether a partition can contain matches, given the conditions on topic, partition
+	 * and offsets.
+	 */
+	public boolean admits(TopicPartition candidate) {
+		return (this.topic == null || this.topic.equals(candidate.topic()))
+				&& (this.partition == null || this.partition == candidate.partition())
+				&& (this.offsets == null || this.offsets.lowest(candidate).isPresent());
+	}
+
+	/**
+	 * Lowest offset of a partition that can match; empty without an {@code offsets}
+	 * condition for the partition.
+	 */
+	public OptionalLong lowest(TopicPartition candidate) {
+		return (this.offsets != null) ? this.offsets.lowest(candidate) : OptionalLong.empty();
+	}
+
+	/**
+	 * Highest offset of a partition that can match, inclusive; empty without an {@code
+	 * offsets} condition for the partition.
+	 */
+	public OptionalLong highest(TopicPartition candidate) {
+		return (this.offsets != null) ? this.offsets.highest(candidate) : OptionalLong.empty();
+	}
+
+	/** The dead-letter topic that the filter names, or {@code null} if it names none. */
+	public @Nullable String topic() {
+		return this.topic;
+	}
+
+	/**
+	 * The earliest timestamp that can match, or {@code null} without a {@code from}
+	 * condition.
+	 */
+	public @Nullable Instant from() {
+		return this.from;
+	}
+
+	@Override
+	public String toString() {
+		return this.parsedValues.toString();
+	}
+
+	/** Parses conditions. <em>Not thread-safe.</em> */
+	private static final class Parser {
+
+		/** Kafka stores timestamps as milliseconds in a {@code long}. */
+		private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE);
+
+		private final Map<String, Object> parsedValues = new LinkedHashMap<>();
+
+		private final List<Predicate<DeadLetter>> conditions = new ArrayList<>();
+
+		private @Nullable String topic;
+
+		private @Nullable Integer partition;
+
+		private @Nullable LetterOffsets offsets;
+
+		private @Nullable Instant from;
+
+		private final ContextRules rules;
+
+		private final ContentSearch content;
+
+		/**
+		 * Conditions on keys and payloads. They are tested last, so that a letter is
+		 * decoded only if it meets all other conditions.
+		 */
+		private final List<Predicate<DeadLetter>> contentConditions = new ArrayList<>();
+
+		Parser(ContextRules rules, ContentSearch content) {
+			this.content = content;
+			this.rules = rules;
+		}
+
+		void accept(String name, String value) {
+			String trimmed = value.trim();
+			switch (name) {
+				case "exception" -> add(name, trimmed,
+						(letter) -> isNamed(letter.exception(), trimmed) || isNamed(letter.cause(), trimmed)
+								|| (trimmed.equals(DeadLetter.UNKNOWN) && letter.exception() == null));
+				case "reason" -> reason(trimmed);
+				case "header" -> header(value);
+				case "key", "contains" -> {
+					this.parsedValues.put(name, value);
+					this.contentConditions
+						.add(name.equals("key") ? this.content.hasKey(value) : this.content.contains(value));
+				}
+				case "topic" -> {
+					this.topic = trimmed;
+					add(name, trimmed, (letter) -> letter.record().topic().equals(trimmed));
+				}
+				case "partition" -> partition(trimmed);
+				case "offsets" -> offsets(trimmed);
+				case "from" -> {
+					Instant instant = instant(name, trimmed);
+					this.from = instant;
+					add(name, instant, (letter) -> !letter.timestamp().isBefore(instant));
+				}
+				case "to" -> to(trimmed);
+				case "lane" -> lane(trimmed);
+				default -> throw new IllegalArgumentException("Unknown condition '" + name + "'");
+			}
+		}
+
+		private void add(String name, Object value, Predicate<DeadLetter> condition) {
+			this.parsedValues.put(name, value);
+			this.conditions.add(condition);
+		}
+
+		/** Compares the fully qualified or the simple class name. */
+		private static boolean isNamed(@Nullable String type, String name) {
+			return type != null && (type.equals(name)
+					|| (name.indexOf('.') < 0 && (type.endsWith("." + name) || type.endsWith("$" + name))));
+		}
+
+		private void reason(String value) {
+			String tag = value.toLowerCase(Locale.ROOT).replace('-', '_');
+			List<String> equivalentTags = DeadLetterReason.named(value)
+				.orElseThrow(() -> new InvalidParameterException("reason", value,
+						Arrays.stream(DeadLetterReason.values())
+							.flatMap((each) -> each.storedTags().stream())
+							.toList()))
+				.storedTags();
+			add("reason", tag, (letter) -> equivalentTags.contains(Objects.toString(letter.reason(), "")));
+		}
+
+		private void header(String value) {
+			int separator = value.indexOf('=');
+			String name = ((separator < 0) ? value : value.substring(0, separator)).trim();
+			if (name.isEmpty()) {
+				throw new InvalidParameterException("header", value, "name=value", "name");
+			}
+			if (separator < 0) {
+				add("header", name, (letter) -> letter.record().headers().lastHeader(name) != null);
+				return;
+			}
+			String wanted = value.substring(separator + 1);
+			ByteSearch text = new ByteSearch(wanted);
+			add("header", name + value.substring(separator), (letter) -> {
+				for (Header header : letter.record().headers().headers(name)) {
+					if (text.isAllOf(header.value())
+							|| (wanted.startsWith("0x") && wanted.equals(LenientHeaders.text(header.value())))) {
+						return true;
+					}
+				}
+				return false;
+			});
+		}
+
+		/** An unknown lane is an error, not an empty result. */
+		private void lane(String value) {
+			if (!this.rules.lanes().contains(value)) {
+				throw new InvalidParameterException("lane", value, List.copyOf(this.rules.lanes()));
+			}
+			add("lane", value, (letter) -> this.rules.of(letter.record().headers()).lane().equals(value));
+		}
+
+		private void partition(String value) {
+			if (!value.matches("[0-9]{1,9}")) {
+				throw new InvalidParameterException("partition", value, "an integer of 0 or more");
+			}
+			int number = Integer.parseInt(value);
+			this.partition = number;
+			add("partition", number, (letter) -> letter.record().partition() == number);
+		}
+
+		private void offsets(String value) {
+			LetterOffsets named = LetterOffsets.parse(value);
+			if (named == null) {
+				throw new InvalidParameterException("offsets", value,
+						"partition@offset or partition@first-last, such as 0@88,0@90-120 or trips-dlq-0@88");
+			}
+			this.offsets = named;
+			add("offsets", value, (letter) -> named.contains(letter.partition(), letter.offset()));
+		}
+
+		/** Parsed after {@code from}. */
+		private void to(String value) {
+			Instant instant = instant("to", value);
+			Instant start = this.from;
+			if (start != null && !start.isBefore(instant)) {
+				throw new InvalidParameterException("to", value, "a time after 'from', " + start);
+			}
+			add("to", instant, (letter) -> letter.timestamp().isBefore(instant));
+		}
+
+		private static Instant instant(String name, String value) {
+			try {
+				Instant instant = Instant.parse(value);
+				if (!instant.isBefore(Instant.EPOCH) && instant.isBefore(LATEST)) {
+					return instant;
+				}
+			}
+			catch (DateTimeException ex) {
+				// Reported below.
+			}
+			throw new InvalidParameterException(name, value, "an ISO-8601 time such as 2026-11-01T00:00:00Z");
+		}
+
+	}
+
+}

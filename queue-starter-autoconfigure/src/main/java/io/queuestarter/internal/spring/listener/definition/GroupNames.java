@@ -1,0 +1,92 @@
+package io.queuestarter.internal.spring.listener.definition;
+
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.base.names.Quotes;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Checks the name of a consumer group for quotes and invisible characters. They are
+ * reported instead of removed, because a changed name would detach a queue from the dead
+ * letters, waiting records and inbox ids that it has stored.
+ */
+final class GroupNames {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(GroupNames.class);
+
+	private static final Pattern INVISIBLE = Pattern.compile("^ | $|[\\p{Z}\\p{Cc}\\p{Cf}&&[^ ]]");
+
+	private GroupNames() {
+	}
+
+	/**
+	 * Refuses a name with an invisible character, or a space at either end. The
+	 * consumer's {@code group.id} causes only a warning, because plain listeners share
+	 * it.
+	 * @param source where the name is set, or {@code null} for the consumer's {@code
+	 * group.id}
+	 */
+	static void check(String group, @Nullable String source, String queue) {
+		Matcher invisible = INVISIBLE.matcher(group);
+		if (!invisible.find()) {
+			return;
+		}
+		String problem = String.format(Locale.ROOT,
+				"The group of queue '%s' is '%s', set by %s. It has a space or invisible character (U+%04X) at position %d, so the queue would store its state under another name.",
+				queue, Text.printable(group), Objects.toString(source, "the consumer's group.id"),
+				group.codePointAt(invisible.start()), invisible.start() + 1);
+		String fix = (Quotes.areAtAnEndOf(group) ? "Remove the quotes around the name, and any such character."
+				: "Remove that character.")
+				+ " If the queue has already run with it, keep it, set kafka-queue.compatibility.spaces-in-group to true and restart.";
+		if (source != null) {
+			throw new QueueConfigurationException(problem, fix);
+		}
+		LOGGER.warn("{} {}", problem, fix);
+	}
+
+	/**
+	 * Warns of a name in quotes. Refuses it if the quotes would take the queue away from
+	 * its offsets. To find that out, it asks the broker for commits, and blocks. The
+	 * consumer's {@code
+	 * group.id} causes only a warning, because plain listeners share it.
+	 * @param name the configured name, without the suffix of lanes
+	 * @param source where it is set, or {@code null} for the consumer's {@code group.id}
+	 */
+	static void checkQuotes(String name, @Nullable String source, Queue queue) {
+		if (!Quotes.areAtAnEndOf(name)) {
+			return;
+		}
+		String problem = "The group of queue '" + queue.id() + "' is " + Text.printable(name) + ", set by "
+				+ Objects.toString(source, "the consumer's group.id") + ". The quotes are part of its name.";
+		try {
+			String unquoted = queue.group().replace(name, Quotes.stripEnds(name));
+			if (source != null && !unquoted.isEmpty() && !hasCommits(queue.group(), queue)
+					&& hasCommits(unquoted, queue)) {
+				throw new QueueConfigurationException(
+						problem + " Only the group without them has commits, so the queue would start anew.",
+						"Remove the quotes.");
+			}
+			LOGGER.warn(
+					"{} They are kept. If that group has commits, do not remove them, because it would be another group.",
+					problem);
+		}
+		catch (ClusterException ex) {
+			LOGGER.warn("{} They are kept, because that group may have commits. {}", problem, ex.getMessage());
+		}
+	}
+
+	private static boolean hasCommits(String group, Queue queue) {
+		return !queue.cluster().groups().commits(group).isEmpty();
+	}
+
+}

@@ -1,0 +1,7 @@
+/**
+ * Converts records to the types that a handler takes.
+ */
+@NullMarked
+package io.queuestarter.internal.spring.listener.payload;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,186 @@
+package io.queuestarter.internal.view.report.verdict;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.view.observe.OutcomeCounts;
+import io.queuestarter.internal.view.observe.RecentOutcomes;
+import io.queuestarter.internal.view.report.status.Report;
+import io.queuestarter.internal.view.report.status.Status;
+
+/**
+ * The parts of a queue's {@link Verdict} that depend on how its latest records have
+ * ended. A queue can keep up and still be unwell, for example if it dead-letters every
+ * record.
+ *
+ * @param recent the latest outcomes, on all instances
+ * @param deadLetters number of unresolved dead letters, or {@code null} without a count
+ */
+record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
+
+	/**
+	 * Share of failed records from which the verdict mentions the failures as advice.
+	 */
+	private static final double NOTABLE_SHARE = 0.05;
+
+	/**
+	 * The verdicts that need action: records are lost, or many fail in the whole queue or
+	 * in one topic, lane or instance.
+	 */
+	Stream<Verdict> bad(Group group) {
+		OutcomeCounts counts = this.recent.counts();
+		List<Verdict> found = new ArrayList<>();
+		if (this.recent.expired() > 0) {
+			found.add(new Verdict(Verdict.Level.BAD,
+					"The broker has deleted " + Verdict.count(this.recent.expired(), "record") + " that had not run.",
+					null));
+		}
+		if (counts.fails(OutcomeCounts.BAD_SHARE)) {
+			found.add(failures(Verdict.Level.BAD));
+		}
+		for (Report report : group.fresh()) {
+			report.status()
+				.findings()
+				.stream()
+				.filter((finding) -> finding.kind() == Finding.Kind.RECORDS_FAILING)
+				.forEach((finding) -> found
+					.add(new Verdict(Verdict.Level.BAD, "On " + group.nameOf(report) + ", " + finding.text() + ".",
+							null, report.status().recent().counts().leadingException())));
+		}
+		return found.stream();
+	}
+
+	/**
+	 * At most one verdict that is not urgent, but says that records are not processed as
+	 * usual. The first case that applies is used:
+	 * <ol>
+	 * <li>More than ten records and at least 5% have failed, or more have failed than
+	 * succeeded.</li>
+	 * <li>A listener has not acknowledged a record.</li>
+	 * <li>Most attempts end in a retry. While other records are processed, that counts
+	 * only with more than ten unfinished records.</li>
+	 * <li>No record was processed, and more than ten were passed over on purpose, for
+	 * example by a filter. Records of other lanes do not count.</li>
+	 * <li>More than ten records and at least 5% were too old, or more than were
+	 * processed.</li>
+	 * <li>No record was processed, and there are unresolved dead letters.</li>
+	 * </ol>
+	 */
+	Stream<Verdict> advice(Status.Load load) {
+		OutcomeCounts counts = this.recent.counts();
+		if (counts.fails(NOTABLE_SHARE) || counts.failed() > counts.processed()) {
+			return Stream.of(failures(Verdict.Level.WAITING));
+		}
+		if (this.recent.unacknowledged() != null) {
+			return waiting("The listener has not acknowledged " + this.recent.unacknowledged()
+					+ " for over a minute, so it is not committed.");
+		}
+		long waiting = load.backlog() + load.scheduled();
+		if (this.recent.retriedInVain() > OutcomeCounts.FEW
+				&& waiting > ((load.perSecond() > 0) ? OutcomeCounts.FEW : 0)) {
+			return waiting("Most of the latest attempts have ended in a retry. Unfinished: "
+					+ Verdict.count(waiting, "record") + ".");
+		}
+		for (OutcomeCounts latest : List.of(this.recent.lastMinute().withoutOtherLanes(), counts.withoutOtherLanes())) {
+			if (latest.processed() == 0 && latest.total() - latest.failed() > OutcomeCounts.FEW) {
+				return waiting("None of the latest records was processed. Most were " + latest.passedText() + ".");
+			}
+		}
+		long own = Math.round(counts.withoutOtherLanes().total());
+		if (counts.tooOld() > counts.processed()
+				|| (counts.tooOld() > OutcomeCounts.FEW && counts.tooOld() >= NOTABLE_SHARE * own)) {
+			return waiting(String.format(Locale.ROOT,
+					"%,d of the latest %s had expired (max-age), and did not run. They were %s.", counts.tooOld(),
+					Verdict.count(own, "record"), counts.skipsTooOld() ? "skipped" : "dead-lettered"));
+		}
+		return (counts.processed() == 0 && hasLetters()) ? waiting("No record was processed lately.") : Stream.empty();
+	}
+
+	private static Stream<Verdict> waiting(String text) {
+		return Stream.of(new Verdict(Verdict.Level.WAITING, text, null));
+	}
+
+	private Verdict failures(Verdict.Level level) {
+		return new Verdict(level, this.recent.counts().failureText("") + ".", null,
+				this.recent.counts().leadingException());
+	}
+
+	/**
+	 * The verdict if no problem was found. It says "All is well" only if there is nothing
+	 * to add, such as dead letters or records that wait for their time.
+	 * @param delayedRetries records of the backlog that wait for a retry delay which the
+	 * handler has requested or their copy stores, and so are not due
+	 * @param neverWritten the source topics that have never had a record. They do not
+	 * lower the level, because a new service looks the same as one with a misspelt topic.
+	 */
+	Verdict good(Status.Load load, long delayedRetries, List<String> neverWritten) {
+		long later = load.scheduled() + delayedRetries;
+		String text = (load.backlog() > delayedRetries) ? "the queue keeps up." : "no record is due.";
+		OutcomeCounts counts = this.recent.counts();
+		// Retries and scheduled records are counted together, because a long retry looks
+		// like a schedule after a restart.
+		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
+				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "")
+				+ remarkOnOtherLanes() + remarkOn(neverWritten);
+		return new Verdict(Verdict.Level.GOOD, (remarks.isEmpty() && !hasLetters() && !lacksCount())
+				? "All is well: " + text : StringUtils.capitalize(text) + remarks, null);
+	}
+
+	/** A quiet zone is healthy, but looks the same as one whose header is set wrongly. */
+	private String remarkOnOtherLanes() {
+		return Stream.of(this.recent.lastMinute(), this.recent.counts())
+			.anyMatch((latest) -> latest.total() > OutcomeCounts.FEW && latest.withoutOtherLanes().total() == 0)
+					? " The latest records were meant for another lane." : "";
+	}
+
+	private static String remarkOn(List<String> neverWritten) {
+		if (neverWritten.isEmpty()) {
+			return "";
+		}
+		return " Topic '" + neverWritten.get(0) + "' has never had a record"
+				+ ((neverWritten.size() > 1) ? ", like " + Verdict.count(neverWritten.size() - 1L, "other topic") : "")
+				+ ". If you expect records, check its name.";
+	}
+
+	/**
+	 * Appends that records expire after milliseconds, which a bare number rarely means.
+	 * @param maxAge a {@code max-age} that was written without a unit, or {@code null}
+	 */
+	Verdict withMissingUnit(Verdict verdict, @Nullable Duration maxAge) {
+		if (maxAge == null || this.recent.counts().tooOld() == 0) {
+			return verdict;
+		}
+		String remark = "Records expire after " + maxAge.toMillis() + " milliseconds, because max-age is "
+				+ maxAge.toMillis() + " without a unit. Add ms, s, m, h or d.";
+		return (verdict.level() == Verdict.Level.GOOD) ? new Verdict(Verdict.Level.WAITING, remark, null)
+				: new Verdict(verdict.level(), verdict.text() + " " + remark, verdict.partition(), verdict.exception());
+	}
+
+	/**
+	 * Appends the number of unresolved dead letters to a verdict, or a remark that they
+	 * are not counted.
+	 */
+	Verdict withLetters(Verdict verdict) {
+		long count = Objects.requireNonNullElse(this.deadLetters, 0L);
+		String unresolved = " " + Verdict.count(count, "dead letter") + ((count > 1) ? " are" : " is") + " unresolved.";
+		String remark = lacksCount() ? " Dead letters are not counted." : hasLetters() ? unresolved : "";
+		return new Verdict(verdict.level(), verdict.text() + remark, verdict.partition(), verdict.exception());
+	}
+
+	private boolean hasLetters() {
+		return this.deadLetters != null && this.deadLetters > 0;
+	}
+
+	private boolean lacksCount() {
+		return this.deadLetters == null && this.recent.lacksLetterCount();
+	}
+
+}
