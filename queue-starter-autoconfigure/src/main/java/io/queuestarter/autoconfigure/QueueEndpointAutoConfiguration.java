@@ -40,7 +40,6 @@ import io.queuestarter.autoconfigure.security.EndpointRoles;
 import io.queuestarter.autoconfigure.security.IgnoredRolesGuard;
 import io.queuestarter.autoconfigure.security.PageAddress;
 import io.queuestarter.autoconfigure.security.RoleNames;
-import io.queuestarter.autoconfigure.security.UnsecuredEndpoints;
 import io.queuestarter.autoconfigure.settings.MissingUnits;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;

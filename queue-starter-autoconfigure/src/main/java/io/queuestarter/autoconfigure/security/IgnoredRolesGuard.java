@@ -53,7 +53,8 @@ public final class IgnoredRolesGuard implements PayloadAccess.Restriction {
 		return !cureFor(Setting.READ, Setting.WRITE).isEmpty();
 	}
 
-	void warn() {
+	/** Logs the wrong keys and their correction, if there are any. */
+	public void warn() {
 		String cure = cureFor(Setting.values());
 		if (!cure.isEmpty()) {
 			LOGGER.warn("Roles for the queue endpoints are set under a wrong key. Callers without them {}. {}",
@@ -63,8 +64,12 @@ public final class IgnoredRolesGuard implements PayloadAccess.Restriction {
 
 	/**
 	 * Wraps the changes of a queue endpoint. As with correct roles, JMX is not checked.
+	 * @param endpoint the endpoint of the operation
+	 * @param type the type of the operation
+	 * @param invoker runs the operation
+	 * @return an invoker that refuses callers without the role
 	 */
-	OperationInvoker guard(EndpointId endpoint, OperationType type, OperationInvoker invoker) {
+	public OperationInvoker guard(EndpointId endpoint, OperationType type, OperationInvoker invoker) {
 		if (type == OperationType.READ || !EndpointRoles.ENDPOINTS.contains(endpoint.toLowerCaseString())) {
 			return invoker;
 		}

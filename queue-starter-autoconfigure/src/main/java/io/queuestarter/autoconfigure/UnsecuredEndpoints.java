@@ -1,4 +1,4 @@
-package io.queuestarter.autoconfigure.security;
+package io.queuestarter.autoconfigure;
 
 import java.util.List;
 
@@ -13,10 +13,11 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
 
-import io.queuestarter.autoconfigure.KafkaQueueProperties;
+import io.queuestarter.autoconfigure.security.EndpointRoles;
+import io.queuestarter.autoconfigure.security.IgnoredRolesGuard;
 
 /**
- * Looks after the web endpoints if {@code QueueSecurityAutoConfiguration} does not apply.
+ * Looks after the web endpoints if {@link QueueSecurityAutoConfiguration} does not apply.
  * Roles may be bound even so, because some property sources appear after the conditions.
  * Each operation then checks them. Without roles, startup warns of endpoints that accept
  * changes. In any case, it applies the roles that are set under a wrong key.
@@ -26,12 +27,14 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
  * @param exposed the endpoints that HTTP can reach
  * @param ignoredRoles enforces the roles under a wrong key
  */
-public record UnsecuredEndpoints(KafkaQueueProperties.Security settings, ObjectProvider<EndpointRoles> secured,
+record UnsecuredEndpoints(KafkaQueueProperties.Security settings, ObjectProvider<EndpointRoles> secured,
 		ObjectProvider<WebEndpointsSupplier> exposed,
 		IgnoredRolesGuard ignoredRoles) implements OperationInvokerAdvisor, SmartInitializingSingleton {
 
-	/** The manual and the warning tell users to set the level of this name. */
-	private static final Logger LOGGER = LoggerFactory.getLogger("io.queuestarter.autoconfigure.UnsecuredEndpoints");
+	/**
+	 * Users set the level of this logger, so the class must keep its name and package.
+	 */
+	private static final Logger LOGGER = LoggerFactory.getLogger(UnsecuredEndpoints.class);
 
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
