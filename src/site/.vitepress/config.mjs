@@ -5,6 +5,8 @@ import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
 import { adaptLinks, REPOSITORY } from './links.mjs';
 import { readParts } from './parts.mjs';
+import { identifyRows } from './rows.mjs';
+import { search } from './search.mjs';
 
 const parts = readParts();
 
@@ -24,7 +26,7 @@ export default defineConfig({
     anchor: { slugify: (heading) => slug(heading) },
     // Otherwise a text such as "{lane}" would become an attribute.
     attrs: { disable: true },
-    config: adaptLinks
+    config: (markdown) => markdown.use(adaptLinks).use(identifyRows)
   },
   // The pages lie outside this folder, so they would not find Vue.
   vite: { resolve: { alias: [{ find: /^vue(\/server-renderer)?$/, replacement: fileURLToPath(new URL('../node_modules/vue', import.meta.url)) + '$1' }] } },
@@ -32,17 +34,6 @@ export default defineConfig({
     nav: [{ text: 'Javadoc', link: '/javadoc/index.html', target: '_self' }, { text: 'Source', link: REPOSITORY }],
     sidebar: parts,
     outline: [2, 3],
-    search: {
-      provider: 'local',
-      options: {
-        detailedView: true,
-        miniSearch: {
-          searchOptions: {
-            // What users need comes before the pages for maintainers, and before the list of all pages.
-            boostDocument: (id) => /\/(start|concepts|recipes|operate|reference)\//.test(id) ? 1 : 0.3
-          }
-        }
-      }
-    }
+    search: { provider: 'local', options: search }
   }
 });

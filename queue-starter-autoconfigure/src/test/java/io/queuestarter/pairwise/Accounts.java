@@ -190,7 +190,7 @@ final class Accounts {
 		// way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
 		boolean isOneOfFew = reason.equals("timeout") && trip.hungIn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
-		// operate/commands.md, "Act on one record".
+		// operate/commands.md, "Skip or retry a stuck record".
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
 		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,
 				"Healthy: %s is dead-lettered as %s, although it is not at fault and give-up-after has not passed",
