@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -27,7 +28,14 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import tools.jackson.databind.JsonNode;
 
-import io.queuestarter.actuate.command.GivenUp;
+import io.queuestarter.actuate.answer.LastPage;
+import io.queuestarter.actuate.answer.SearchProgress;
+import io.queuestarter.actuate.command.GroupCommands;
+import io.queuestarter.actuate.command.KeyActions;
+import io.queuestarter.actuate.command.QueueCommands;
+import io.queuestarter.actuate.content.ContentView;
+import io.queuestarter.actuate.content.Excerpt;
+import io.queuestarter.actuate.content.ShownRecord;
 import io.queuestarter.actuate.guard.PayloadAccess;
 import io.queuestarter.actuate.guard.RequestPathFilter;
 import io.queuestarter.internal.view.report.verdict.LastHour;
@@ -46,6 +54,11 @@ class EndpointFieldsTests {
 
 	private static final String SECRET = "73519846";
 
+	/** The public records of these packages that no endpoint returns. */
+	private static final List<Class<?>> NEVER_ANSWERED = List.of(ContentView.class, Excerpt.class, GroupCommands.class,
+			JobFilterMask.class, KeyActions.class, LastPage.class, PayloadAccess.class, QueueCommands.class,
+			QueueCommands.Request.class, RequestPathFilter.class, SearchProgress.class, ShownRecord.class);
+
 	private final OpenApi api = new OpenApi();
 
 	@Test
@@ -55,11 +68,9 @@ class EndpointFieldsTests {
 			.importPackagesOf(QueuesEndpoint.class)
 			.stream()
 			.map(JavaClass::reflect)
-			.filter((type) -> Modifier.isPublic(type.getModifiers())
-					&& !List.of(PayloadAccess.class, JobFilterMask.class, RequestPathFilter.class).contains(type))
+			.filter((type) -> Modifier.isPublic(type.getModifiers()) && !NEVER_ANSWERED.contains(type))
 			.forEach((type) -> addFields(type, fields));
 		addFields(LastHour.class, fields);
-		addFields(GivenUp.class, fields);
 
 		assertThat(fields).as("add a new field or constant to openapi.yaml, and hide a field if it can quote a record")
 			.containsExactlyInAnyOrderElementsOf(Stream.concat(listed("read|write|payloads"), constants()).toList());
@@ -194,6 +205,15 @@ class EndpointFieldsTests {
 			for (RecordComponent field : answer.getRecordComponents()) {
 				if (fields.add(ClassUtils.getShortName(answer) + "." + field.getName())) {
 					addFields(field.getGenericType(), fields);
+				}
+			}
+			// Jackson also writes what a public getter returns.
+			for (Method method : answer.getDeclaredMethods()) {
+				if (Modifier.isPublic(method.getModifiers()) && !Modifier.isStatic(method.getModifiers())
+						&& method.getParameterCount() == 0 && method.getName().matches("(is|get)[A-Z].*")
+						&& !method.isAnnotationPresent(JsonIgnore.class)) {
+					fields.add(ClassUtils.getShortName(answer) + "."
+							+ StringUtils.uncapitalize(method.getName().replaceFirst("is|get", "")));
 				}
 			}
 		}

@@ -45,7 +45,7 @@ public record Sample(Instant time, double processed, double failed, double deadL
 	/**
 	 * Whether the time is a multiple of ten seconds, as that of every valid sample is.
 	 */
-	public boolean isAtStep() {
+	public boolean fallsOnStep() {
 		return this.time.getNano() == 0 && this.time.getEpochSecond() % STEP.toSeconds() == 0;
 	}
 

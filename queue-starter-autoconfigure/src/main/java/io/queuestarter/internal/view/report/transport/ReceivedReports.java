@@ -104,7 +104,7 @@ public final class ReceivedReports {
 	public synchronized void add(String run, Sample sample) {
 		Instant now = this.time.brokerNow();
 		Instant first = now.minus(Sample.HISTORY);
-		if (!sample.isAtStep() || sample.time().isAfter(now.plus(MAX_CLOCK_SKEW))) {
+		if (!sample.fallsOnStep() || sample.time().isAfter(now.plus(MAX_CLOCK_SKEW))) {
 			return;
 		}
 		Map<String, Sample> byRun = this.samples.computeIfAbsent(sample.time(), (time) -> new HashMap<>());
