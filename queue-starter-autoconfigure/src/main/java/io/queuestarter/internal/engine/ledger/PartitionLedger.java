@@ -380,9 +380,8 @@ public final class PartitionLedger<E> {
 		long end = this.tail;
 		long from = watermark();
 		// Workers settle records meanwhile, those of a key from the lowest up. So the
-		// bits
-		// are read from the highest down: if a record is seen as settled, so are the
-		// earlier records of its key.
+		// bits are read from the highest down: if a record is seen as settled, so are
+		// the earlier records of its key.
 		for (long first = segmentStart(end - 1); first >= segmentStart(this.head); first -= Segment.SIZE) {
 			if (!removeIfSettled(first)) {
 				segmentOf(first).takeSnapshot();

@@ -46,6 +46,14 @@ class CommitScheduleTests {
 	}
 
 	@Test
+	void intervalCountsFromTheLastCommitAndEndsOnce() {
+		this.commits.begin(100, Map.of());
+
+		assertThat(this.commits.nanosLeftOfInterval(130)).isEqualTo(INTERVAL - 30);
+		assertThat(this.commits.nanosLeftOfInterval(100 + INTERVAL)).isEqualTo(Long.MAX_VALUE);
+	}
+
+	@Test
 	void atMostOneCommitIsInFlight() {
 		this.commits.begin(INTERVAL, changes(owned(5, null)));
 		assertThat(this.commits.nanosUntilDue(100 * INTERVAL)).isEqualTo(Long.MAX_VALUE);

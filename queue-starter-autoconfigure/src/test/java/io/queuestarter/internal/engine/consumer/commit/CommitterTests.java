@@ -217,6 +217,9 @@ class CommitterTests {
 
 		assertThat(commitAfter(INTERVAL)).isNull();
 		assertThat(commitAfter(INTERVAL)).isNull();
+		assertThat(this.host.problem).isNull();
+		assertThat(this.committer.hasUncommitted()).isTrue();
+		assertThat(this.committer.schedule().nanosUntilDue(this.clock.nanoTime())).isEqualTo(10_000_000);
 		answer.complete("cluster");
 
 		assertThat(commitAfter(Duration.ofMillis(10))).isEqualTo(isRecreated ? null : commitOf(6));

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.delivery.range;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,28 @@ class PartitionRangesStateTests {
 		this.ranges.setAwaitedCalls(calls);
 
 		assertThat(this.ranges.awaitedCalls()).isSameAs(calls);
+	}
+
+	@Test
+	void skipIsProvisionalUntilTheOtherCopyHasRun() {
+		CompletableFuture<Void> otherCopy = new CompletableFuture<>();
+
+		this.ranges.skippedProvisionally(otherCopy);
+
+		assertThat(this.ranges.hasProvisionalSkips()).isTrue();
+		otherCopy.complete(null);
+		assertThat(this.ranges.hasProvisionalSkips()).isFalse();
+	}
+
+	@Test
+	void lostContactAndRecordsOfACrashedOwnerAreRemembered() {
+		assertThat(this.ranges.isCutOff()).isFalse();
+
+		this.ranges.setCutOff(true);
+		this.ranges.setPossiblyRunEnd(70);
+
+		assertThat(this.ranges.isCutOff()).isTrue();
+		assertThat(this.ranges.possiblyRunEnd()).isEqualTo(70);
 	}
 
 	@Test

@@ -1,0 +1,113 @@
+package io.queuestarter.internal.engine.ledger;
+
+import java.util.List;
+import java.util.stream.LongStream;
+
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+/**
+ * The commit metadata of a partition with deferred keys, whose watermark is 100.
+ */
+class DeferredKeysTextTests {
+
+	private static final DeferredKey FAILING = new DeferredKey(0x8123456789ABCDEFL, 100, 70_000);
+
+	private static final DeferredKey BUSY = new DeferredKey(42, 90_000, 3);
+
+	private static final PartitionStamp STAMP = PartitionStamp.of("topic", 0);
+
+	private final AckedSetCodec codec = new AckedSetCodec();
+
+	@Test
+	void keysAndSettledOffsetsAreReadAsTheyWereWritten() {
+		AckedSet set = new AckedSet(scatteredAfter(1_000_000, 3), 1_000_400, List.of(), List.of(FAILING, BUSY));
+
+		AckedSetCodec.Encoded encoded = encode(set);
+
+		assertThat(encoded.truncated()).isFalse();
+		assertThat(encoded.text()).startsWith("qs5").hasSizeLessThan(80);
+		assertThat(AckedSetText.read(100, encoded.text())).contains(new AckedSetText(set, STAMP, CrashMark.NONE));
+	}
+
+	@Test
+	void nothingIsLeftOverFromTheTextBefore() {
+		encode(new AckedSet(scatteredAfter(5_000, 3), 0, List.of(), List.of(FAILING)));
+		AckedSet set = new AckedSet(scatteredAfter(200, 0), 200, List.of(), List.of(FAILING));
+
+		assertThat(AckedSetCodec.decode(100, encode(set).text())).contains(set);
+	}
+
+	@Test
+	void textWithThePrefixOfEarlierVersionsIsRefused() {
+		String text = encode(new AckedSet(scatteredAfter(200, 0), 200, List.of(), List.of(FAILING))).text();
+
+		assertThat(AckedSetText.read(100, text.replace("qs5", "qs2"))).isEmpty();
+	}
+
+	/** Otherwise the records between that offset and the key's would run out of order. */
+	@Test
+	void keysBeginNoLaterThanTheSettledOffsetsThatDidNotFit() {
+		DeferredKey late = new DeferredKey(7, 9_000_000, 1);
+		OffsetRanges settled = scatteredAfter(200, 5_000);
+
+		AckedSetCodec.Encoded encoded = encode(new AckedSet(settled, 200, List.of(), List.of(FAILING, late)));
+
+		AckedSet read = AckedSetCodec.decode(100, encoded.text()).orElseThrow();
+		long end = read.settled().end();
+		assertThat(encoded.truncated()).isTrue();
+		assertThat(end).isBetween(1_000_000L, 2_000_000L);
+		assertThat(read.settled()).isEqualTo(settled.below(end));
+		assertThat(read.deferred()).containsExactly(FAILING, new DeferredKey(7, end, 1));
+	}
+
+	@Test
+	void noOffsetIsListedAsSettledIfTheKeysDoNotFit() {
+		List<DeferredKey> keys = LongStream.range(0, 64).mapToObj((digest) -> new DeferredKey(digest, 100, 1)).toList();
+		LongStream.range(0, 3).forEach((time) -> this.codec.shorten());
+
+		assertThat(encode(new AckedSet(scatteredAfter(200, 0), 200, List.of(), keys)))
+			.isEqualTo(new AckedSetCodec.Encoded("", true));
+	}
+
+	@Test
+	void keyCoversOnlyItsOwnRecordsFromItsOffsetOn() {
+		AckedSet set = new AckedSet(OffsetRanges.EMPTY, 0, List.of(), List.of(FAILING, BUSY));
+
+		assertThat(set.covers(BUSY.digest(), 90_000)).isTrue();
+		assertThat(set.covers(BUSY.digest(), 89_999)).isFalse();
+		assertThat(set.covers(43, 90_000)).isFalse();
+		assertThat(set.deferredRecords()).isEqualTo(70_003);
+	}
+
+	@Test
+	void keysLeaveLessRoomForSettledOffsets() {
+		assertThat(this.codec.bitmapLoad(8 * 3_045)).isEqualTo(1);
+		assertThat(this.codec.load(8 * 3_045, 10_000, 0)).isEqualTo(1);
+		assertThat(this.codec.load(8 * (3_045 - 10 - 64 * 16), 10_000, 64)).isCloseTo(1, within(1e-9));
+	}
+
+	@Test
+	void codecKnowsThatItWasShortened() {
+		assertThat(this.codec.isShortened()).isFalse();
+
+		this.codec.shorten();
+
+		assertThat(this.codec.isShortened()).isTrue();
+	}
+
+	private AckedSetCodec.Encoded encode(AckedSet set) {
+		return this.codec.encode(100, set, STAMP, CrashMark.NONE);
+	}
+
+	/** All offsets from the watermark to the front, and then every thousandth. */
+	private static OffsetRanges scatteredAfter(long front, int count) {
+		OffsetRanges.Builder settled = new OffsetRanges.Builder();
+		settled.add(100, front - 1);
+		LongStream.rangeClosed(1, count).forEach((step) -> settled.add(front + 1_000 * step, front + 1_000 * step));
+		return settled.build();
+	}
+
+}
