@@ -5,7 +5,7 @@ import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
 import { adaptLinks, REPOSITORY } from './links.mjs';
 import { readParts } from './parts.mjs';
-import { identifyRows } from './rows.mjs';
+import { identifyRows, labelCells } from './rows.mjs';
 import { search } from './search.mjs';
 
 const parts = readParts();
@@ -26,7 +26,7 @@ export default defineConfig({
     anchor: { slugify: (heading) => slug(heading) },
     // Otherwise a text such as "{lane}" would become an attribute.
     attrs: { disable: true },
-    config: (markdown) => markdown.use(adaptLinks).use(identifyRows)
+    config: (markdown) => markdown.use(adaptLinks).use(identifyRows).use(labelCells)
   },
   // The pages lie outside this folder, so they would not find Vue.
   vite: { resolve: { alias: [{ find: /^vue(\/server-renderer)?$/, replacement: fileURLToPath(new URL('../node_modules/vue', import.meta.url)) + '$1' }] } },
@@ -34,6 +34,8 @@ export default defineConfig({
     nav: [{ text: 'Javadoc', link: '/javadoc/index.html', target: '_self' }, { text: 'Source', link: REPOSITORY }],
     sidebar: parts,
     outline: [2, 3],
+    // Code and tables need the whole width, so a menu holds the outline.
+    aside: false,
     search: { provider: 'local', options: search }
   }
 });

@@ -16,8 +16,8 @@ import io.queuestarter.soak.service.Workload;
 
 /**
  * The causes for which the manual lets a record run again: "When records run again" in
- * {@code concepts/commits.md}, and "What is not protected" in
- * {@code reference/limits.md}.
+ * {@code concepts/commits.md}, "What is not protected" in {@code reference/limits.md},
+ * and "Duplicates" in {@code maintainers/rare-limits.md}.
  */
 final class RepeatCauses {
 

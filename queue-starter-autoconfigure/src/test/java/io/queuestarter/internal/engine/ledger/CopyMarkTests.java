@@ -18,6 +18,7 @@ class CopyMarkTests {
 	@ValueSource(ints = { 0, 1, 2, 3 })
 	void markChangesNothingElseInAnyEncoding(int padding) {
 		CopyMark copies = CopyMark.ofPadding(padding);
+		assertThat(copies.padding()).isEqualTo(padding);
 		for (CrashMark crash : List.of(CrashMark.NONE, CrashMark.START, new CrashMark(CrashMark.Step.REPEAT, 0))) {
 			for (long last : new long[] { 0, 1, 7, 8, 127, 128, 16_384, 1L << 35 }) {
 				OffsetRanges.Builder settled = new OffsetRanges.Builder();
