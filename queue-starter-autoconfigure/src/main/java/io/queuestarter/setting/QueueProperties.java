@@ -50,7 +50,8 @@ import io.queuestarter.context.Foreign;
  * @param shutdown Draining before partitions are revoked or the queue stops.
  * @param takeoverTime Time after a crash until another instance takes over. It sets
  * Kafka's session timeout, and heartbeats 16 times as often. Without it and without a
- * preset, Kafka's own values apply.
+ * preset, Kafka's own values apply. Ordered queues and static members keep Kafka's
+ * session unless you set this key yourself.
  * @param reports Reports, through which each instance answers for the whole group.
  * @param lanes Lanes, which isolate traffic by a header.
  * @param zone Zones, which give priority to records from nearby.

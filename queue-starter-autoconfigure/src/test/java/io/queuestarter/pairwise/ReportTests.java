@@ -226,6 +226,20 @@ class ReportTests {
 		assertThat(this.other.summary().verdict().level()).as(verdict()).isEqualTo(Verdict.Level.WAITING);
 	}
 
+	@Test
+	void outagePauseDoesNotHideThePauseOfAnOperator() {
+		start(new Setup());
+		this.world.down.add("a");
+		this.world.send(200, (trip, number) -> trip.partition = 0);
+		this.world.run(9_000);
+
+		this.world.operator.pause("");
+		this.world.down.clear();
+		this.world.run(30_000);
+
+		assertThat(verdict()).startsWith("A service fails, so its records are paused").contains(". Paused by ");
+	}
+
 	private void start(Setup setup) {
 		this.world = setup.withReports().on(2, 2).start();
 		this.world.run(10_000);

@@ -80,7 +80,8 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 							Level.WAITING),
 					backlog(all, load))
 			.flatMap(Function.identity())
-			.min(Comparator.comparing(Verdict::level));
+			.min(Comparator.comparing(Verdict::level))
+			.map((worst) -> worst.withPause(pauses));
 		Verdict verdict = outcomes.bad(group)
 			.findFirst()
 			.map((failures) -> state.map(failures::followedBy).orElse(failures))
@@ -96,6 +97,17 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 */
 	private Verdict followedBy(Verdict state) {
 		return new Verdict(this.level, this.text + " " + state.text, state.partition, this.exception);
+	}
+
+	/**
+	 * Appends an operator's pause, because it outlasts the trouble. For example, a paused
+	 * queue tries no record, and so cannot notice that a service is back.
+	 */
+	private Verdict withPause(List<Command> pauses) {
+		return paused(pauses).filter((pause) -> !pause.equals(this))
+			.map((pause) -> new Verdict(this.level, this.text + " " + pause.text, this.partition, this.exception))
+			.findAny()
+			.orElse(this);
 	}
 
 	static String count(long number, String noun) {
