@@ -38,6 +38,15 @@ class CrashMarkTests {
 
 	/** Earlier versions read numbers of up to ten bytes, with or without padding. */
 	@Test
+	void markOfAnOrderlyEndNamesNoOffset() {
+		String text = new AckedSetCodec().encode(0, AckedSet.EMPTY, PartitionStamp.of("trips", 0), EndMark.ORDERLY)
+			.text();
+
+		assertThat(AckedSetText.read(0, text))
+			.contains(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, EndMark.ORDERLY));
+	}
+
+	@Test
 	void markOfEveryStartOnlyPadsTheFirstNumber() {
 		settleSecondRecord();
 

@@ -28,7 +28,8 @@ class DeferredKeysTextTests {
 		AckedSetCodec.Encoded encoded = encode(set);
 
 		assertThat(encoded.truncated()).isFalse();
-		assertThat(encoded.text()).startsWith("qs5").hasSizeLessThan(80);
+		assertThat(encoded.text()).as("the stored format")
+			.isEqualTo("qs5rVJ_FgeyGvYDA_4qJJ9yDPQKBI0VniavN7wDwogQAAAAAAAAAKqy-BQPoBwHnBwHnBwE");
 		assertThat(AckedSetText.read(100, encoded.text())).contains(new AckedSetText(set, STAMP, CrashMark.NONE));
 	}
 
