@@ -155,10 +155,9 @@ final class IdleSlots {
 			}
 			use.busy = Math.max(use.busy, this.faultEnds);
 			use.rose = Math.max(use.rose, this.faultEnds);
-			this.rules.require(now < Math.max(use.busy,
-					isRetryDue(trip) ? trip.failed + trip.retryAfter + this.world.faults.clockErrorMillis()
-							: this.rules.dueOnAllClocks(trip))
-					+ patience, "No idle slot: %s waits", trip);
+			long due = isRetryDue(trip) ? retryDue(trip) : this.rules.dueOnAllClocks(trip);
+			this.rules.require(now < Math.max(use.busy, due) + patience || isInGrace(use, own),
+					"No idle slot: %s waits", trip);
 			exemption = (exemption != null) ? exemption : exemptionFromFullUse(use, own);
 			noFullUse = (noFullUse != null) ? exemption : null;
 			if (exemption == null && judged.add(use)) {
@@ -182,6 +181,17 @@ final class IdleSlots {
 				|| this.searches.has(WaitReason.SUSPECT, run.trip(), run.instance()));
 	}
 
+	/**
+	 * A timeout lowers the limit, and a call that ignores its cancellation keeps its slot
+	 * during the grace: concepts/failures.md, "Overload" and "Stuck handlers". So no slot
+	 * may be left until then.
+	 */
+	private boolean isInGrace(LaneUse use, List<Handler.Run> own) {
+		long grace = this.world.settings.properties().dispatch().grace().toMillis();
+		return own.stream().anyMatch(Handler.Run::isOver)
+				&& this.world.millis() < use.timedOut + grace + ARRIVAL_MILLIS;
+	}
+
 	private void requireRise(Trip trip, LaneUse use, List<Handler.Run> own, long patience) {
 		int inFlight = own.size();
 		if (inFlight > use.mostInFlight || inFlight >= fullUse(trip, own) || usesItsRate(trip)) {
@@ -202,8 +212,7 @@ final class IdleSlots {
 			.forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		secondCopies().forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		// reference/limits.md, "Order": a call that ignores its cancellation keeps its
-		// key with its
-		// slot.
+		// key with its slot.
 		running.stream().filter(Handler.Run::isOver).forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
 		blocked.remove(null);
 		List<Trip> runnable = new ArrayList<>();
@@ -224,11 +233,17 @@ final class IdleSlots {
 
 	/**
 	 * Whether the delay that its handler has asked for has ended. Other retry delays are
-	 * random, so the rule does not know their end.
+	 * random, so the rule does not know their end. A record that a wrong clock has
+	 * started early must still wait for its time if it is read again.
 	 */
 	private boolean isRetryDue(Trip trip) {
-		return trip.failed != Trip.NEVER && trip.retryAfter > 0 && trip.failed + trip.retryAfter
-				+ this.world.faults.clockErrorMillis() + ARRIVAL_MILLIS < this.world.millis();
+		return trip.failed != Trip.NEVER && trip.retryAfter > 0
+				&& retryDue(trip) + ARRIVAL_MILLIS < this.world.millis();
+	}
+
+	private long retryDue(Trip trip) {
+		return Math.max(trip.failed + trip.retryAfter + this.world.faults.clockErrorMillis(),
+				this.rules.dueOnAllClocks(trip));
 	}
 
 	/** It holds its key until its dead letter is written. */
