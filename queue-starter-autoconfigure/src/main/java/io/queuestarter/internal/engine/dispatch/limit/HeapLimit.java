@@ -50,6 +50,12 @@ final class HeapLimit {
 	/** A round does not wait for the rare calls that take this many times the mean. */
 	private static final int RARE_FACTOR = 4;
 
+	/**
+	 * Rounds for which a lowered limit stays on trial. Calls that hold their memory for a
+	 * part of their time coincide more in some rounds than in others.
+	 */
+	private static final int TRIAL_ROUNDS = 5;
+
 	private static final long MIN_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	/** Length of a round while no task has succeeded. */
@@ -92,6 +98,8 @@ final class HeapLimit {
 
 	/** The most tasks that have run for a round without filling the heap. */
 	private int provenTasks;
+
+	private int trialRoundsLeft;
 
 	private long heldUntilNanos;
 
@@ -219,6 +227,7 @@ final class HeapLimit {
 			}
 		}
 		this.provenTasks = 0;
+		this.trialRoundsLeft = TRIAL_ROUNDS;
 		this.round = new Round(collected, nowNanos);
 	}
 
@@ -249,8 +258,9 @@ final class HeapLimit {
 			this.tasks = Math.max(this.tasks, next);
 			return;
 		}
+		this.trialRoundsLeft = Math.max(0, this.trialRoundsLeft - 1);
+		this.provenTasks = (this.trialRoundsLeft == 0) ? ended.earlyTasks : 0;
 		// Unused slots are given up, because another lane may take their room.
-		this.provenTasks = ended.earlyTasks;
 		next = Math.max(next, Math.min(this.tasks, Math.max(INITIAL_TASKS, ended.tasks)));
 		this.tasks = isHeld(nowNanos) ? Math.min(this.fittingTasks, next) : next;
 		if (ended.earlyTasks >= maxLimit && maxLimit > this.fittingTasks) {
