@@ -137,7 +137,7 @@ abstract class BrowserVisits {
 	static void look(Page page, String name) {
 		page.setViewportSize(400, 800);
 		// The page is empty while it loads a view.
-		page.locator("h1").waitFor();
+		page.locator("h1").first().waitFor();
 		if (Effort.HAS_VARIANTS) {
 			inspect(page, name + "-narrow");
 		}

@@ -256,7 +256,8 @@ class LetterPageTests extends BrowserVisits {
 
 		as("ops", (page) -> {
 			page.locator("#letters-billing").click();
-			page.getByLabel("Key").fill("early");
+			// The view that is left has a field "Key of a record".
+			page.getByLabel("Key", new Page.GetByLabelOptions().setExact(true)).fill("early");
 			button(page, "Search").click();
 			button(page, "Retry all matches").click();
 			PlaywrightAssertions.assertThat(page.getByLabel("Letters a second")).hasValue("50");
