@@ -55,7 +55,7 @@ class LoginPageTests extends BrowserVisits {
 				signIn(page, "orders");
 				sees(page, "lacks a role");
 				signIn(page, "queues.read");
-				sees(page, "Records in flight");
+				sees(page, "Per second");
 				sees(page, "You may look at this queue, but not change it.");
 
 				page.reload();

@@ -108,16 +108,18 @@ class PairwiseSimulationTests {
 
 	/**
 	 * The plainest lives with faults follow the required ones, and then calm lives. Each
-	 * kind runs only while its own floor is missed.
+	 * kind runs only while its own floor is missed. A full run has used all its seeds, so
+	 * it continues with the next ones.
 	 */
 	private static long[] withCalmLives(long[] required) {
-		LongStream further = LongStream.concat(plainestFirst(), seeds().map((seed) -> -seed));
+		LongStream unused = IS_SHORT ? seeds() : seeds().map((seed) -> seed + LIVES);
+		LongStream further = LongStream.concat(plainestFirst(unused), seeds().map((seed) -> -seed));
 		return LongStream.concat(LongStream.of(required), further).distinct().toArray();
 	}
 
 	/** Few features mean few exemptions, so the rules apply more often. */
-	private static LongStream plainestFirst() {
-		return seeds().boxed()
+	private static LongStream plainestFirst(LongStream seeds) {
+		return seeds.boxed()
 			.sorted(Comparator.comparing((seed) -> new Scenario(seed).firstFeatures.size()))
 			.mapToLong(Long::longValue);
 	}
