@@ -25,12 +25,8 @@ public interface QueueContext {
 	 * <p>
 	 * Send it as the idempotency key of a request that must have its effect only once.
 	 * @return a UUID as text
-	 * @throws UnsupportedOperationException in your own implementation, unless it
-	 * overrides this method
 	 */
-	default String id() {
-		throw new UnsupportedOperationException(getClass().getName() + " does not implement QueueContext.id()");
-	}
+	String id();
 
 	/**
 	 * Number of this attempt. Attempts before a move to the side topic are included. The
@@ -89,9 +85,7 @@ public interface QueueContext {
 	 * attempt is cancelled
 	 * @throws IllegalArgumentException if {@code time} is negative
 	 */
-	default boolean extend(Duration time) {
-		return remaining().compareTo(time) >= 0;
-	}
+	boolean extend(Duration time);
 
 	/**
 	 * Whether the handler should stop. Handlers with long loops should check this.

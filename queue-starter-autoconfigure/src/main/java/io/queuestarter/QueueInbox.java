@@ -1,7 +1,6 @@
 package io.queuestarter;
 
 import java.time.Instant;
-import java.util.Collection;
 import java.util.Set;
 
 /**
@@ -27,16 +26,6 @@ public interface QueueInbox {
 	 * transaction back.
 	 */
 	Set<String> add(Set<String> ids);
-
-	/**
-	 * Removes records.
-	 * @param ids identities of the records
-	 * @deprecated never called, because records are removed by age only
-	 */
-	@Deprecated
-	default void remove(Collection<String> ids) {
-		throw new UnsupportedOperationException("This inbox removes records by age only");
-	}
 
 	/**
 	 * Removes some of the records that are older than a time. The queue calls it until

@@ -219,29 +219,4 @@ public @interface QueueListener {
 	 */
 	String dlq() default "";
 
-	/**
-	 * The only exceptions that are retried. Any other dead-letters the record at once.
-	 * Causes are checked, too.
-	 * @return the exceptions; by default, all are retried
-	 * @deprecated since 0.1.0 in favor of {@link #dlqFor()}
-	 */
-	@Deprecated(since = "0.1.0")
-	Class<? extends Throwable>[] retryFor() default {};
-
-	/**
-	 * Id of the queue of which this method handles one {@link #lane()}.
-	 * @return the id, none by default
-	 * @deprecated since 0.1.0 in favor of {@link QueueLaneListener#queue()}
-	 */
-	@Deprecated(since = "0.1.0")
-	String queue() default "";
-
-	/**
-	 * The lane of {@link #queue()} that this method handles.
-	 * @return its name, none by default
-	 * @deprecated since 0.1.0 in favor of {@link QueueLaneListener#lane()}
-	 */
-	@Deprecated(since = "0.1.0")
-	String lane() default "";
-
 }

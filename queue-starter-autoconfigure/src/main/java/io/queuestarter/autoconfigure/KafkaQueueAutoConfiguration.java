@@ -18,7 +18,6 @@ import org.springframework.boot.info.BuildProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Fallback;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
@@ -64,10 +63,6 @@ import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.adopt.AdoptedIds;
 import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
-import io.queuestarter.internal.spring.compat.DeprecatedAttributes;
-import io.queuestarter.internal.spring.compat.DeprecatedKeys;
-import io.queuestarter.internal.spring.compat.DeprecatedSettings;
-import io.queuestarter.internal.spring.compat.Deprecations;
 import io.queuestarter.internal.spring.letters.DeadLetterListeners;
 import io.queuestarter.internal.spring.listener.container.ApplicationReadiness;
 import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
@@ -110,14 +105,8 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	@ConditionalOnMissingBean
-	static QueueDefinitions queueStarterDefinitions(Expressions expressions, Deprecations deprecations) {
-		return new QueueDefinitions(expressions, new DeprecatedAttributes(deprecations)::laneOf);
-	}
-
-	@Bean
-	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static Deprecations queueStarterDeprecations() {
-		return new Deprecations();
+	static QueueDefinitions queueStarterDefinitions(Expressions expressions) {
+		return new QueueDefinitions(expressions);
 	}
 
 	@Bean
@@ -130,13 +119,6 @@ public final class KafkaQueueAutoConfiguration {
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	static LenientValueBinding queueStarterTypedValues(Environment environment) {
 		return new LenientValueBinding(environment);
-	}
-
-	@Bean
-	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	@DependsOn("queueStarterEnvironmentVariables")
-	static DeprecatedKeys queueStarterDeprecatedKeys(ConfigurableEnvironment environment, Deprecations deprecations) {
-		return new DeprecatedKeys(environment, deprecations);
 	}
 
 	@Bean
@@ -166,12 +148,10 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	QueueSettingsSource queueStarterSettingsSource(KafkaQueueProperties properties, Environment environment,
-			ConfigurableListableBeanFactory beanFactory, ObjectProvider<MainPool> pools, DeprecatedKeys deprecated,
-			QueueDefinitions definitions, Expressions expressions) {
-		return new DeprecatedSettings(
-				new QueueSettingsResolver(properties, environment, expressions, beanFactory.getBeanClassLoader(),
-						pools.getIfAvailable(() -> () -> Integer.MAX_VALUE)::size, definitions::ids),
-				deprecated, definitions::ids);
+			ConfigurableListableBeanFactory beanFactory, ObjectProvider<MainPool> pools, QueueDefinitions definitions,
+			Expressions expressions) {
+		return new QueueSettingsResolver(properties, environment, expressions, beanFactory.getBeanClassLoader(),
+				pools.getIfAvailable(() -> () -> Integer.MAX_VALUE)::size, definitions::ids);
 	}
 
 	@Bean

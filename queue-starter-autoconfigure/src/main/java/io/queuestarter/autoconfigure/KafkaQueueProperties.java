@@ -40,7 +40,7 @@ import io.queuestarter.setting.QueueProperties;
  * @param inbox Table of processed records, for queues with an inbox.
  * @param outbox Table of records that are sent with a transaction.
  * @param send Records that QueueTemplate and QueueOutbox send.
- * @param metrics Sampling and names of meters.
+ * @param metrics Sampling of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
  * @param endpoints Answers of the queue endpoints.
@@ -268,14 +268,11 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	}
 
 	/**
-	 * Sampling and names of meters.
+	 * Sampling of meters.
 	 *
 	 * @param dlqDepthInterval Time between two counts of unresolved dead letters.
-	 * @param legacyNames Whether to also publish meters under their deprecated names,
-	 * such as 'kafka_queue_lag_records', and to use the deprecated tags 'parked' and
-	 * 'hol_cancel'.
 	 */
-	public record Metrics(@DefaultValue("30s") Duration dlqDepthInterval, @DefaultValue("false") boolean legacyNames) {
+	public record Metrics(@DefaultValue("30s") Duration dlqDepthInterval) {
 
 		Duration validDlqDepthInterval() {
 			require(!this.dlqDepthInterval.isNegative() && !this.dlqDepthInterval.isZero(),

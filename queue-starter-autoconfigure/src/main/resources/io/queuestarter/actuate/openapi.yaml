@@ -497,14 +497,12 @@ components:
       description: State of a circuit breaker
       x-java: CircuitState
       type: object
-      required: [name, paused, since, reason, state, budget]
+      required: [name, paused, since, reason]
       properties:
         name: { type: string, x-right: read, description: Name of the circuit breaker }
         paused: { type: boolean, x-right: read, description: Whether its records are paused }
         since: { type: [string, 'null'], format: date-time, x-right: read, description: "Start of the pause, or null" }
         reason: { type: [string, 'null'], x-right: read, description: "Last failure before the pause, or null" }
-        state: { type: string, x-right: read, description: "State of the Resilience4j circuit breaker; deprecated in favor of `paused`" }
-        budget: { type: integer, format: int64, x-right: read, description: "Records that failures may dead-letter now, which is none or any number; deprecated in favor of `paused`" }
     LaneDetail:
       description: Details of a lane
       x-java: QueueDetail.LaneDetail
@@ -532,7 +530,7 @@ components:
       description: Details of a partition
       x-java: PartitionDetail
       type: object
-      required: [topic, partition, state, committed, watermark, highestSeen, end, lag, outstanding, ledger, head, delayedUntil, restsUntil]
+      required: [topic, partition, state, committed, watermark, highestSeen, end, lag, outstanding, ledger, head, delayedUntil]
       properties:
         topic: { type: string, x-right: read, description: Topic of the partition }
         partition: { type: integer, x-right: read, description: Number of the partition }
@@ -546,18 +544,16 @@ components:
         ledger: { $ref: '#/components/schemas/LedgerDetail', x-right: read, description: The ledger of the partition }
         head: { anyOf: [{ $ref: '#/components/schemas/OpenRecord' }, { type: 'null' }], x-right: read, description: "The record at the watermark, or null" }
         delayedUntil: { type: [string, 'null'], format: date-time, x-right: read, description: "When the next record may run, if it must wait, or null" }
-        restsUntil: { type: [string, 'null'], format: date-time, x-right: read, description: "Deprecated in favor of `delayedUntil`" }
     LedgerDetail:
       description: "Ledger of a partition, which tracks records from the watermark on"
       x-java: PartitionDetail.LedgerDetail
       type: object
-      required: [tracked, fill, acked, metadataLength, capacity, truncated]
+      required: [tracked, fill, acked, metadataLength, truncated]
       properties:
         tracked: { type: integer, x-right: read, description: Number of tracked records }
         fill: { type: number, x-right: read, description: "Fill level, from 0 to 1" }
         acked: { type: integer, x-right: read, description: Number of settled records among them }
         metadataLength: { type: integer, x-right: read, description: "Length of the last committed metadata, in characters" }
-        capacity: { type: integer, x-right: read, description: "Records that can be tracked now; deprecated in favor of `fill`" }
         truncated: { type: boolean, x-right: read, description: Whether that metadata had no room for all settled offsets }
     OpenRecord:
       description: A record that was polled and is not settled

@@ -48,8 +48,7 @@ class ConditionSpellingTests {
 		}
 		softly.assertAll();
 		assertThat(checked).contains("kafka-queue.enabled", "kafka-queue.outbox.enabled",
-				"kafka-queue.metrics.legacy-names", "kafka-queue.security.read-roles",
-				"kafka-queue.security.write-roles");
+				"kafka-queue.security.read-roles", "kafka-queue.security.write-roles");
 	}
 
 	private static Stream<PropertySource<?>> spellings(String key, String value) {

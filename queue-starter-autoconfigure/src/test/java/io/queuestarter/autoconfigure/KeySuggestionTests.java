@@ -15,17 +15,20 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.settings.ConfigurationReload;
 import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
-import io.queuestarter.autoconfigure.settings.MisplacedKeys;
 import io.queuestarter.autoconfigure.settings.SettingKey;
 import io.queuestarter.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.LogLines;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * The setting that is suggested for a key in the wrong group, or on the wrong level.
@@ -86,10 +89,6 @@ class KeySuggestionTests {
 	@ParameterizedTest
 	@CsvSource(textBlock = """
 			MAX_IN_FLIGHT, DEFAULTS_DISPATCH_MAX_IN_FLIGHT
-			DEFAULTS_MAXATTEMPTS, DEFAULTS_RETRY_MAX_ATTEMPTS
-			LISTENERS_BILLING_RETRY_MAX_IN_FLIGHT, LISTENERS_BILLING_DISPATCH_MAX_IN_FLIGHT
-			LISTENERS_TRIP_BILLING_MAX_ATEMPTS, LISTENERS_TRIP_BILLING_RETRY_MAX_ATTEMPTS
-			DEFAULTS_LANES_NAMED_TEST_JITTER, DEFAULTS_LANES_NAMED_TEST_RETRY_JITTER
 			SERVICE_HOST,
 			PORT_9092_TCP_ADDR,
 			""")
@@ -107,16 +106,31 @@ class KeySuggestionTests {
 		}
 	}
 
-	@Test
-	void systemPropertyIsSuggested() {
-		StandardEnvironment environment = new StandardEnvironment();
-		environment.getPropertySources()
-			.addFirst(new MapPropertySource("systemProperties", Map.of("kafka-queue.defaults.max-in-flight", "4",
-					"kafka-queue.listeners[a.b].dispatch.maxInFlight", "4", "kafka-queue.adopt[0]", "a")));
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			DEFAULTS_MAXATTEMPTS, DEFAULTS_RETRY_MAX_ATTEMPTS
+			LISTENERS_BILLING_RETRY_MAX_IN_FLIGHT, LISTENERS_BILLING_DISPATCH_MAX_IN_FLIGHT
+			LISTENERS_TRIP_BILLING_MAX_ATEMPTS, LISTENERS_TRIP_BILLING_RETRY_MAX_ATTEMPTS
+			DEFAULTS_LANES_NAMED_TEST_JITTER, DEFAULTS_LANES_NAMED_TEST_RETRY_JITTER
+			""")
+	void variableOfAQueueIsRefusedWithASuggestion(String variable, String expected) {
+		assertRefused(new SystemEnvironmentPropertySource("systemEnvironment", Map.of("KAFKA_QUEUE_" + variable, "4")),
+				"KAFKA_QUEUE_" + expected);
+	}
 
-		assertThat(MisplacedKeys.in(environment)).singleElement()
-			.asString()
-			.contains("has no effect", "Did you mean 'dispatch.max-in-flight'?");
+	@Test
+	void systemPropertyIsRefusedWithASuggestion() {
+		assertRefused(new MapPropertySource("systemProperties", Map.of("kafka-queue.defaults.max-in-flight", "4")),
+				"dispatch.max-in-flight");
+	}
+
+	private static void assertRefused(PropertySource<?> source, String suggestion) {
+		StandardEnvironment environment = new StandardEnvironment();
+		environment.getPropertySources().addFirst(source);
+
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> new ConfigurationReload(environment))
+			.satisfies((error) -> assertThat(error.getAction()).contains("Did you mean '" + suggestion + "'?"));
 	}
 
 	private static String actionFor(String key) {

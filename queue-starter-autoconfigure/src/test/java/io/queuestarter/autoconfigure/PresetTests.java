@@ -112,8 +112,7 @@ class PresetTests {
 
 	@ParameterizedTest
 	@CsvSource({ "kafka-queue.defaults.retry.max-attempts,3", "kafka-queue.listeners.billing.retry.max-attempts,3",
-			"attempts,3", "kafka-queue.defaults.retry.local.max-attempts,3",
-			"kafka-queue.defaults.lanes.named.test.retry.max-attempts,10" })
+			"attempts,3", "kafka-queue.defaults.lanes.named.test.retry.max-attempts,10" })
 	void explicitValueWinsEvenIfItIsTheBuiltInOne(String key, int ofQueue) {
 		this.billing
 			.withPropertyValues(key + "=3", "kafka-queue.defaults.lanes.header=lane",

@@ -114,8 +114,7 @@ class PropertiesMetadataTests {
 	void manualHasATableOfAllKeys() throws IOException {
 		GeneratedTable.require("reference/configuration.md", "keys", List.of("Key", "Default", "Description"),
 				list("properties").stream()
-					.filter((property) -> nameOf(property).startsWith("kafka-queue.")
-							&& !property.containsKey("deprecation"))
+					.filter((property) -> nameOf(property).startsWith("kafka-queue."))
 					.map((property) -> List.of("`" + nameOf(property).replace(OF_QUEUE, "") + "`",
 							defaultWithPreset(property), String.valueOf(property.get("description")))));
 	}

@@ -93,12 +93,12 @@ class TypedSettingsTests {
 	}
 
 	@Test
-	void variablesReachLanesListsMapsDefaultsAndDeprecatedKeys() {
+	void variablesReachLanesListsMapsAndDefaults() {
 		Map<String, Object> variables = Map.of("KAFKAQUEUE_LISTENERS_TRIPBILLING_LANES_NAMED_LOADTEST_TIMEOUT", "4s",
 				"KAFKA_QUEUE_LISTENERS_TRIP_BILLING_LANES_SERVE_0", "load-test",
 				"KAFKA_QUEUE_LISTENERS_TRIP_BILLING_PRIORITY_TOPICS_WEB_EVENTS", "5",
-				"KAFKA_QUEUE_DEFAULTS_LANES_HEADER", "lane",
-				"KAFKA_QUEUE_LISTENERS_TRIP_BILLING_RETRY_LOCAL_MAX_ATTEMPTS", "8", "KAFKA_QUEUE_DLQ_MERGE_RATE", "1");
+				"KAFKA_QUEUE_DEFAULTS_LANES_HEADER", "lane", "KAFKA_QUEUE_LISTENERS_TRIP_BILLING_RETRY_MAX_ATTEMPTS",
+				"8", "KAFKA_QUEUE_DLQ_MERGE_RATE", "1");
 		Map<String, Object> file = Map.of(OWN + "lanes.header", "lane", OWN + "lanes.named.load-test.values", "load");
 
 		run(with(this.runner.withPropertyValues("topics=web-events"), variables, file), (queue) -> {
@@ -111,8 +111,8 @@ class TypedSettingsTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "KAFKA_QUEUE_LISTENERS_TRIP_BILLING_MAX_IN_FLIGHT", "KAFKA_QUEUE_LISTENERS_BILING_TIMEOUT",
-			"KAFKAQUEUE_DEFAULTS_TIMOUT", "KAFKA_QUEUE_SERVICE_HOST" })
+	@ValueSource(strings = { "KAFKA_QUEUE_MAX_IN_FLIGHT", "KAFKA_QUEUE_LISTENERS_BILING_TIMEOUT",
+			"KAFKA_QUEUE_SERVICE_HOST" })
 	void variableThatBindsNothingIsReported(String variable) {
 		assertThat(warnings(with(this.runner, Map.of(variable, "5s"), Map.of()),
 				(queue) -> assertThat(queue.settings().properties().timeout()).hasSeconds(20)))

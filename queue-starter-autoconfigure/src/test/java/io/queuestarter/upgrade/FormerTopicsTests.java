@@ -124,7 +124,7 @@ class FormerTopicsTests {
 		Broker.createTopic(this.topic, 1, Map.of());
 		String any = "unrelated" + UUID.randomUUID();
 		copy("-billing-retry-1", any + "-committed", Map.of(), true);
-		copy("-billing-park", any + "-configured", Map.of(), false);
+		copy("-billing-park", any + "-parked", Map.of(), true);
 		copy(".later", this.topic + "-mail-retry-1", Map.of(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, "mail"), false);
 		copy(".later", this.topic + "-eu-billing-retry-1", Map.of(KafkaHeaders.DLT_ORIGINAL_TOPIC, this.topic + "-eu"),
 				true);
@@ -134,12 +134,9 @@ class FormerTopicsTests {
 		copy(".later", this.topic + "-mixed", Map.of(), true);
 		Billing.send(this.topic + "-mixed", "plain", 1);
 
-		try (QueueApp app = Billing.app(this.topic)
-			.with("repaired", true)
-			.with("kafka-queue.defaults.blocking.park-topic", any + "-configured")
-			.start()) {
+		try (QueueApp app = Billing.app(this.topic).with("repaired", true).start()) {
 			Billing.awaitFinding(app, "TOPIC_DRAINED " + any + "-committed");
-			Billing.awaitFinding(app, "TOPIC_DRAINED " + any + "-configured");
+			Billing.awaitFinding(app, "TOPIC_DRAINED " + any + "-parked");
 			Billing.awaitFinding(app, "SOURCE_REMOVED " + this.topic + "-eu-billing-retry-1");
 
 			assertThat(Billing.values(app)).hasSize(13);
@@ -148,7 +145,7 @@ class FormerTopicsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "-earlier-retry, true", "-billing-retry-1, false" })
+	@CsvSource({ "-earlier-retry, true", ".parked, true", "-billing-retry-1, false" })
 	void recordsAmongThoseOfAnotherGroupAreFound(String suffix, boolean isCommitted) {
 		String shared = this.topic + suffix;
 		Broker.createTopic(this.topic, 1, Map.of());

@@ -25,11 +25,10 @@ import io.queuestarter.internal.view.report.status.RecordDetail;
  * @param ledger the ledger of the partition
  * @param head the record at the watermark, or {@code null}
  * @param delayedUntil when the next record may run, if it must wait, or {@code null}
- * @param restsUntil deprecated in favor of {@code delayedUntil}
  */
 public record PartitionDetail(String topic, int partition, String state, long committed, long watermark,
 		long highestSeen, long end, long lag, int outstanding, LedgerDetail ledger, @Nullable RecordDetail head,
-		@Nullable Instant delayedUntil, @Nullable Instant restsUntil) {
+		@Nullable Instant delayedUntil) {
 
 	static PartitionDetail of(PartitionView view, boolean isQueuePaused) {
 		OpenRecord head = view.head();
@@ -37,9 +36,8 @@ public record PartitionDetail(String topic, int partition, String state, long co
 				(isQueuePaused || view.held() || view.waitsFor() == StallReason.PAUSE) ? "PAUSED" : stateOf(view),
 				view.committed(), view.watermark(), view.next() - 1, view.end(), view.lag(), view.outstanding(),
 				new LedgerDetail(view.tracked(), view.fill(), view.settled(), view.commit().metadataLength(),
-						view.window(), view.commit().truncated()),
-				(head != null) ? RecordDetail.of(head, Integer.MAX_VALUE) : null, view.delayedUntil(),
-				view.delayedUntil());
+						view.commit().truncated()),
+				(head != null) ? RecordDetail.of(head, Integer.MAX_VALUE) : null, view.delayedUntil());
 	}
 
 	private static String stateOf(PartitionView view) {
@@ -56,12 +54,9 @@ public record PartitionDetail(String topic, int partition, String state, long co
 	 * @param fill fill level, from 0 to 1
 	 * @param acked number of settled records among them
 	 * @param metadataLength length of the last committed metadata, in characters
-	 * @param capacity records that can be tracked now; deprecated in favor of
-	 * {@code fill}
 	 * @param truncated whether that metadata had no room for all settled offsets
 	 */
-	public record LedgerDetail(int tracked, double fill, int acked, int metadataLength, int capacity,
-			boolean truncated) {
+	public record LedgerDetail(int tracked, double fill, int acked, int metadataLength, boolean truncated) {
 
 	}
 

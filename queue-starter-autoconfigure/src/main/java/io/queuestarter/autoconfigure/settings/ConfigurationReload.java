@@ -29,9 +29,6 @@ import org.springframework.core.env.MapPropertySource;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
-import io.queuestarter.internal.spring.compat.DeprecatedKeys;
-import io.queuestarter.internal.spring.compat.DeprecatedSettings;
-import io.queuestarter.internal.spring.compat.Deprecations;
 import io.queuestarter.internal.spring.listener.definition.QueueSettingsSource;
 import io.queuestarter.setting.QueueProperties;
 
@@ -52,18 +49,15 @@ public final class ConfigurationReload {
 
 	private final EnvironmentVariables variables;
 
-	private final DeprecatedKeys deprecated;
-
 	private final KafkaQueueProperties properties;
 
 	public ConfigurationReload(ConfigurableEnvironment environment) {
 		this.environment = environment;
 		this.variables = new EnvironmentVariables(environment);
-		this.deprecated = new DeprecatedKeys(environment, new Deprecations());
 		BindHandler handler = new NoUnboundElementsBindHandler(new IgnoreTopLevelConverterNotFoundBindHandler(),
 				new UnboundElementsSourceFilter());
 		for (ConfigurationPropertiesBindHandlerAdvisor advisor : List.of(this.variables,
-				new LenientValueBinding(environment), this.deprecated)) {
+				new LenientValueBinding(environment))) {
 			handler = advisor.apply(handler);
 		}
 		try {
@@ -145,8 +139,8 @@ public final class ConfigurationReload {
 	 */
 	public QueueSettingsSource settings(Collection<String> ids, @Nullable ClassLoader loader) {
 		new UnknownQueues(this.properties, this.variables, this.environment).refuse(ids);
-		return new DeprecatedSettings(new QueueSettingsResolver(this.properties, this.environment,
-				UnaryOperator.identity(), loader, () -> Integer.MAX_VALUE, () -> ids), this.deprecated, () -> ids);
+		return new QueueSettingsResolver(this.properties, this.environment, UnaryOperator.identity(), loader,
+				() -> Integer.MAX_VALUE, () -> ids);
 	}
 
 }

@@ -10,6 +10,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,13 +31,17 @@ import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.boot.origin.OriginTrackedValue;
 import org.springframework.boot.origin.PropertySourceOrigin;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
+import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.settings.VariableNames.Entry;
 import io.queuestarter.autoconfigure.settings.VariableNames.Match;
+import io.queuestarter.internal.base.names.Names;
 
 /**
  * Makes environment variables such as {@code
@@ -45,8 +51,9 @@ import io.queuestarter.autoconfigure.settings.VariableNames.Match;
  * property source with the precedence of the variables. <em>Immutable after its
  * creation.</em>
  * <p>
- * A variable that matches no setting is only logged, because Kubernetes sets such names
- * for a service called {@code kafka-queue}.
+ * Spring Boot refuses unknown keys neither among variables nor among system properties,
+ * so this class does. It only logs a variable that may be the application's own, such as
+ * {@code KAFKA_QUEUE_NAME}, or that Kubernetes sets for a service.
  *
  * @since 0.1.0
  */
@@ -56,6 +63,25 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 
 	private static final String SOURCE = "kafka-queue keys of ";
 
+	/**
+	 * Matches the words after our prefix, joined without separators, if the variable can
+	 * only be meant for us: it is for queues, or has the name of a removed setting.
+	 * Misplaced roles are left to {@link IgnoredRoles}.
+	 */
+	private static final Pattern MEANT_FOR_US = Pattern.compile("(defaults|listeners)(?!security).+|requireunits"
+			+ "|sendtypemapping|endpointsstandardjson|metricslegacynames"
+			+ "|compatibility(interceptorsseebytes|spacesingroup)");
+
+	/** Matches the variables that Kubernetes sets for a service. */
+	private static final Pattern OF_KUBERNETES = Pattern
+		.compile(".*_(SERVICE_HOST|SERVICE_PORT_.+|PORT|PORT_\\d+_(TCP|UDP|SCTP)(_PROTO|_ADDR)?)");
+
+	/**
+	 * Matches an element of the removed list {@code retry.topics}, which would pass for a
+	 * setting of a queue with an id such as {@code billing-retry-topics-0}.
+	 */
+	private static final Pattern RETRY_TOPIC = Pattern.compile("(?i).*_retry_*topics_+\\d+_+delay");
+
 	/** The key of each variable, by the variable's name. */
 	private final Map<String, Match> matches = new TreeMap<>();
 
@@ -64,13 +90,8 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 
 	public EnvironmentVariables(ConfigurableEnvironment environment) {
 		this(environment.getPropertySources());
-		for (String variable : this.unknown) {
-			String suggestion = KeySuggestion.forVariable(Objects.requireNonNull(VariableNames.words(variable)));
-			LOGGER.warn(
-					"Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it.{}",
-					variable, suggestion.isEmpty() ? " A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT"
-							: suggestion);
-		}
+		this.unknown.forEach((variable) -> refuseOrLog(variable, environment.getPropertySources()));
+		exposeSystemProperties(environment.getPropertySources());
 	}
 
 	private EnvironmentVariables(MutablePropertySources sources) {
@@ -83,6 +104,61 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 							new OriginTrackedMapPropertySource(SOURCE + source.getName(), keys));
 				}
 			}
+		}
+	}
+
+	private static void refuseOrLog(String variable, MutablePropertySources sources) {
+		List<String> words = Objects.requireNonNull(VariableNames.words(variable));
+		String suggestion = KeySuggestion.forVariable(words);
+		String advice = suggestion.isEmpty() ? " A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT"
+				: suggestion;
+		if (isInPlaceholder(variable, sources)) {
+			return;
+		}
+		if (MEANT_FOR_US.matcher(Names.fold(String.join("", words))).matches()
+				&& !OF_KUBERNETES.matcher(variable).matches()) {
+			throw new QueueConfigurationException(
+					"Environment variable " + variable + " is set, but there is no such setting.",
+					"Correct or remove it." + advice);
+		}
+		LOGGER.warn("Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it.{}",
+				variable, advice);
+	}
+
+	/** Whether a value of the configuration refers to a variable. */
+	private static boolean isInPlaceholder(String variable, MutablePropertySources sources) {
+		Pattern placeholder = Pattern.compile("\\$\\{" + Pattern.quote(variable) + "[:}]");
+		for (PropertySource<?> source : sources) {
+			if (source instanceof EnumerablePropertySource<?> keys && Stream.of(MisplacedKeys.namesIn(keys))
+				.anyMatch((key) -> placeholder.matcher(String.valueOf(keys.getProperty(key))).find())) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	/**
+	 * Repeats our system properties in a source that Spring Boot checks for unknown keys.
+	 * Those of {@code security} are left to {@link IgnoredRoles}.
+	 */
+	private static void exposeSystemProperties(MutablePropertySources sources) {
+		String name = StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME;
+		if (!(sources.get(name) instanceof EnumerablePropertySource<?> system)) {
+			return;
+		}
+		ConfigurationPropertyName prefix = ConfigurationPropertyName.of(VariableNames.PREFIX);
+		Map<String, Object> keys = new LinkedHashMap<>();
+		for (String key : system.getPropertyNames()) {
+			ConfigurationPropertyName adapted = ConfigurationPropertyName.adapt(key, '.');
+			Object value = system.getProperty(key);
+			if (value != null && prefix.isAncestorOf(adapted) && !prefix.append("security").isAncestorOf(adapted)) {
+				keys.put(key,
+						Objects.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(system, key))));
+			}
+		}
+		sources.remove(SOURCE + name);
+		if (!keys.isEmpty()) {
+			sources.addAfter(name, new OriginTrackedMapPropertySource(SOURCE + name, keys));
 		}
 	}
 
@@ -126,7 +202,7 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 			// After Spring Boot's own form of the prefix, KAFKAQUEUE, a '_' in the name
 			// of a topic means a dot. Otherwise it means a dash.
 			Match match = names.match(words, variable.toUpperCase(Locale.ROOT).startsWith("KAFKAQUEUE") ? "." : "-");
-			if (match != null) {
+			if (match != null && !RETRY_TOPIC.matcher(variable).matches()) {
 				this.matches.put(variable, match);
 				keys.putIfAbsent(match.key(), Objects
 					.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(variables, variable))));

@@ -91,7 +91,7 @@ record LetterQueueSettings(Queue mainQueue) {
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.served()
 			.keySet()
-			.forEach((lane) -> served.put(lane, own.with(own.outage().with(own.id() + "-" + lane, true), own.retry())));
+			.forEach((lane) -> served.put(lane, own.with(own.outage().named(own.id() + "-" + lane), own.retry())));
 		return own.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, Foreign.SKIP, null));
 	}
 

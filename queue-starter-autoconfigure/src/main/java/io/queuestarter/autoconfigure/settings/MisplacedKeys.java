@@ -17,7 +17,6 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.PropertySource;
-import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.StringUtils;
 
@@ -73,15 +72,9 @@ public final class MisplacedKeys {
 		}
 		ConfigurationPropertyName name = ConfigurationPropertyName.adapt(key, '.');
 		if (PREFIX.isAncestorOf(name)) {
-			// Spring Boot refuses no unknown key among system properties.
-			boolean isOfSecurity = PREFIX.append("security").isAncestorOf(name);
-			boolean isChecked = isOfSecurity
-					|| source.getName().equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
-			if (!isChecked || settingOf(parts.group(2)).isPresent()) {
-				return Optional.empty();
-			}
-			return Optional.of(isOfSecurity ? "the keys are read-roles and write-roles"
-					: "there is no such setting." + KeySuggestion.forKey(name));
+			// Binding refuses all other unknown keys.
+			boolean isIgnored = PREFIX.append("security").isAncestorOf(name) && settingOf(parts.group(2)).isEmpty();
+			return isIgnored ? Optional.of("the keys are read-roles and write-roles") : Optional.empty();
 		}
 		// A health indicator or a binding may have our name, and a switch of its own.
 		boolean isForeign = parts.group(2).equalsIgnoreCase("enabled") && !parts.group(1).matches("(?i)|spring.");

@@ -13,7 +13,6 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.names.Names;
-import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -61,10 +60,7 @@ record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, M
 		return matchSetting(new Match(PREFIX, List.of()), KafkaQueueProperties.class, words, separator);
 	}
 
-	/**
-	 * Matches words against the settings of a record type, and then against deprecated
-	 * keys.
-	 */
+	/** Matches words against the settings of a record type. */
 	private @Nullable Match matchSetting(Match parent, Class<?> type, List<String> words, String separator) {
 		for (SettingKey key : SettingKey.allOf(type)) {
 			List<String> rest = after(key.name(), words);
@@ -74,20 +70,13 @@ record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, M
 				return match;
 			}
 		}
-		return matchDeprecated(parent, type, words);
+		// LenientValueBinding takes a value of 'dlq' for the name of the topic.
+		return (type != KafkaQueueProperties.class) ? matchPlain(parent, "dlq", words)
+				: matchPlain(parent, "defaults.dlq", words);
 	}
 
-	private static @Nullable Match matchDeprecated(Match parent, Class<?> type, List<String> words) {
-		String scope = (type == KafkaQueueProperties.class) ? "defaults." : "";
-		for (String name : DeprecatedKeys.names()) {
-			List<String> rest = after(scope + name, words);
-			if (rest != null && (rest.isEmpty() || isIndex(rest.get(0)))) {
-				String element = rest.isEmpty() ? "" : "[" + rest.get(0) + "]";
-				String field = (rest.size() > 1) ? "." + String.join("-", rest.subList(1, rest.size())) : "";
-				return parent.child("." + scope + name + element + field);
-			}
-		}
-		return null;
+	private static @Nullable Match matchPlain(Match parent, String name, List<String> words) {
+		return List.of().equals(after(name, words)) ? parent.child("." + name) : null;
 	}
 
 	/**

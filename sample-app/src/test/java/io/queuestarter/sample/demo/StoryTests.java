@@ -209,11 +209,7 @@ class StoryTests {
 			.returnResult()
 			.getResponseBody();
 
-		Set<String> current = new TreeSet<>(names(name, scrape));
-		// The page on upgrading lists the deprecated ones.
-		current.removeIf((meter) -> meter
-			.matches("kafka_queue_(circuits_open|dlq_budget|hol_cancelled|ledger_metadata|ledger_truncated)_.*"));
-		assertThat(current).hasSizeGreaterThan(20).isEqualTo(names(name, guide));
+		assertThat(names(name, scrape)).hasSizeGreaterThan(20).isEqualTo(names(name, guide));
 	}
 
 	private static Set<String> names(Pattern pattern, @Nullable String text) {

@@ -35,15 +35,10 @@ public final class Backoff {
 	 * @param random random numbers, uniform from 0 to 1
 	 */
 	public Backoff(Duration initial, double multiplier, Duration max, double jitter, DoubleSupplier random) {
-		this((failed) -> Duration
+		this.delays = (failed) -> Duration
 			.ofNanos((long) (Math.min((double) max.toNanos(), initial.toNanos() * Math.pow(multiplier, failed - 1))
-					* (1 - jitter + jitter * random.getAsDouble()))),
-				(multiplier > 1 && !initial.isZero()) ? max.toNanos() : 0, random);
-	}
-
-	private Backoff(IntFunction<Duration> delays, long maxNanos, DoubleSupplier random) {
-		this.maxNanos = maxNanos;
-		this.delays = delays;
+					* (1 - jitter + jitter * random.getAsDouble())));
+		this.maxNanos = (multiplier > 1 && !initial.isZero()) ? max.toNanos() : 0;
 		this.random = random;
 	}
 
@@ -52,15 +47,7 @@ public final class Backoff {
 		return new Backoff(initial, 2, max, 0, () -> 0);
 	}
 
-	/**
-	 * Creates a back-off with other delays.
-	 * @param otherDelays the delay after a number of failed attempts
-	 */
-	public Backoff with(IntFunction<Duration> otherDelays) {
-		return new Backoff(otherDelays, 0, this.random);
-	}
-
-	/** The bound to which the delays grow, or 0 if they are not known to grow. */
+	/** The bound to which the delays grow, or 0 if they do not grow. */
 	public long maxNanos() {
 		return this.maxNanos;
 	}

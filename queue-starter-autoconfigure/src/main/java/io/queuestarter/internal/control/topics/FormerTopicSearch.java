@@ -26,9 +26,9 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
  * One search for topics in which an earlier version, id or configuration of a queue has
  * left waiting records. {@link FormerTopics} then drains them.
  * <p>
- * A topic is a candidate if its name starts with that of a source, is configured as a
- * former topic, or if the group has offsets in it. That proves nothing, so the headers of
- * its records decide whether it belongs to the queue. <em>Not thread-safe.</em>
+ * A topic is a candidate if its name starts with that of a source, or if the group has
+ * offsets in it. That proves nothing, so the headers of its records decide whether it
+ * belongs to the queue. <em>Not thread-safe.</em>
  */
 final class FormerTopicSearch {
 
@@ -43,16 +43,13 @@ final class FormerTopicSearch {
 	/** Topics in which the group has offsets. */
 	private final Set<String> committed;
 
-	/**
-	 * Topics that have the default name of a side topic for any queue id, or are
-	 * configured as former topics.
-	 */
+	/** Topics that have the default name of a side topic for any queue id. */
 	private final Set<String> named = new HashSet<>();
 
 	/**
 	 * Topics whose name alone marks them as former topics of this queue, each with its
-	 * source. They are configured as such, or are the numbered retry topics and the park
-	 * topic that an earlier version wrote for this queue id.
+	 * source. They are the numbered retry topics and the park topic that an earlier
+	 * version wrote for this queue id.
 	 */
 	private final Map<String, String> retired = new HashMap<>();
 
@@ -77,13 +74,7 @@ final class FormerTopicSearch {
 					classifyName(source, name);
 				}
 			}
-			this.queue.settings()
-				.retry()
-				.formerTopics()
-				.forEach((name) -> this.retired.put(name.replace("{topic}", source), source));
 		}
-		this.named.addAll(this.retired.keySet());
-		candidates.addAll(this.named);
 		candidates.removeIf(this.catalog.usedBy(this.cluster, this.queue.group()));
 		candidates.removeIf((name) -> isCurrent(name, names));
 		// Empty topics are dropped if only their records could show that they belong to
@@ -151,7 +142,7 @@ final class FormerTopicSearch {
 		Optional<TopicSample.Copy> own = sample.copies().stream().filter(isOwn).findAny();
 		// Groups may share a topic, and the sample may have missed the records of this
 		// group.
-		if (own.isEmpty() && isLikelyOwn(topic.name())
+		if (own.isEmpty() && (isCommitted || isLikelyOwn(topic.name()))
 				&& sample.copies().stream().anyMatch((copy) -> this.queue.topics().consumes(copy.source()))) {
 			own = TopicSample.findUncommitted(this.cluster, topic, this.commits, isOwn);
 		}

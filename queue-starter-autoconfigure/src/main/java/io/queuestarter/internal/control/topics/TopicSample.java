@@ -163,7 +163,9 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 				return counts.stream().anyMatch((name) -> HeaderHistory.number(copy.record(), name) == 0)
 						? CopyKind.WAITING : CopyKind.WAITING_OR_DEAD;
 			}
-			return DeadLetterReason.BLOCKING.tag().equals(copy.reason()) ? CopyKind.WAITING_OR_DEAD : CopyKind.DEAD;
+			// The stored name counts, because that of format version 1 proves a letter.
+			String reason = LenientHeaders.text(copy.record().headers(), DeadLetterHeaders.REASON);
+			return DeadLetterReason.BLOCKING.tag().equals(reason) ? CopyKind.WAITING_OR_DEAD : CopyKind.DEAD;
 		}
 
 		TopicRole role() {

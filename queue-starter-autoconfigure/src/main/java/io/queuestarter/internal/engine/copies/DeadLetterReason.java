@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.copies;
 
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -58,12 +57,12 @@ public enum DeadLetterReason {
 	TOO_OLD;
 
 	/**
-	 * Finds a reason by one of its {@link #storedTags() tags}, in any case, and with
-	 * hyphens or underscores.
+	 * Finds a reason by its {@link #tag() tag}, in any case, and with hyphens or
+	 * underscores.
 	 */
 	public static Optional<DeadLetterReason> named(String name) {
 		String tag = name.toLowerCase(Locale.ROOT).replace('-', '_');
-		return Stream.of(values()).filter((reason) -> reason.storedTags().contains(tag)).findAny();
+		return Stream.of(values()).filter((reason) -> reason.tag().equals(tag)).findAny();
 	}
 
 	/**
@@ -72,14 +71,6 @@ public enum DeadLetterReason {
 	 */
 	public String tag() {
 		return name().toLowerCase(Locale.ROOT);
-	}
-
-	/**
-	 * The values that stand for this reason in stored dead letters.
-	 * @return its tag, and the one of format version 1 if that differs
-	 */
-	public List<String> storedTags() {
-		return (this == BLOCKING) ? List.of(tag(), "hol_cancel") : List.of(tag());
 	}
 
 }

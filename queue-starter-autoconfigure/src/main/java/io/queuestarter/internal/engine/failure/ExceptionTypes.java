@@ -89,11 +89,6 @@ public final class ExceptionTypes {
 	private final Set<String> dlqFor;
 
 	/**
-	 * If this set is not empty, a handler's exceptions of other types are not retried.
-	 */
-	private final Set<String> retryFor;
-
-	/**
 	 * Creates a table.
 	 * @param outageFor names of additional types that mean an outage
 	 * @param dlqFor names of types that are never retried
@@ -106,36 +101,6 @@ public final class ExceptionTypes {
 		dlqFor.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
 		this.outageFor = OrderedCopy.of(outageFor);
 		this.dlqFor = OrderedCopy.of(dlqFor);
-		this.retryFor = Set.of();
-	}
-
-	private ExceptionTypes(ExceptionTypes table, Set<String> retryFor) {
-		this.types.putAll(table.types);
-		this.outageFor = table.outageFor;
-		this.dlqFor = table.dlqFor;
-		this.retryFor = retryFor;
-	}
-
-	/**
-	 * Returns a copy that retries only some types.
-	 * @param retried names of the types; empty for no restriction
-	 */
-	public ExceptionTypes retryingOnly(Collection<String> retried) {
-		return new ExceptionTypes(this, OrderedCopy.of(retried));
-	}
-
-	/**
-	 * Corrects the reason if {@code retryFor} is set. An exception is then retried only
-	 * if it matches {@code retryFor} more closely than {@code dlqFor}.
-	 */
-	DeadLetterReason applyRetryFor(DeadLetterReason reason, Throwable error) {
-		if (this.retryFor.isEmpty()) {
-			return reason;
-		}
-		if (distance(error, this.retryFor) >= distance(error, this.dlqFor)) {
-			return DeadLetterReason.NOT_RETRYABLE;
-		}
-		return (reason == DeadLetterReason.NOT_RETRYABLE) ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
 	}
 
 	/** Whether the type of an exception is never retried, whatever its causes are. */

@@ -137,7 +137,7 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 		// A conversion or validation error means an unreadable record only if it came
 		// before the call. Afterwards, it is the handler's own exception.
 		if (!isUndecodable && (isCalled || !Failures.isUnprocessable(error))) {
-			return this.exceptions.applyRetryFor(this.exceptions.reasonInHandler(error), error);
+			return this.exceptions.reasonInHandler(error);
 		}
 		if (this.exceptions.isOutageWhileReading(error)) {
 			return DeadLetterReason.OUTAGE;
@@ -151,8 +151,8 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	 * cause is the failure of an earlier record.
 	 */
 	private boolean isOfBusyResource(Throwable error) {
-		return BusyResources.isCancelledScope(error) || (BusyResources.isAmongCauses(error) && this.exceptions
-			.applyRetryFor(this.exceptions.reasonOf(error), error) != DeadLetterReason.NOT_RETRYABLE);
+		return BusyResources.isCancelledScope(error) || (BusyResources.isAmongCauses(error)
+				&& this.exceptions.reasonOf(error) != DeadLetterReason.NOT_RETRYABLE);
 	}
 
 }

@@ -468,7 +468,7 @@ public final class OutagePause {
 	/** Current state, for endpoints and meters. */
 	public CircuitState state() {
 		followBreaker();
-		return this.observed.state.in(this.breaker.getState().name());
+		return this.observed.state;
 	}
 
 	/**

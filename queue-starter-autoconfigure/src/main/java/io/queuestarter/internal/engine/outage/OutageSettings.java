@@ -28,13 +28,10 @@ public record OutageSettings(String name, @Nullable String keyHeader, boolean pa
 		this(name, keyHeader, true, true, false, false, true);
 	}
 
-	/**
-	 * Applies deprecated keys. A breaker with another name gets all successes, because
-	 * other queues may report their failures to it.
-	 */
-	public OutageSettings with(String newName, boolean newPauses) {
-		return new OutageSettings(newName, this.keyHeader, newPauses, this.writesLetters, this.readsLetters,
-				this.pausesForKeys, this.reportsAllSuccesses || !newName.equals(this.name));
+	/** Returns a copy for a circuit breaker with another name. */
+	public OutageSettings named(String newName) {
+		return new OutageSettings(newName, this.keyHeader, this.pauses, this.writesLetters, this.readsLetters,
+				this.pausesForKeys, this.reportsAllSuccesses);
 	}
 
 }

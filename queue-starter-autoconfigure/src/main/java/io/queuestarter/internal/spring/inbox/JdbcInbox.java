@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -231,12 +230,6 @@ public final class JdbcInbox implements QueueInbox {
 	 */
 	int isolation() {
 		return Objects.requireNonNull(this.jdbc.execute(Connection::getTransactionIsolation));
-	}
-
-	@Override
-	@Deprecated
-	public void remove(Collection<String> ids) {
-		new IdRows(this.jdbc, InboxTable.NAME).delete(new TreeSet<>(ids));
 	}
 
 	@Override

@@ -65,11 +65,9 @@ class BackoffTests {
 	}
 
 	@Test
-	void otherDelaysAreExactAndKeepTheSourceOfJitter() {
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 0.25)
-			.with(Duration::ofSeconds);
+	void jitterIsARandomShareOfATime() {
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 0.25);
 
-		assertThat(backoff.after(3)).hasSeconds(3);
 		assertThat(backoff.jitter(1_000)).hasNanos(250);
 	}
 

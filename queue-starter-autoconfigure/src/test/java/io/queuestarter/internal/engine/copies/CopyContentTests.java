@@ -193,12 +193,6 @@ class CopyContentTests {
 		assertThat(this.rig.lastHeaders()).containsEntry("tenant", "blue").doesNotContainKey("kafka_queue-reason");
 	}
 
-	@Test
-	void reasonKnowsItsNameInTheFirstFormat() {
-		assertThat(DeadLetterReason.BLOCKING.storedTags()).containsExactly("blocking", "hol_cancel");
-		assertThat(DeadLetterReason.NACK.storedTags()).containsExactly("nack");
-	}
-
 	/** Writes a retry that is due in a minute, and reads it from the schedule topic. */
 	private Delivery scheduleRetry(int retries) {
 		RetryState retry = new RetryState(2, 1, retries, 500, this.rig.now().plusSeconds(60).toEpochMilli());

@@ -142,25 +142,6 @@ class FailureClassifierTests {
 	}
 
 	@Test
-	void withRetryForOnlyItsTypesAreRetried() {
-		this.classifier = classifier(SecurityException.class, IOException.class);
-
-		assertThat(kindOf(new RuntimeException(new ConnectException()))).isEqualTo(Kind.OUTAGE);
-		assertThat(kindOf(new IllegalStateException())).isEqualTo(Kind.NOT_RETRYABLE);
-		assertThat(kindOf(new RejectedExecutionException())).isEqualTo(Kind.NOT_RETRYABLE);
-	}
-
-	@Test
-	void closerOfRetryForAndDlqForWins() {
-		this.classifier = classifier(RuntimeException.class, IllegalArgumentException.class, Exception.class);
-
-		assertThat(kindOf(new NumberFormatException())).isEqualTo(Kind.OTHER);
-		assertThat(kindOf(new IllegalStateException())).isEqualTo(Kind.NOT_RETRYABLE);
-		assertThat(kindOf(new RuntimeException(new IllegalArgumentException()))).as("equally close")
-			.isEqualTo(Kind.NOT_RETRYABLE);
-	}
-
-	@Test
 	void exceptionThatAnErrorHandlerHasSeenIsNoOutage() {
 		assertThat(Stream.of(new QueueRetryException(DELAY), new QueueRejectException("stolen"), new IOException())
 			.map((error) -> FailureClassifier.decidedElsewhere(error, DeadLetterReason.NACK).kind()))
@@ -182,9 +163,8 @@ class FailureClassifierTests {
 		return this.classifier.classify(error, true, NEW);
 	}
 
-	private static FailureClassifier classifier(Class<?> dlqFor, Class<?>... retryFor) {
-		return new FailureClassifier(new ExceptionTypes(List.of(), List.of(dlqFor.getName()))
-			.retryingOnly(Stream.of(retryFor).map(Class::getName).toList()));
+	private static FailureClassifier classifier(Class<?> dlqFor) {
+		return new FailureClassifier(new ExceptionTypes(List.of(), List.of(dlqFor.getName())));
 	}
 
 	private static RecordHistory history(Duration refusedFor, boolean isMerged) {

@@ -108,8 +108,6 @@ class TroubleTests {
 		assertThat(classify(strict, new WithStatus(429)).kind()).isEqualTo(Kind.NOT_RETRYABLE);
 		assertThat(classify(strict, new SQLException("deadlock", "40P01")).kind()).isEqualTo(Kind.NOT_RETRYABLE);
 		assertThat(classify(patient, new WithStatus(404)).kind()).isEqualTo(Kind.OUTAGE);
-		assertThat(classify(DEFAULTS.retryingOnly(List.of(IOException.class.getName())), new WithStatus(429)).kind())
-			.isEqualTo(Kind.NOT_RETRYABLE);
 	}
 
 	private static AttemptFailure classify(ExceptionTypes types, Throwable error) {

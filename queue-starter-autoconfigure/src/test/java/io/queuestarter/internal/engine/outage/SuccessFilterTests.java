@@ -47,11 +47,6 @@ class SuccessFilterTests {
 	}
 
 	@Test
-	void breakerThatQueuesMayShareGetsEachSuccess() {
-		assertEachSuccessIsReported(settings("orders", false).with("shared", true));
-	}
-
-	@Test
 	void eachSuccessIsReportedByDefault() {
 		assertEachSuccessIsReported(settings("orders", true));
 	}

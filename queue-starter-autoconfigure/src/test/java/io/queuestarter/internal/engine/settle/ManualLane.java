@@ -106,7 +106,8 @@ final class ManualLane implements CopyWriter {
 		DeliveryOrder order = DeliveryOrder.of(has(Option.ORDERED) ? Ordering.KEY : Ordering.UNORDERED);
 		this.dispatcher = new Dispatcher<>(slots, 0, Runnable::run, this::run, () -> {
 		}, order, null, has(Option.TENANTS) ? new Tenancy<>(Delivery::tenant, slots, () -> 0) : null);
-		this.circuits = new Circuits(new OutageSettings("orders", "provider").with("orders", !has(Option.NO_PAUSES)),
+		this.circuits = new Circuits(
+				new OutageSettings("orders", "provider", !has(Option.NO_PAUSES), true, false, false, true),
 				CircuitBreakerRegistry.ofDefaults(), null, this.clock);
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		// The detector has its own clock, because it would take each leap for a freeze.

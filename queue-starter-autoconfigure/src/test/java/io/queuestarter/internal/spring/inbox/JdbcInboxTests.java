@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.inbox;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
@@ -55,16 +54,6 @@ class JdbcInboxTests {
 		assertThat(this.inbox.removeBefore(limit)).isEqualTo(1_000);
 		assertThat(this.inbox.removeBefore(limit)).isOne();
 		assertThat(this.database.ids()).containsExactly("young");
-	}
-
-	@Test
-	@SuppressWarnings("deprecation")
-	void applicationCanRemoveSingleIds() {
-		this.inbox.add(Set.of("a", "b", "c"));
-
-		this.inbox.remove(List.of("c", "a"));
-
-		assertThat(this.database.ids()).containsExactly("b");
 	}
 
 }

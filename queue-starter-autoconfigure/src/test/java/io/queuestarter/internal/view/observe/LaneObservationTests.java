@@ -56,7 +56,6 @@ class LaneObservationTests {
 			assertThat(meters.get(QueueMeter.LIMIT.meterName()).gauge().value()).isEqualTo(6);
 			assertThat(meters.getMeters()).extracting(Meter::getId)
 				.filteredOn((id) -> id.getName().startsWith("kafka.queue.lane."))
-				.filteredOn((id) -> !id.getName().equals("kafka.queue.lane.circuits.open"))
 				.hasSize(2 * LaneMeter.values().length)
 				.allMatch((id) -> "lanes".equals(id.getTag("queue")))
 				.extracting((id) -> Objects.requireNonNull(id.getTag("lane")))

@@ -10,6 +10,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
+import io.queuestarter.internal.engine.copies.DeadLetterReason;
 
 /**
  * A record of a dead-letter topic, with its origin and failure. Reads the headers of this
@@ -86,11 +87,13 @@ public final class DeadLetter {
 
 	/**
 	 * Why the record was dead-lettered.
-	 * @return the {@link io.queuestarter.internal.engine.copies.DeadLetterReason#tag()
-	 * tag} of the reason, or {@code null} if unknown
+	 * @return the {@link DeadLetterReason#tag() tag} of the reason, or {@code null} if
+	 * unknown
 	 */
 	public @Nullable String reason() {
-		return this.headers.name(DeadLetterHeaders.REASON);
+		String stored = this.headers.name(DeadLetterHeaders.REASON);
+		// Format version 1 has another name for this reason.
+		return "hol_cancel".equals(stored) ? DeadLetterReason.BLOCKING.tag() : stored;
 	}
 
 	/** Number of attempts; 0 if unknown. */

@@ -7,9 +7,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -256,14 +254,11 @@ public final class LetterFilter {
 		}
 
 		private void reason(String value) {
-			String tag = value.toLowerCase(Locale.ROOT).replace('-', '_');
-			List<String> equivalentTags = DeadLetterReason.named(value)
+			String tag = DeadLetterReason.named(value)
 				.orElseThrow(() -> new InvalidParameterException("reason", value,
-						Arrays.stream(DeadLetterReason.values())
-							.flatMap((each) -> each.storedTags().stream())
-							.toList()))
-				.storedTags();
-			add("reason", tag, (letter) -> equivalentTags.contains(Objects.toString(letter.reason(), "")));
+						Arrays.stream(DeadLetterReason.values()).map(DeadLetterReason::tag).toList()))
+				.tag();
+			add("reason", tag, (letter) -> tag.equals(letter.reason()));
 		}
 
 		private void header(String value) {

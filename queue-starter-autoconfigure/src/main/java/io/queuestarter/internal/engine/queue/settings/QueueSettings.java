@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.queue.settings;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -207,16 +206,8 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 * @param backoff delay between attempts
 	 * @param sideTopic name of the topic for records that would block a partition, or
 	 * {@code null} to dead-letter them; {@code {topic}} is replaced by the source topic
-	 * @param formerTopics names of topics in which records may still wait, in the same
-	 * form
 	 */
-	public record Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic, List<String> formerTopics) {
-
-		/** Creates settings that name no former topics. */
-		public Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic) {
-			this(rule, backoff, sideTopic, List.of());
-		}
-
+	public record Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic) {
 	}
 
 	/**

@@ -7,10 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -41,8 +39,6 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 
 	private final Expressions resolver;
 
-	private final Function<Method, Optional<QueueLaneListener>> otherLanes;
-
 	/** Volatile; set once at startup. */
 	private volatile Consumer<AnnotatedElement> plainListeners = (element) -> {
 	};
@@ -51,13 +47,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	private volatile Consumer<String> beforeAnnotatedQueue = (id) -> {
 	};
 
-	/**
-	 * Creates an empty collection.
-	 * @param otherLanes finds the lane of a method that names it with deprecated
-	 * attributes
-	 */
-	public QueueDefinitions(Expressions resolver, Function<Method, Optional<QueueLaneListener>> otherLanes) {
-		this.otherLanes = otherLanes;
+	public QueueDefinitions(Expressions resolver) {
 		this.resolver = resolver;
 	}
 
@@ -81,10 +71,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 			this.plainListeners.accept(element);
 			return attributes;
 		}
-		Optional<QueueLaneListener> other = (element instanceof Method method) ? this.otherLanes.apply(method)
-				: Optional.empty();
-		attributes.put("id",
-				other.isPresent() ? addLaneHandler(other.get(), (Method) element) : addQueue(annotation, element));
+		attributes.put("id", addQueue(annotation, element));
 		attributes.put("containerFactory", QueueListener.CONTAINER_FACTORY);
 		attributes.put("containerPostProcessor", "");
 		return attributes;
