@@ -64,7 +64,11 @@ class Billing {
 
 	/** The billing application with a web server, and all endpoints open. */
 	static QueueApp.Builder web(String topic, Class<?>... beans) {
-		return app(topic, beans).web()
+		return exposed(app(topic, beans));
+	}
+
+	static QueueApp.Builder exposed(QueueApp.Builder app) {
+		return app.web()
 			.with("management.endpoints.web.exposure.include",
 					"health,prometheus,queues,queuedlq,queuejobs,queuesearch")
 			.with("kafka-queue.dlq.show-payloads", "always")

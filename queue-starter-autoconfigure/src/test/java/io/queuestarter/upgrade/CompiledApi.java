@@ -21,23 +21,32 @@ import java.util.stream.Stream;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.FieldVisitor;
+import org.springframework.asm.SpringAsmInfo;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ReflectionUtils;
+import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * The public types, keys and routes of the version on the class path, one to a line.
+ * The public types, class names, keys, routes, fields and headers of the version on the
+ * class path, one to a line.
  */
 final class CompiledApi {
 
-	/** Types outside the public packages that a guide names, or that these need. */
+	/** Types outside the public packages that the manual names, or that these need. */
 	private static final Set<String> NAMED = Set.of("ContextInterceptor", "DefaultQueueObservationConvention",
 			"QueueObservationContext", "QueueObservationConvention");
 
@@ -60,9 +69,59 @@ final class CompiledApi {
 			else if (type.getPackageName().endsWith(".actuate")) {
 				api.addRoutes(type.reflect());
 			}
+			if (hasPublicName(type)) {
+				api.lines.add("name " + type.getName());
+			}
+			api.addHeaders(type);
 		}
-		api.addKeys();
+		try (URLClassLoader own = new URLClassLoader(
+				new URL[] { QueueListener.class.getProtectionDomain().getCodeSource().getLocation() }, null);
+				InputStream metadata = own.getResourceAsStream("META-INF/spring-configuration-metadata.json");
+				InputStream openApi = own.getResourceAsStream("io/queuestarter/actuate/openapi.yaml")) {
+			api.addKeys(JsonMapper.shared().readTree(metadata));
+			api.addFields(JsonMapper.shared().valueToTree(new Yaml().load(openApi)));
+		}
 		return api.lines;
+	}
+
+	/**
+	 * Exceptions of control and base never come from an attempt, so no dead letter names
+	 * them.
+	 */
+	private static boolean hasPublicName(JavaClass type) {
+		boolean isInDeadLetters = type.isAssignableTo(Throwable.class)
+				&& !type.getName().matches("io\\.queuestarter\\.internal\\.(control|base)\\..*");
+		return type.isTopLevelClass()
+				&& (isInDeadLetters || Stream.of(AutoConfiguration.class, ConfigurationProperties.class, Endpoint.class)
+					.anyMatch(type::isMetaAnnotatedWith));
+	}
+
+	/** {@link RunningApi} sees only the headers of a plain dead letter. */
+	private void addHeaders(JavaClass type) throws IOException {
+		try (InputStream file = type.getSource().orElseThrow().getUri().toURL().openStream()) {
+			new ClassReader(file).accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+
+				@Override
+				public FieldVisitor visitField(int access, String name, String descriptor, String signature,
+						Object constant) {
+					if (constant instanceof String text && text.matches("kafka_queue-[a-z-]+")) {
+						CompiledApi.this.lines.add("header " + text);
+					}
+					return null;
+				}
+
+			}, ClassReader.SKIP_CODE);
+		}
+	}
+
+	/** {@link RunningApi} sees only the fields of the answers that it gets. */
+	private void addFields(JsonNode openApi) {
+		openApi.at("/components/schemas")
+			.properties()
+			.forEach((schema) -> schema.getValue()
+				.path("properties")
+				.propertyNames()
+				.forEach((field) -> this.lines.add("field " + schema.getKey() + "." + field)));
 	}
 
 	private void addType(Class<?> type) {
@@ -117,15 +176,8 @@ final class CompiledApi {
 			.forEach((parameter) -> this.lines.add(route + " takes " + parameter.getName()));
 	}
 
-	private void addKeys() throws IOException {
-		try (URLClassLoader own = new URLClassLoader(
-				new URL[] { QueueListener.class.getProtectionDomain().getCodeSource().getLocation() }, null);
-				InputStream metadata = own.getResourceAsStream("META-INF/spring-configuration-metadata.json")) {
-			JsonMapper.shared()
-				.readTree(metadata)
-				.get("properties")
-				.forEach((key) -> this.lines.add("key " + key.get("name").asString()));
-		}
+	private void addKeys(JsonNode metadata) {
+		metadata.get("properties").forEach((key) -> this.lines.add("key " + key.get("name").asString()));
 		// The metadata does not describe the values of maps.
 		Stream.of(QueueProperties.Lane.class.getRecordComponents())
 			.forEach((part) -> this.lines

@@ -36,6 +36,11 @@ record Release(String name) {
 
 	static final Release SIXTH = new Release("21b38cbd");
 
+	static final Release SEVENTH = new Release("ddd62e43");
+
+	/** Its instances may share a group with this version, and its API is checked. */
+	static final Release LATEST = SEVENTH;
+
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
 
@@ -45,7 +50,7 @@ record Release(String name) {
 			.sorted()
 			.map(Release::new)
 			.toList();
-		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH);
+		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH);
 		return all;
 	}
 
@@ -62,6 +67,11 @@ record Release(String name) {
 	/** Those with handovers and MySQL. */
 	static List<Release> fromFifth() {
 		return fromFourth().stream().filter((release) -> !release.equals(FOURTH)).toList();
+	}
+
+	/** Those with marks of an orderly end, deferred keys and commands on keys. */
+	static List<Release> fromSeventh() {
+		return fromFifth().stream().filter((release) -> !List.of(FIFTH, SIXTH).contains(release)).toList();
 	}
 
 	Path file(String file) {

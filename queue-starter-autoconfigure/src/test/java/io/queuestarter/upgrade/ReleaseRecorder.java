@@ -46,7 +46,7 @@ class ReleaseRecorder {
 	void recordsApiAndStoredData() throws IOException {
 		Files.createDirectory(this.release.file(""));
 		Set<String> api = CompiledApi.lines();
-		api.addAll(RunningApi.lines(Map.of()));
+		api.addAll(RunningApi.lines());
 		Files.write(this.release.file("api.txt"), api);
 
 		Broker.createTopic(this.topic, 1, Map.of());
@@ -54,7 +54,7 @@ class ReleaseRecorder {
 
 		leaveRecordsWaiting();
 		moveResolvedOffsetsToANote();
-		StoredData.save(this.release);
+		StoredData.saveWithReports(this.release, "", this.topic);
 		Files.write(this.release.file("report-constants.txt"), ReportSamples.constantNames());
 		Files.write(this.release.file("commit-texts.txt"),
 				ReleasedFormatsTests.COMMITS.stream()
@@ -67,6 +67,8 @@ class ReleaseRecorder {
 						+ "INSERT INTO kafka_queue_inbox (id) VALUES ('" + ReleasedDataTests.INBOX_ID + "');\n");
 		new StoredOutbox(this.release).record();
 		new StoredLetters(this.release).record();
+		new StoredKeys(this.release).record();
+		new StoredAges(this.release).record();
 	}
 
 	private void resolveSomeDeadLetters() {

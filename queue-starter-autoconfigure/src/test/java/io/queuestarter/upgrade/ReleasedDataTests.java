@@ -1,5 +1,6 @@
 package io.queuestarter.upgrade;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.control.browse.resolved.ResolvedNotes;
@@ -24,6 +26,7 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
@@ -40,14 +43,13 @@ class ReleasedDataTests {
 	static final String INBOX_ID = "ddaab10d-05e5-8dae-9dde-258e802029fd";
 
 	@Tag("broker")
-
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#all")
 	void sameRecordsRunWithTheSameIds(Release release) {
 		StoredData.of(release, release.topic()).restoreFor(release.topic());
 		boolean hasJournal = Release.fromFourth().contains(release);
 		if (hasJournal) {
-			StoredData.journal(release).restoreFor(release.topic());
+			StoredData.journal(release, "").restoreFor(release.topic());
 		}
 		List<String> unfinished = release.lines("unfinished.txt");
 		boolean isFirst = release.equals(Release.FIRST);
@@ -74,6 +76,55 @@ class ReleasedDataTests {
 				.untilAsserted(() -> assertThat(app.bean(Billing.class).processed)
 					.map((record) -> isFirst ? record.getKey() : record.getKey() + " " + record.getValue())
 					.containsExactlyInAnyOrderElementsOf(unfinished));
+		}
+	}
+
+	@Tag("broker")
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromSeventh")
+	void eachKeyContinuesWhereItWas(Release release) {
+		StoredKeys keys = new StoredKeys(release);
+		keys.restore();
+
+		try (QueueApp app = keys.app().with("repaired", true).start()) {
+			Http http = Http.actuator(app);
+			Map<String, List<Integer>> booked = app.bean(StoredKeys.Accounts.class).booked;
+			assertThat(DeadLetter.await(keys.topic(), 4)).as("the command on a key is carried out during the pause")
+				.map((letter) -> StoredData.StoredRecord.of(letter.record()))
+				.map((letter) -> letter.key() + " " + letter.value())
+				.containsExactly("merged 1", "doomed 1", "doomed 2", "doomed 3");
+			assertThat(booked).isEmpty();
+			http.post("queues/" + StoredKeys.ID, Map.of("action", "resume"));
+			RigService.patiently()
+				.until(() -> Broker.lag(Broker.admin(), keys.topic()).values().stream().allMatch((lag) -> lag == 0));
+
+			assertThat(booked).containsOnlyKeys("merged", "deferred");
+			assertThat(booked.get("merged")).containsExactly(1, 2);
+			assertThat(booked.get("deferred"))
+				.isEqualTo(IntStream.rangeClosed(1, StoredKeys.DEFERRED).boxed().toList());
+		}
+	}
+
+	@Tag("broker")
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromSeventh")
+	void onlyARecordFromBeforeTheOrderlyEndMayHaveRun(Release release) {
+		StoredAges ages = new StoredAges(release);
+		ages.restore();
+
+		try (QueueApp app = ages.app().start()) {
+			DeadLetter.await(ages.topic(), 2);
+
+			Map.of("doubtful", "true", "unseen", "false")
+				.forEach((key, mayHaveRun) -> RigService.patiently().untilAsserted(() -> {
+					Http.Answer found = Http.actuator(app).get("queuesearch/billing?key=" + key);
+					assertThat(found.at("/records/0/outcome/mayHaveRun")).as(found.body()).isEqualTo(mayHaveRun);
+				}));
+			assertThat(Broker.records(ages.topic() + "-dlq"))
+				.map((letter) -> new String(letter.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_MESSAGE).value(),
+						StandardCharsets.UTF_8)
+					.contains("may have run"))
+				.containsExactly(true, false);
 		}
 	}
 

@@ -12,17 +12,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.DeferredKey;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
+import io.queuestarter.internal.view.report.status.KeyStatus;
+import io.queuestarter.internal.view.report.status.Sample;
+import io.queuestarter.internal.view.report.status.Status;
 import io.queuestarter.internal.view.report.transport.ReportSamples;
+import io.queuestarter.internal.view.report.transport.ReportText;
+import io.queuestarter.testkit.Broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 /**
  * Stored formats that the run of {@link ReleasedDataTests} does not read.
@@ -55,12 +63,47 @@ class ReleasedFormatsTests {
 	@ParameterizedTest
 	@MethodSource(RELEASES)
 	void reportsAreReadAndWrittenWithAllTheirProperties(Release release) {
-		List<StoredData.StoredRecord> reports = StoredData.reports(release);
+		List<StoredData.StoredRecord> reports = StoredData.reports(release, "");
 
 		assertThat(reports).map((report) -> report.key().split(" ")[1]).containsOnly("STATUS", "SAMPLE", "JOB");
 		assertThat(reports).map(StoredData.StoredRecord::toSend)
 			.allSatisfy((report) -> assertThat(properties(ReportSamples.rewritten(report.key(), report.value())))
 				.containsAllEntriesOf(properties(report.value())));
+	}
+
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromSeventh")
+	void commitNamesItsDeferredKey(Release release) {
+		StoredKeys keys = new StoredKeys(release);
+		StoredData.StoredCommit commit = keys.saved().only(keys.topic()::equals).commits().get(0);
+
+		assertThat(AckedSetText.read(commit.offset(), commit.metadata()).orElseThrow().set().deferred())
+			.containsExactly(new DeferredKey(Digests.ofKey(Broker.bytes("deferred")), 4, StoredKeys.DEFERRED));
+	}
+
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromSeventh")
+	void reportsHaveWaitingKeysMessagesAndStarts(Release release) {
+		String partition = new StoredKeys(release).topic() + "-0";
+
+		Status status = reportsOnKeys(release, "STATUS", Status.class).findAny().orElseThrow();
+
+		assertThat(status.keys().failing()).isEqualTo(2);
+		assertThat(status.keys().listed())
+			.extracting(KeyStatus::position, KeyStatus::records, KeyStatus::copies, (key) -> key.first().deferred())
+			.containsExactly(tuple(partition + "@1", 3L, 0, false), tuple(partition + "@4", 1_500L, 0, true),
+					tuple(partition + "@30004", 2L, 1, false));
+		assertThat(status.messages().get(partition + "@1").text()).isEqualTo("Account doomed is locked");
+		assertThat(status.messages().get(partition + "@4").text()).isEqualTo("Account deferred is locked");
+		assertThat(reportsOnKeys(release, "SAMPLE", Sample.class)).flatMap(Sample::starts)
+			.containsOnly(new Sample.Start(status.application().started(), status.application().version()));
+	}
+
+	private static <T extends Record> Stream<T> reportsOnKeys(Release release, String kind, Class<T> type) {
+		return StoredData.reports(release, StoredKeys.FILES)
+			.stream()
+			.filter((report) -> report.key().split(" ")[1].equals(kind))
+			.map((report) -> ReportText.read(report.toSend().value(), type));
 	}
 
 	@Test

@@ -38,7 +38,7 @@ final class RunningApi {
 		this.http = Http.actuator(app);
 	}
 
-	static Set<String> lines(Map<String, String> properties) {
+	static Set<String> lines() {
 		String topic = Broker.newTopic("api", 1);
 		QueueApp.Builder builder = Billing.web(topic, Database.Beans.class)
 			.with("url", Database.h2())
@@ -46,7 +46,6 @@ final class RunningApi {
 			.with("kafka-queue.defaults.lanes.header", "tenancy")
 			.with("management.endpoint.health.probes.enabled", true)
 			.with("kafka-queue.doctor.watermark-stuck", "0s");
-		properties.forEach(builder::with);
 		Billing.send(topic, "stuck", 1);
 		Billing.send(topic, "bad", 2, "tenancy", "default");
 		Billing.send(topic, "ok", 1);

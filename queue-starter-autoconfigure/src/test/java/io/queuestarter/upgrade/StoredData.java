@@ -13,6 +13,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -39,7 +40,7 @@ import io.queuestarter.testkit.Broker;
  */
 record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 
-	private static final String RECORDS = "records.jsonl";
+	static final String RECORDS = "records.jsonl";
 
 	private static final String REPORTS = "reports.jsonl";
 
@@ -47,10 +48,10 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 
 	private static final String JOURNAL = "journal.jsonl";
 
-	/** Writes all that the broker holds under the name of a release's topic. */
-	static void save(Release release) throws IOException {
-		save(release, "", release.topic());
-		Map<Boolean, List<StoredRecord>> reports = Broker.records("queue-reports-" + release.topic())
+	/** Also writes the longest of each report, and the journal. */
+	static void saveWithReports(Release release, String prefix, String name) throws IOException {
+		save(release, prefix, name);
+		Map<Boolean, List<StoredRecord>> reports = Broker.records("queue-reports-" + name)
 			.stream()
 			.filter((report) -> report.value() != null)
 			.map(StoredRecord::of)
@@ -59,8 +60,8 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 			.stream()
 			.collect(Collectors.toMap(StoredRecord::key, Function.identity(),
 					BinaryOperator.maxBy(Comparator.comparingInt((report) -> report.value().length())), TreeMap::new));
-		write(release.file(REPORTS), longest.values().stream());
-		write(release.file(JOURNAL), reports.get(true).stream());
+		write(release.file(prefix + REPORTS), longest.values().stream());
+		write(release.file(prefix + JOURNAL), reports.get(true).stream());
 	}
 
 	/** Writes the topics and groups that begin with a name, into files with a prefix. */
@@ -76,12 +77,12 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 	}
 
 	/** The pages of the journal, for the report topic. */
-	static StoredData journal(Release release) {
-		return new StoredData(read(release, JOURNAL, UnaryOperator.identity(), StoredRecord.class), List.of());
+	static StoredData journal(Release release, String prefix) {
+		return new StoredData(read(release, prefix + JOURNAL, UnaryOperator.identity(), StoredRecord.class), List.of());
 	}
 
-	static List<StoredRecord> reports(Release release) {
-		return read(release, REPORTS, UnaryOperator.identity(), StoredRecord.class);
+	static List<StoredRecord> reports(Release release, String prefix) {
+		return read(release, prefix + REPORTS, UnaryOperator.identity(), StoredRecord.class);
 	}
 
 	static void write(Path file, Stream<?> lines) throws IOException {
@@ -189,6 +190,8 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 
 	record StoredCommit(String group, String topic, int partition, long offset, Integer epoch, String metadata) {
 
+		private static final Pattern SOURCE_LINE = Pattern.compile("(?m)^(PAUSE source \\S+ \\S+ (\\S+) )[\\w-]+");
+
 		static Stream<StoredCommit> allOf(String group) {
 			return Broker.await(Broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
 				.entrySet()
@@ -214,10 +217,23 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 				.filter((text) -> !text.stamp().equals(PartitionStamp.NONE))
 				.map((text) -> {
 					String id = idOf(admin, this.topic);
-					return new AckedSetCodec().encode(this.offset, text.set(), PartitionStamp.of(id, this.partition))
+					return new AckedSetCodec()
+						.encode(this.offset, text.set(), PartitionStamp.of(id, this.partition), text.mark(),
+								AckedSetText.copiesIn(this.metadata))
 						.text();
 				})
-				.orElse(this.metadata);
+				.orElseGet(() -> commandsAnew(admin));
+		}
+
+		/**
+		 * Gives commands the id of the restored source topic, and lets those with an end
+		 * last until 2100. Otherwise a command on a key would be for a deleted topic, and
+		 * over a day after its recording.
+		 */
+		private String commandsAnew(Admin admin) {
+			return SOURCE_LINE.matcher(this.metadata)
+				.replaceAll((line) -> line.group(1) + idOf(admin, line.group(2)))
+				.replaceAll("(?m)^(?<before>RETRY \\S+ \\S+ )20\\d\\d", "${before}2100");
 		}
 
 	}
