@@ -909,7 +909,7 @@ components:
       description: Summary of a queue's letters in a dead-letter topic
       x-java: TopicOverview
       type: object
-      required: [topic, partitions, depth, oldest, newest, byException, byReason, sample, others, complete, scanned, toScan]
+      required: [topic, partitions, depth, oldest, newest, byException, byReason, others, complete, scanned, toScan]
       properties:
         topic: { type: string, x-right: read }
         partitions: { type: integer, x-right: read, description: "Number of partitions; 0 if the topic does not exist" }
@@ -918,7 +918,6 @@ components:
         newest: { type: [string, 'null'], format: date-time, x-right: read, description: Timestamp of the newest unresolved dead letter }
         byException: { type: object, additionalProperties: { type: integer, format: int64 }, x-right: read, description: Number of unresolved dead letters by exception class }
         byReason: { type: object, additionalProperties: { type: integer, format: int64 }, x-right: read, description: Number of unresolved dead letters by reason }
-        sample: { type: integer, format: int64, x-right: read, description: "The same as `depth`" }
         others: { type: integer, format: int64, x-right: read, description: Number of records that other queues wrote }
         complete: { type: boolean, x-right: read, description: "Whether all records are counted; if not, the figures are too low" }
         scanned: { type: integer, format: int64, x-right: read, description: Number of offsets that are counted }

@@ -104,7 +104,6 @@ class QueueDlqEndpointTests {
 		assertThat(queues.at("/0/topics/0/oldest").asString()).isEqualTo("1970-01-01T00:00:01Z");
 		assertThat(queues.at("/0/topics/0/byException/com.acme.Declined").asInt()).isEqualTo(2);
 		assertThat(queues.at("/0/topics/0/byReason/nack").asInt()).isEqualTo(3);
-		assertThat(queues.at("/0/topics/0/sample").asInt()).isEqualTo(3);
 		assertThat(queues.at("/1/id").asString()).isEqualTo("cars");
 		assertThat(queues.at("/1/topics")).hasSize(2);
 		assertThat(queues.at("/2/topics")).isEmpty();

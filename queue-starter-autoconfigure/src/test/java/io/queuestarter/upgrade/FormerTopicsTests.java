@@ -155,7 +155,8 @@ class FormerTopicsTests {
 		}
 		for (String group : List.of("mail", this.topic, "mail")) {
 			Billing.send(shared, "ok", 20, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, group,
-					KafkaHeaders.DLT_ORIGINAL_TOPIC, this.topic, DeadLetterHeaders.LISTENER, "earlier");
+					KafkaHeaders.DLT_ORIGINAL_TOPIC, this.topic, DeadLetterHeaders.LISTENER, "earlier",
+					DeadLetterHeaders.RETRIES, "1", DeadLetterHeaders.TIMEOUTS, "0");
 		}
 
 		try (QueueApp app = Billing.app(this.topic).start()) {

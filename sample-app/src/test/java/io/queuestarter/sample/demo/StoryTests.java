@@ -141,7 +141,7 @@ class StoryTests {
 			.uri("/actuator/health")
 			.exchange()
 			.expectBody()
-			.jsonPath("$.components.queues.details.billing-queue.status")
+			.jsonPath("$.components.queues.components.billing-queue.status")
 			.isEqualTo("UP");
 		this.http.get()
 			.uri("/actuator/metrics/kafka.queue.in.flight?tag=queue:billing-queue")

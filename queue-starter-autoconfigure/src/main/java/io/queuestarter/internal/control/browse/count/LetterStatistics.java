@@ -59,7 +59,7 @@ final class LetterStatistics {
 		return new TopicOverview(topic, partitions, depth,
 				(depth > 0) ? Instant.ofEpochMilli(this.times.getMin()) : null,
 				(depth > 0) ? Instant.ofEpochMilli(this.times.getMax()) : null, new TreeMap<>(this.byException),
-				new TreeMap<>(this.byReason), depth, this.others, scanned == toScan, scanned, toScan);
+				new TreeMap<>(this.byReason), this.others, scanned == toScan, scanned, toScan);
 	}
 
 	/**

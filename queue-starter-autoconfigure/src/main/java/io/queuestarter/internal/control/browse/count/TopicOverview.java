@@ -14,14 +14,13 @@ import org.jspecify.annotations.Nullable;
  * @param newest timestamp of the newest unresolved dead letter
  * @param byException number of unresolved dead letters by exception class
  * @param byReason number of unresolved dead letters by reason
- * @param sample the same as {@code depth}
  * @param others number of records that other queues wrote
  * @param complete whether all records are counted; if not, the figures are too low
  * @param scanned number of offsets that are counted
  * @param toScan number of offsets to count in total
  */
 public record TopicOverview(String topic, int partitions, long depth, @Nullable Instant oldest,
-		@Nullable Instant newest, Map<String, Long> byException, Map<String, Long> byReason, long sample, long others,
+		@Nullable Instant newest, Map<String, Long> byException, Map<String, Long> byReason, long others,
 		boolean complete, long scanned, long toScan) {
 
 }

@@ -292,10 +292,10 @@ class DeadLetterBrowserTests {
 
 		assertThat(overview.problem()).isNull();
 		assertThat(overview.topics()).containsExactly(
-				new TopicOverview("browse-none-dlq", 0, 0, null, null, Map.of(), Map.of(), 0, 0, true, 0, 0),
+				new TopicOverview("browse-none-dlq", 0, 0, null, null, Map.of(), Map.of(), 0, true, 0, 0),
 				new TopicOverview(topic, 2, 3, Instant.ofEpochMilli(2000), Instant.ofEpochMilli(5000),
 						Map.of("com.acme.Declined", 1L, "java.util.concurrent.TimeoutException", 1L, "unknown", 1L),
-						Map.of("nack", 1L, "timeout", 1L, "unknown", 1L), 3, 0, true, 3, 3));
+						Map.of("nack", 1L, "timeout", 1L, "unknown", 1L), 0, true, 3, 3));
 	}
 
 	@Test
@@ -382,7 +382,6 @@ class DeadLetterBrowserTests {
 
 		TopicOverview overview = this.browser.overview(List.of(source(topic)), false).get(0).topics().get(0);
 
-		assertThat(overview.sample()).isEqualTo(600);
 		assertThat(overview.depth()).isEqualTo(600);
 		assertThat(overview.oldest()).isEqualTo(Instant.ofEpochMilli(9_999));
 		assertThat(overview.newest()).isEqualTo(Instant.ofEpochMilli(10_000));
