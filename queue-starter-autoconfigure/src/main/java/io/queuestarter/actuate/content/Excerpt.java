@@ -1,12 +1,11 @@
 package io.queuestarter.actuate.content;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.names.Utf8;
 
 /**
  * First part of a key, payload or header, as text or base64.
@@ -49,13 +48,8 @@ public record Excerpt(@Nullable String text, @Nullable String encoding, boolean 
 
 	/** Decodes content as UTF-8. Returns null if it is not printable text. */
 	public static @Nullable String textOf(byte[] content) {
-		try {
-			String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString();
-			return text.chars().allMatch(Excerpt::isPrintable) ? text : null;
-		}
-		catch (CharacterCodingException ex) {
-			return null;
-		}
+		String text = Utf8.textOf(content);
+		return (text != null && text.chars().allMatch(Excerpt::isPrintable)) ? text : null;
 	}
 
 	private static boolean isPrintable(int character) {

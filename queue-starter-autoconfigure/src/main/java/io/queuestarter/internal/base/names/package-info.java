@@ -1,5 +1,5 @@
 /**
- * Reads names and units as people type them.
+ * Reads text, and names and units as people type them.
  */
 @NullMarked
 package io.queuestarter.internal.base.names;

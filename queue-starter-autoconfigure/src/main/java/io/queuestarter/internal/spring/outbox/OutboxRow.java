@@ -1,11 +1,11 @@
 package io.queuestarter.internal.spring.outbox;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Optional;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.names.Utf8;
 
 /**
  * A row of the outbox that the relay has read in order to send it to Kafka.
@@ -44,8 +44,7 @@ record OutboxRow(String id, boolean isNamed, String topic, byte @Nullable [] key
 
 	/** Empty if the application's serializer has written bytes that are not UTF-8. */
 	static Optional<String> asText(byte[] key) {
-		return Optional.of(new String(key, StandardCharsets.UTF_8))
-			.filter((text) -> Arrays.equals(text.getBytes(StandardCharsets.UTF_8), key));
+		return Optional.ofNullable(Utf8.textOf(key));
 	}
 
 }

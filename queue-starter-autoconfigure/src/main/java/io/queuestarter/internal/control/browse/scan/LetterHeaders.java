@@ -2,12 +2,12 @@ package io.queuestarter.internal.control.browse.scan;
 
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.names.Utf8;
 
 /**
  * Reads the headers of a dead letter. Malformed headers count as missing. If a header
@@ -39,7 +39,7 @@ public final class LetterHeaders {
 	private @Nullable String text(int longest, String... headers) {
 		for (String header : headers) {
 			byte[] value = bytes(header);
-			String text = (value != null && value.length <= longest) ? textOf(value) : null;
+			String text = (value != null && value.length <= longest) ? Utf8.textOf(value) : null;
 			if (text != null && !text.isEmpty()) {
 				return text;
 			}
@@ -97,21 +97,6 @@ public final class LetterHeaders {
 	private byte @Nullable [] bytes(String name) {
 		Header header = this.headers.lastHeader(name);
 		return (header != null) ? header.value() : null;
-	}
-
-	/** Returns null if the bytes are not valid UTF-8. */
-	static @Nullable String textOf(byte[] bytes) {
-		String text = new String(bytes, StandardCharsets.UTF_8);
-		// A decoder is much slower, so it is asked only if something was replaced.
-		if (text.indexOf('\uFFFD') < 0) {
-			return text;
-		}
-		try {
-			return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-		}
-		catch (CharacterCodingException ex) {
-			return null;
-		}
 	}
 
 }

@@ -4,12 +4,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -33,9 +30,6 @@ public final class Protobufs {
 		}
 
 	};
-
-	/** An escaped backslash, or the octal form of a byte beyond ASCII. */
-	private static final Pattern ESCAPE = Pattern.compile("\\\\(?:\\\\|([23][0-7]{2}))");
 
 	private Protobufs() {
 	}
@@ -72,19 +66,31 @@ public final class Protobufs {
 	}
 
 	/**
-	 * The {@code toString()} of any object. Protobuf prints non-ASCII characters as octal
-	 * escapes, which are turned back into characters, so that operators can search for
-	 * them.
+	 * The {@code toString()} of any object. A message is printed without octal escapes
+	 * for non-ASCII characters, so that operators can search for them.
 	 */
 	static String print(Object value) {
-		String text = value.toString();
-		if (!isMessage(value.getClass()) || text.chars().anyMatch((character) -> character > Byte.MAX_VALUE)) {
-			return text;
+		Class<?> message = ClassUtils.getAllInterfacesAsSet(value)
+			.stream()
+			.filter((type) -> type.getName().equals("com.google.protobuf.Message"))
+			.findAny()
+			.orElse(null);
+		if (message == null) {
+			return value.toString();
 		}
-		String bytes = ESCAPE.matcher(text)
-			.replaceAll((escape) -> Matcher.quoteReplacement((escape.group(1) != null)
-					? Character.toString(Integer.parseInt(escape.group(1), 8)) : escape.group()));
-		return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+		try {
+			ClassLoader loader = message.getClassLoader();
+			Object printer = ClassUtils.forName("com.google.protobuf.TextFormat", loader)
+				.getMethod("printer")
+				.invoke(null);
+			Class<?> type = printer.getClass();
+			return (String) type
+				.getMethod("printToString", ClassUtils.forName("com.google.protobuf.MessageOrBuilder", loader))
+				.invoke(type.getMethod("escapingNonAscii", boolean.class).invoke(printer, false), value);
+		}
+		catch (ReflectiveOperationException ex) {
+			throw new IllegalStateException("Protobuf could not print a " + value.getClass().getName(), ex);
+		}
 	}
 
 	/**

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.handler.decode;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import io.queuestarter.internal.base.names.Utf8;
 
 /**
  * Decides whether the stored bytes of a key or payload are text that operators can read,
@@ -22,15 +21,12 @@ public final class StoredText {
 	 * Whether bytes are valid UTF-8, and have no control characters except separators.
 	 */
 	public static boolean isText(byte[] content) {
-		boolean isAscii = true;
 		for (byte next : content) {
 			if (next >= 0 && next < ' ' && SEPARATORS.indexOf(next) < 0) {
 				return false;
 			}
-			isAscii &= next >= 0;
 		}
-		return isAscii
-				|| Arrays.equals(content, new String(content, StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8));
+		return Utf8.textOf(content) != null;
 	}
 
 }
