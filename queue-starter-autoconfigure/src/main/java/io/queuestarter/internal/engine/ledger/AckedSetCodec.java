@@ -1,8 +1,8 @@
 package io.queuestarter.internal.engine.ledger;
 
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
@@ -80,8 +80,7 @@ public final class AckedSetCodec {
 
 	static final char BITMAP = 'b';
 
-	private static final byte[] BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-		.getBytes(StandardCharsets.ISO_8859_1);
+	private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
 	static final int CHECKSUM_BYTES = Integer.BYTES;
 
@@ -117,8 +116,6 @@ public final class AckedSetCodec {
 	private final Encoding bitmap = new Encoding(MAX_BYTES);
 
 	private final Checksum checksum = new Checksum();
-
-	private final byte[] text = new byte[MAX_LENGTH];
 
 	/** Maximum length of the body, in bytes. */
 	private int maxBytes = MAX_BYTES;
@@ -381,23 +378,8 @@ public final class AckedSetCodec {
 		this.bitmap.upTo = watermark + end - 1;
 	}
 
-	private String text(String prefix, char letter, Encoding encoding) {
-		byte[] target = this.text;
-		int length = 0;
-		for (int i = 0; i < prefix.length(); i++) {
-			target[length++] = (byte) prefix.charAt(i);
-		}
-		target[length++] = (byte) letter;
-		for (int i = 0; i < encoding.length; i += 3) {
-			int left = Math.min(3, encoding.length - i);
-			int three = (encoding.content[i] & 0xFF) << 16;
-			three |= (left > 1) ? (encoding.content[i + 1] & 0xFF) << 8 : 0;
-			three |= (left > 2) ? encoding.content[i + 2] & 0xFF : 0;
-			for (int digit = 0; digit <= left; digit++) {
-				target[length++] = BASE64[(three >>> (18 - 6 * digit)) & 0x3F];
-			}
-		}
-		return new String(target, 0, length, StandardCharsets.ISO_8859_1);
+	private static String text(String prefix, char letter, Encoding encoding) {
+		return prefix + letter + BASE64.encodeToString(Arrays.copyOf(encoding.content, encoding.length));
 	}
 
 	/**

@@ -1,13 +1,14 @@
 package io.queuestarter.internal.spring.push;
 
-import java.text.ParsePosition;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
+import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoField;
-import java.util.List;
+import java.time.temporal.TemporalField;
+import java.util.EnumSet;
 import java.util.Locale;
 
 import org.jspecify.annotations.Nullable;
@@ -20,8 +21,17 @@ final class RetryAfter {
 	/** Longer numbers could overflow, and mean more than any queue waits. */
 	private static final int MAX_DIGITS = 9;
 
-	/** A year with two digits is read as at most 49 years ago, or 50 years ahead. */
-	private static final int YEARS_BACK = 49;
+	/**
+	 * The preferred format, that of RFC 850 and that of C's {@code asctime}. Spring's
+	 * {@code HttpHeaders} reads them, too, but an application need not have Spring Web.
+	 */
+	private static final DateTimeFormatter DATE = new DateTimeFormatterBuilder()
+		.appendOptional(DateTimeFormatter.RFC_1123_DATE_TIME)
+		.appendPattern("[EEEE, dd-MMM-yy HH:mm:ss 'GMT'][EEE MMM ppd HH:mm:ss yyyy]")
+		.toFormatter(Locale.US)
+		// Without the day of the week, which adds nothing.
+		.withResolverFields(EnumSet.complementOf(EnumSet.of(ChronoField.DAY_OF_WEEK)).toArray(TemporalField[]::new))
+		.withZone(ZoneOffset.UTC);
 
 	private RetryAfter() {
 	}
@@ -32,27 +42,13 @@ final class RetryAfter {
 			String digits = text.replaceFirst("^0+(?=.)", "");
 			return Duration.ofSeconds((digits.length() <= MAX_DIGITS) ? Long.parseLong(digits) : Integer.MAX_VALUE);
 		}
-		// The day of the week adds nothing.
-		String date = text.replaceFirst("^[A-Za-z]+,? +", "");
-		for (DateTimeFormatter format : formats(now)) {
-			ParsePosition position = new ParsePosition(0);
-			if (format.withZone(ZoneOffset.UTC)
-				.toFormat(Instant::from)
-				.parseObject(date, position) instanceof Instant end && position.getIndex() == date.length()) {
-				return end.isAfter(now) ? Duration.between(now, end) : Duration.ZERO;
-			}
+		try {
+			Instant end = DATE.parse(text, Instant::from);
+			return end.isAfter(now) ? Duration.between(now, end) : Duration.ZERO;
 		}
-		return null;
-	}
-
-	/** The preferred format, that of RFC 850 and that of C's {@code asctime}. */
-	private static List<DateTimeFormatter> formats(Instant now) {
-		return List.of(DateTimeFormatter.RFC_1123_DATE_TIME,
-				new DateTimeFormatterBuilder().appendPattern("dd-MMM-")
-					.appendValueReduced(ChronoField.YEAR, 2, 4, now.atZone(ZoneOffset.UTC).getYear() - YEARS_BACK)
-					.appendPattern(" HH:mm:ss 'GMT'")
-					.toFormatter(Locale.US),
-				DateTimeFormatter.ofPattern("MMM [ ]d HH:mm:ss yyyy", Locale.US));
+		catch (DateTimeParseException ex) {
+			return null;
+		}
 	}
 
 }

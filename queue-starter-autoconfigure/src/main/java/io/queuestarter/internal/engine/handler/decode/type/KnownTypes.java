@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ConcurrentLruCache;
 import org.springframework.util.PatternMatchUtils;
 
 import io.queuestarter.internal.base.context.LenientHeaders;
@@ -20,7 +20,7 @@ import io.queuestarter.internal.base.context.LenientHeaders;
  */
 final class KnownTypes {
 
-	/** Further names are looked up each time, because senders choose them freely. */
+	/** Limits the memory, because senders choose the names freely. */
 	private static final int MAX_CACHED = 1000;
 
 	private static final int MAX_NAME_LENGTH = 500;
@@ -47,7 +47,7 @@ final class KnownTypes {
 
 	private final @Nullable SentType defaultType;
 
-	private final Map<String, SentType> cache = new ConcurrentHashMap<>();
+	private final ConcurrentLruCache<String, SentType> cache = new ConcurrentLruCache<>(MAX_CACHED, this::find);
 
 	KnownTypes(TypeSettings settings, List<Class<?>> parameters) {
 		this.settings = settings;
@@ -85,14 +85,7 @@ final class KnownTypes {
 		if (name.length() > MAX_NAME_LENGTH) {
 			return new SentType(name.substring(0, MAX_NAME_LENGTH), null, SentType.Source.CLASS_NAME);
 		}
-		SentType sent = this.cache.get(name);
-		if (sent == null) {
-			sent = find(name);
-			if (this.cache.size() < MAX_CACHED) {
-				this.cache.put(name, sent);
-			}
-		}
-		return sent;
+		return this.cache.get(name);
 	}
 
 	private SentType find(String name) {
