@@ -60,13 +60,15 @@ class LogVolumeTests {
 	}
 
 	@Test
-	void startLogsOnlyTheConfigurationOfTheMainConsumer() {
+	void eachClientLogsItsSettingsOnceAndWithoutPasswords() {
 		String topic = Broker.newTopic("log-start", 1);
 		Broker.send(topic, null, "1");
 		List<LogLines> opened = new ArrayList<>();
 
 		try (QueueApp app = QueueApp.of(Quiet.class)
 			.with("topic", topic)
+			.with("spring.kafka.ssl.key-password", "key-secret")
+			.with("spring.kafka.properties.basic.auth.user.info", "registry-secret")
 			.prepare((context) -> opened.add(LogLines.of("org.apache.kafka", Level.INFO)))
 			.start(); LogLines lines = opened.get(0)) {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
@@ -77,11 +79,15 @@ class LogVolumeTests {
 					.anyMatch((line) -> line.contains("clientId=queue-reports")));
 			app.close();
 
-			// Each has a hundred lines.
+			// Each has a hundred lines. Readers of reports and notices start when needed.
 			assertThat(lines.textsFrom(Level.INFO)).filteredOn((line) -> line.contains("Config values:"))
-				.singleElement()
-				.asString()
-				.contains(": ConsumerConfig values:", "group.id = " + topic);
+				.hasSizeLessThanOrEqualTo(5)
+				.allSatisfy((line) -> assertThat(line).contains("ssl.key.password = [hidden]"))
+				.filteredOn((line) -> !line.contains("client.id = queue-dead-letter-reader"))
+				.satisfiesExactlyInAnyOrder((line) -> assertThat(line).contains("group.id = " + topic),
+						(line) -> assertThat(line).contains("client.id = queue-topics"),
+						(line) -> assertThat(line).contains("client.id = queue-reports"));
+			assertThat(lines.textsFrom(Level.INFO)).noneMatch((line) -> line.contains("-secret"));
 		}
 	}
 

@@ -32,6 +32,9 @@ final class FakeClients extends ClientFactory {
 
 	Randomness randomness = Randomness.SYSTEM;
 
+	/** The number of consumers without a group that were created. */
+	int readers;
+
 	private final FakeKafka kafka;
 
 	final BooleanSupplier isCutOff;
@@ -55,6 +58,7 @@ final class FakeClients extends ClientFactory {
 	@Override
 	@SuppressWarnings("unchecked")
 	protected Consumer<byte[], byte[]> consumer(Map<String, Object> properties) {
+		this.readers++;
 		FakeConsumer reader = new FakeConsumer(this.kafka);
 		AtomicBoolean isWoken = new AtomicBoolean();
 		return proxy(Consumer.class, (proxy, method, args) -> {

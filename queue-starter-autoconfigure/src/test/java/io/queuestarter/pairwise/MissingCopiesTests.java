@@ -101,6 +101,22 @@ class MissingCopiesTests {
 		dismiss();
 	}
 
+	/** Each new consumer logs a hundred lines. */
+	@Test
+	void repeatedSearchForTheCopiesCreatesNoConsumers() {
+		failOver(() -> {
+			this.kafka.delete(SCHEDULE);
+			sendWaiting();
+		});
+		this.world.run(60_000);
+		this.world.instances.forEach((instance) -> instance.clients.readers = 0);
+
+		this.world.run(300_000);
+
+		assertThat(this.world.instances).map((instance) -> instance.clients.readers).containsOnly(0);
+		assertMissing(List.of(SCHEDULE));
+	}
+
 	@Test
 	void completeMirrorIsNoFinding() {
 		failOver(() -> this.world.run(1_000));

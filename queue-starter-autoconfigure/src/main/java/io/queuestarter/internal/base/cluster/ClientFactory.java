@@ -1,7 +1,6 @@
 package io.queuestarter.internal.base.cluster;
 
 import java.util.Map;
-import java.util.Objects;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -44,18 +43,17 @@ public class ClientFactory {
 	}
 
 	protected Admin admin(Map<String, Object> properties) {
-		return this.threads.withClassLoader(
-				() -> Objects.requireNonNullElseGet(QuietClients.admin(properties), () -> Admin.create(properties)));
+		return this.threads.withClassLoader(() -> Admin.create(properties));
 	}
 
 	protected Consumer<byte[], byte[]> consumer(Map<String, Object> properties) {
-		return this.threads.withClassLoader(() -> Objects.requireNonNullElseGet(QuietClients.consumer(properties),
-				() -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())));
+		return this.threads.withClassLoader(
+				() -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
 	}
 
 	protected Producer<byte[], byte[]> producer(Map<String, Object> properties) {
-		return this.threads.withClassLoader(() -> Objects.requireNonNullElseGet(QuietClients.producer(properties),
-				() -> new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer())));
+		return this.threads.withClassLoader(
+				() -> new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer()));
 	}
 
 }

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.base.cluster;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -7,7 +8,9 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.BrokerClock;
@@ -40,6 +43,13 @@ public final class KafkaCluster {
 		.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
 	private final AtomicInteger generation = new AtomicInteger();
+
+	/** The reader that the last recurring check has left for the next. */
+	@GuardedBy("this")
+	private @Nullable LogReader idleReader;
+
+	@GuardedBy("this")
+	private boolean isClosed;
 
 	KafkaCluster(KafkaUsers users) {
 		this.clock = new BrokerClock(users.consumer().clients().time());
@@ -108,6 +118,26 @@ public final class KafkaCluster {
 		return consumer;
 	}
 
+	/** Takes the reader that was {@link #keepReader kept}, if there is one. */
+	public synchronized @Nullable LogReader takeReader() {
+		LogReader reader = this.idleReader;
+		this.idleReader = null;
+		return reader;
+	}
+
+	/**
+	 * Keeps one reader for the next recurring check, because each new consumer logs a
+	 * hundred lines.
+	 * @return whether it was kept; otherwise the caller must disconnect it
+	 */
+	public synchronized boolean keepReader(LogReader reader) {
+		if (this.isClosed || this.idleReader != null) {
+			return false;
+		}
+		this.idleReader = reader;
+		return true;
+	}
+
 	/** Returns the factory of threads on which clients of this cluster can run. */
 	public QueueThreads threads() {
 		return this.users.consumer().clients().threads();
@@ -169,6 +199,13 @@ public final class KafkaCluster {
 	}
 
 	void close() {
+		synchronized (this) {
+			this.isClosed = true;
+		}
+		LogReader reader = takeReader();
+		if (reader != null) {
+			reader.disconnect(Duration.ZERO);
+		}
 		this.users.forEach(KafkaUser::close);
 		this.producers.close();
 	}

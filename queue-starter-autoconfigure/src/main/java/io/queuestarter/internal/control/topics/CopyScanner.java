@@ -45,8 +45,17 @@ final class CopyScanner implements AutoCloseable {
 	private boolean isComplete = true;
 
 	CopyScanner(KafkaCluster cluster, Duration limit) {
-		this.scanner = LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime);
+		this(LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime), cluster, limit);
+	}
+
+	private CopyScanner(LetterScanner scanner, KafkaCluster cluster, Duration limit) {
+		this.scanner = scanner;
 		this.deadline = new Deadline(limit, cluster.time()::nanoTime);
+	}
+
+	/** A scanner for a check that each survey may repeat, for days. */
+	static CopyScanner recurring(KafkaCluster cluster, Duration limit) {
+		return new CopyScanner(LetterScanner.openRecurring(cluster), cluster, limit);
 	}
 
 	/**

@@ -199,7 +199,7 @@ final class MissingCopies {
 			String sourceId = Origin.shortId(admin.state(note.source()).identity());
 			Map<TopicPartition, OffsetAndMetadata> starts = this.searched.computeIfAbsent(note,
 					(key) -> new HashMap<>());
-			try (CopyScanner scanner = new CopyScanner(this.queue.cluster(), TIMEOUT)) {
+			try (CopyScanner scanner = CopyScanner.recurring(this.queue.cluster(), TIMEOUT)) {
 				Map<TopicPartition, Long> ends = scanner.read(topic.partitions(), this.queue.group(), starts,
 						(copy) -> isFound.compareAndSet(false, copy.timestamp() < note.since().toEpochMilli()
 								&& Origin.ofCopy(copy).isFromOtherTopicThan(sourceId)));

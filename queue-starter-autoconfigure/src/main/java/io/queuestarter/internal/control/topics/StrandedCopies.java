@@ -308,7 +308,7 @@ final class StrandedCopies {
 		KafkaCluster cluster = this.queue.cluster();
 		TopicState topic = state(writer.topic());
 		LongAdder count = new LongAdder();
-		try (CopyScanner scanner = new CopyScanner(cluster, SCAN_TIMEOUT)) {
+		try (CopyScanner scanner = CopyScanner.recurring(cluster, SCAN_TIMEOUT)) {
 			if (topic.allows(AclOperation.READ)) {
 				scanner.read(topic.partitions(), writer.group(),
 						hasCommits ? cluster.groups().commits(writer.group()) : Map.of(),

@@ -22,6 +22,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.LogReader;
 import io.queuestarter.internal.base.cluster.LogSpan;
 
@@ -41,17 +42,35 @@ public final class LetterScanner implements AutoCloseable {
 
 	private final LongSupplier nanoTime;
 
-	private LetterScanner(LogReader reader, LongSupplier nanoTime) {
+	/** Keeps the reader for the next scanner; null if this scanner is its only user. */
+	private final @Nullable KafkaCluster keeper;
+
+	private boolean hasFailed;
+
+	private LetterScanner(LogReader reader, LongSupplier nanoTime, @Nullable KafkaCluster keeper) {
 		this.reader = reader;
 		this.nanoTime = nanoTime;
+		this.keeper = keeper;
 	}
 
 	/** Opens a scanner, which the caller must close. */
 	public static LetterScanner open(ReadAccess access, LongSupplier nanoTime) {
-		return new LetterScanner(
-				new LogReader(access.cluster(),
-						Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString()), POLL_TIMEOUT),
-				nanoTime);
+		return new LetterScanner(newReader(access), nanoTime, null);
+	}
+
+	/**
+	 * Opens a scanner for a recurring check of topics that only queues write to. It uses
+	 * the consumer of the last check, unless that has failed. The caller must close it.
+	 */
+	public static LetterScanner openRecurring(KafkaCluster cluster) {
+		LogReader kept = cluster.takeReader();
+		return new LetterScanner((kept != null) ? kept : newReader(ReadAccess.toOwnTopics(cluster)),
+				cluster.time()::nanoTime, cluster);
+	}
+
+	private static LogReader newReader(ReadAccess access) {
+		return new LogReader(access.cluster(),
+				Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString()), POLL_TIMEOUT);
 	}
 
 	/**
@@ -162,13 +181,16 @@ public final class LetterScanner implements AutoCloseable {
 			throw ex;
 		}
 		catch (KafkaException ex) {
+			this.hasFailed = true;
 			throw new BrowseException("Could not read " + question + ": " + ex, ex);
 		}
 	}
 
 	@Override
 	public void close() {
-		this.reader.disconnect(CLOSE_TIMEOUT);
+		if (this.keeper == null || this.hasFailed || !this.keeper.keepReader(this.reader)) {
+			this.reader.disconnect(CLOSE_TIMEOUT);
+		}
 	}
 
 }
