@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
@@ -29,8 +30,8 @@ import io.queuestarter.testkit.QueueApp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * An operator's request hangs in the deserializer instance of the consumer factory, and
- * the handler still gets the next record.
+ * An operator's request hangs in a deserializer of the consumer factory, and the handler
+ * still gets the next record.
  */
 @Tag("broker")
 class HangingSearchTests {
@@ -49,7 +50,7 @@ class HangingSearchTests {
 			.with("kafka-queue.dlq.show-payloads", "always")
 			.prepare((context) -> context.registerBean(ConsumerFactory.class,
 					() -> new DefaultKafkaConsumerFactory<>(Map.of("bootstrap.servers", Broker.bootstrap()),
-							deserializer, deserializer)))
+							deserializer::newInstance, deserializer::newInstance)))
 			.start()) {
 			Http ops = Http.actuator(app).as("ops");
 			finish("bad");
@@ -72,6 +73,27 @@ class HangingSearchTests {
 		}
 	}
 
+	@Test
+	void searchSaysThatItHasNoDeserializerIfTheFactoryHasOneInstance() {
+		Deserializer<String> only = new Hanging().newInstance();
+		try (QueueApp app = Checkout.exposed(QueueApp.of(Orders.class, SecuredActionsTests.Users.class))
+			.secured()
+			.with("topic", this.topic)
+			.with("kafka-queue.dlq.show-payloads", "always")
+			.prepare((context) -> context.registerBean(ConsumerFactory.class,
+					() -> new DefaultKafkaConsumerFactory<>(Map.of("bootstrap.servers", Broker.bootstrap()), only,
+							only)))
+			.start()) {
+			Http ops = Http.actuator(app).as("ops");
+			finish("bad");
+
+			assertThat(ops.get("queuedlq/orders?contains=bad").at("/records/0/payload")).isEqualTo("bad");
+			Http.Answer search = ops.get("queuesearch/orders?contains=BAD");
+			assertThat(search.at("/complete")).isEqualTo("false");
+			assertThat(search.at("/gaps/0")).contains("Give it a Supplier");
+		}
+	}
+
 	private void finish(String value) {
 		AvroShop.finish(new ProducerRecord<>(this.topic, Broker.bytes("key"), Broker.bytes(value)));
 	}
@@ -90,7 +112,7 @@ class HangingSearchTests {
 
 	}
 
-	static class Hanging implements Deserializer<String> {
+	static class Hanging {
 
 		/** One call hangs for each permit. */
 		final Semaphore hangs = new Semaphore(0);
@@ -99,8 +121,11 @@ class HangingSearchTests {
 
 		final Semaphore release = new Semaphore(0);
 
-		@Override
-		public synchronized String deserialize(String topic, byte[] data) {
+		Deserializer<String> newInstance() {
+			return (topic, data) -> deserialize(data);
+		}
+
+		private String deserialize(byte[] data) {
 			if (this.hangs.tryAcquire()) {
 				this.entered.countDown();
 				this.release.acquireUninterruptibly();

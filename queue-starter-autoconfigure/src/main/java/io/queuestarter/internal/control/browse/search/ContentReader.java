@@ -35,8 +35,6 @@ public final class ContentReader {
 
 	private final Queue queue;
 
-	private final ContentDecoder.Session session = new ContentDecoder.Session();
-
 	private Predicate<ConsumerRecord<byte[], byte[]>> isLeftOut = (record) -> false;
 
 	private long slowNanos;
@@ -82,7 +80,7 @@ public final class ContentReader {
 		}
 		long start = this.queue.time().nanoTime();
 		DecodedText text = part.apply(decoders)
-			.decode(sourceOf(record), record.headers(), content, this.session, () -> reasonNotToDecode(record));
+			.decode(sourceOf(record), record.headers(), content, () -> reasonNotToDecode(record));
 		long nanos = this.queue.time().nanoTime() - start;
 		this.slowNanos += (nanos >= SLOW_NANOS) ? nanos : 0;
 		return text;

@@ -3,9 +3,7 @@ package io.queuestarter.internal.engine.handler.decode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -13,12 +11,12 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Bytes;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +27,8 @@ import io.queuestarter.internal.engine.handler.decode.DecodedText.Cause;
 
 /**
  * Turns the keys or the payloads of one lane into text with the queue's deserializer, so
- * that operators can read and search binary formats such as Avro or Protobuf.
+ * that operators can read and search binary formats such as Avro or Protobuf. It never
+ * calls the handlers' instance, because a call that hangs there would block them.
  * <em>Thread-safe.</em>
  */
 /*
@@ -53,16 +52,17 @@ public final class ContentDecoder {
 
 	private final Supplier<PartDecoder> operatorDecoder;
 
+	/** Null unless the deserializer is so simple that it cannot hang. */
+	private final @Nullable PartDecoder simpleDecoder;
+
 	private final @Nullable Class<?> protobuf;
 
 	private final ThreadPoolExecutor thread;
 
-	private final AtomicBoolean hasWarned = new AtomicBoolean();
-
 	/**
 	 * Creates a decoder, but no thread yet.
 	 * @param operatorDecoder returns a decoder like the handler's, with separate
-	 * deserializer instances if the deserializer is configured by its class
+	 * deserializer instances unless the application has supplied a single one
 	 * @param protobuf the generated class to which the handler's bytes are converted, or
 	 * {@code null}
 	 */
@@ -70,6 +70,7 @@ public final class ContentDecoder {
 			@Nullable Class<?> protobuf, ThreadFactory threads) {
 		this.handlerDecoder = handlerDecoder;
 		this.operatorDecoder = operatorDecoder;
+		this.simpleDecoder = handlerDecoder.newSimpleDecoder();
 		this.protobuf = protobuf;
 		this.thread = new ThreadPoolExecutor(0, 1, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
 	}
@@ -79,18 +80,17 @@ public final class ContentDecoder {
 	 * Kafka's simple deserializers, such as that for numbers, cannot hang, and so run on
 	 * the calling thread. All other decoding has a limit on size and time.
 	 * @param topic the topic to which the record was sent
-	 * @param session belongs to the request or job that asks
 	 * @param obstacle returns why the application's code must not get this record, for
 	 * example because it may have crashed the process before; or {@code null}
 	 */
-	public DecodedText decode(String topic, Headers headers, byte[] content, Session session,
-			Supplier<@Nullable Cause> obstacle) {
+	public DecodedText decode(String topic, Headers headers, byte[] content, Supplier<@Nullable Cause> obstacle) {
 		if (this.protobuf == null
 				&& (this.handlerDecoder.isUtf8() || this.handlerDecoder.uses(ByteArrayDeserializer.class))) {
 			return DecodedText.AS_STORED;
 		}
-		if (this.protobuf == null && this.handlerDecoder.isStateless()) {
-			return decodeWith(() -> this.handlerDecoder, topic, headers, content);
+		PartDecoder simple = this.simpleDecoder;
+		if (simple != null) {
+			return decodeWith(simple, topic, headers, content);
 		}
 		if (isJsonOrXml(content)) {
 			return DecodedText.AS_STORED;
@@ -100,30 +100,19 @@ public final class ContentDecoder {
 			return DecodedText.missing(cause);
 		}
 		Headers copy = new RecordHeaders(headers.toArray());
-		return await(this.thread.submit(() -> decodeWith(() -> decoderOf(session), topic, copy, content)));
+		return await(this.thread.submit(() -> decodeApart(topic, copy, content)));
 	}
 
-	private PartDecoder decoderOf(Session session) {
-		PartDecoder decoder = session.decoders.get(this);
-		if (decoder == null) {
-			decoder = apartFromHandlers(this.operatorDecoder.get());
-			session.decoders.put(this, decoder);
+	private DecodedText decodeApart(String topic, Headers headers, byte[] content) {
+		if (this.handlerDecoder.uses(ByteArrayDeserializer.class)) {
+			return print(content.clone(), content);
 		}
-		return decoder;
-	}
-
-	private PartDecoder apartFromHandlers(PartDecoder decoder) {
-		try {
-			return decoder.apartFrom(this.handlerDecoder);
+		PartDecoder decoder = this.operatorDecoder.get();
+		if (!decoder.sharesInstanceWith(this.handlerDecoder)) {
+			return decodeWith(decoder, topic, headers, content);
 		}
-		catch (UnsupportedOperationException ex) {
-			if (!this.hasWarned.getAndSet(true)) {
-				LOGGER.warn(
-						"Searches cannot copy the {}, because {}. They take turns with the handlers, so a search that hangs in it blocks them. Give the consumer factory a Supplier of new deserializers instead of an instance",
-						decoder.description(), ex.getMessage());
-			}
-			return decoder;
-		}
+		boolean isPlainText = decoder.readingClass() == StringDeserializer.class && StoredText.isText(content);
+		return isPlainText ? DecodedText.AS_STORED : DecodedText.missing(Cause.NO_DESERIALIZER);
 	}
 
 	/**
@@ -151,12 +140,10 @@ public final class ContentDecoder {
 		}
 	}
 
-	private DecodedText decodeWith(Supplier<PartDecoder> decoder, String topic, Headers headers, byte[] content) {
+	private DecodedText decodeWith(PartDecoder decoder, String topic, Headers headers, byte[] content) {
 		try {
 			// A deserializer may change the array, which a waiting record still needs.
-			Object value = decoder.get().decode(topic, headers, content.clone(), false);
-			return print((value instanceof byte[] bytes && this.protobuf != null) ? Protobufs.read(bytes, this.protobuf)
-					: value, content);
+			return print(decoder.decode(topic, headers, content.clone(), false), content);
 		}
 		catch (RuntimeException ex) {
 			return failed(ex);
@@ -174,7 +161,9 @@ public final class ContentDecoder {
 	 * Turns the decoded value into text. If the value is null or still binary, or its
 	 * text equals the stored bytes, decoding has added nothing.
 	 */
-	private static DecodedText print(@Nullable Object value, byte[] content) {
+	private DecodedText print(@Nullable Object decoded, byte[] content) {
+		Object value = (decoded instanceof byte[] bytes && this.protobuf != null) ? Protobufs.read(bytes, this.protobuf)
+				: decoded;
 		if (value == null || value instanceof ByteBuffer || value instanceof Bytes
 				|| (value instanceof byte[] bytes && !StoredText.isText(bytes))) {
 			return DecodedText.AS_STORED;
@@ -190,16 +179,6 @@ public final class ContentDecoder {
 		}
 		return text.equals(new String(content, StandardCharsets.UTF_8)) ? DecodedText.AS_STORED
 				: new DecodedText(text, null);
-	}
-
-	/**
-	 * The deserializers of one request or job. Copies last no longer, so that searches
-	 * follow what the application changes in its instance. <em>Thread-safe.</em>
-	 */
-	public static final class Session {
-
-		private final Map<ContentDecoder, PartDecoder> decoders = new ConcurrentHashMap<>();
-
 	}
 
 }

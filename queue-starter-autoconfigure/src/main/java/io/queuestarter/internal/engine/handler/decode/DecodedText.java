@@ -19,8 +19,8 @@ public record DecodedText(@Nullable String text, @Nullable Cause problem) {
 	}
 
 	/**
-	 * Whether decoding was skipped or stopped because of its size, time or risk. It is
-	 * then unknown what the handler would see.
+	 * Whether decoding was skipped or stopped because of its size, time or risk, or for
+	 * lack of a deserializer. It is then unknown what the handler would see.
 	 */
 	public boolean isLeftOut() {
 		return this.problem != null && this.problem != Cause.FAILED && this.problem != Cause.NO_TEXT;
@@ -40,6 +40,10 @@ public record DecodedText(@Nullable String text, @Nullable Cause problem) {
 
 		/** See {@link ContentDecoder#TIMEOUT}. */
 		TOO_SLOW("the deserializer needs more than 5 seconds"),
+
+		/** A search that hangs in that instance would block the handlers. */
+		NO_DESERIALIZER("the consumer factory has one deserializer instance, which only handlers may use. "
+				+ "Give it a Supplier of new instances"),
 
 		/** Deserializing this record may have caused a crash or a timeout before. */
 		DANGEROUS("decoding could crash or block the process");

@@ -6,7 +6,6 @@ import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -39,8 +38,6 @@ final class Deserializers {
 
 	private static final long RECHECK_MILLIS = 100;
 
-	private static final long RESERVATION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
 	private final BlockingDeque<Deserializer<?>> idle = new LinkedBlockingDeque<>();
 
 	/**
@@ -63,8 +60,6 @@ final class Deserializers {
 	/** Time at which an instance was last lent. */
 	private final AtomicLong lentNanos = new AtomicLong(TimeSource.SYSTEM.nanoTime());
 
-	private final AtomicReference<@Nullable Reservation> reservation = new AtomicReference<>();
-
 	Deserializers(Deserializer<?> first, @Nullable Supplier<Deserializer<?>> factory) {
 		this.idle.add(first);
 		this.factory = factory;
@@ -74,37 +69,11 @@ final class Deserializers {
 	Deserializer<?> take() throws InterruptedException {
 		Deserializer<?> deserializer = this.idle.pollFirst();
 		while (deserializer == null) {
-			Reservation reserved = this.reservation.get();
-			if (reserved != null && TimeSource.SYSTEM.nanoTime() - reserved.nanos() >= RESERVATION_NANOS) {
-				end(reserved);
-			}
 			deserializer = (this.factory != null && needsAnother()) ? this.factory.get()
 					: this.idle.pollFirst(RECHECK_MILLIS, TimeUnit.MILLISECONDS);
 		}
 		this.lentNanos.set(TimeSource.SYSTEM.nanoTime());
 		return deserializer;
-	}
-
-	/**
-	 * Runs the call of a copy, and gives the only instance back when that call ends, or
-	 * else after half a second. So the two overlap only if the copy is slow or hangs.
-	 * That is a precaution, because they may share static state in other classes.
-	 */
-	@Nullable Object reserveDuring(Deserializer<?> taken, Supplier<@Nullable Object> call) {
-		Reservation reserved = new Reservation(taken, TimeSource.SYSTEM.nanoTime());
-		this.reservation.set(reserved);
-		try {
-			return call.get();
-		}
-		finally {
-			end(reserved);
-		}
-	}
-
-	private void end(Reservation reserved) {
-		if (this.reservation.compareAndSet(reserved, null)) {
-			this.idle.addFirst(reserved.deserializer());
-		}
 	}
 
 	/**
@@ -150,9 +119,6 @@ final class Deserializers {
 		this.calls = 0;
 		this.slowCalls = 0;
 		this.usedNanos = 0;
-	}
-
-	private record Reservation(Deserializer<?> deserializer, long nanos) {
 	}
 
 }

@@ -16,6 +16,7 @@ import org.apache.kafka.common.serialization.LongDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.UUIDDeserializer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
 import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
@@ -60,11 +61,7 @@ public final class PartDecoder {
 
 	private final boolean isUtf8;
 
-	/** Whether {@link #first} is a copy of the pool's only instance, and runs for it. */
-	private final boolean isCopy;
-
-	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances, boolean isCopy) {
-		this.isCopy = isCopy;
+	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances) {
 		this.part = part;
 		this.exceptionHeader = part.equals("key") ? KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER
 				: KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER;
@@ -83,7 +80,7 @@ public final class PartDecoder {
 	 */
 	public static PartDecoder pooled(String part, Supplier<Deserializer<?>> supplier) {
 		Deserializer<?> first = supplier.get();
-		return new PartDecoder(part, first, () -> new Deserializers(first, supplier), false);
+		return new PartDecoder(part, first, () -> new Deserializers(first, supplier));
 	}
 
 	/**
@@ -91,31 +88,21 @@ public final class PartDecoder {
 	 * @param part "key" or "value"
 	 */
 	public static PartDecoder single(String part, Deserializer<?> deserializer) {
-		return new PartDecoder(part, deserializer, () -> shared(deserializer), false);
+		return new PartDecoder(part, deserializer, () -> shared(deserializer));
+	}
+
+	/** Whether both decoders call the same deserializer instance. */
+	boolean sharesInstanceWith(PartDecoder other) {
+		return this.first == other.first;
 	}
 
 	/**
-	 * Returns a decoder for one thread, whose calls cannot block those of another
-	 * decoder. If both have the same deserializer instance, it uses a copy.
-	 * @throws UnsupportedOperationException if the instance cannot be copied
+	 * Returns a decoder with a new instance of Kafka's deserializer for numbers or UUIDs,
+	 * or null for any other deserializer.
 	 */
-	PartDecoder apartFrom(PartDecoder other) {
-		Deserializers pool = this.instances;
-		if (pool == null || !pool.equals(other.instances)) {
-			return this;
-		}
-		Deserializer<?> original = take(pool);
-		try {
-			return new PartDecoder(this.part, DeserializerCopy.of(original), () -> pool, true);
-		}
-		finally {
-			pool.giveBack(original, 0);
-		}
-	}
-
-	/** Names the deserializer for the log. */
-	String description() {
-		return this.part + " deserializer " + this.first.getClass().getName();
+	@Nullable PartDecoder newSimpleDecoder() {
+		return (uses(LongDeserializer.class) || uses(IntegerDeserializer.class) || uses(UUIDDeserializer.class))
+				? single(this.part, BeanUtils.instantiateClass(this.first.getClass())) : null;
 	}
 
 	/**
@@ -131,11 +118,6 @@ public final class PartDecoder {
 	/** Whether the deserializer is of exactly this class. */
 	public boolean uses(Class<?> type) {
 		return this.first.getClass() == type;
-	}
-
-	/** Whether its deserializer is one of Kafka's simple ones, which cannot hang. */
-	boolean isStateless() {
-		return this.instances == null;
 	}
 
 	/** Whether it only decodes UTF-8 to a string. */
@@ -178,9 +160,6 @@ public final class PartDecoder {
 			return (data != null) ? decode(this.first, topic, headers, data) : null;
 		}
 		Deserializer<?> deserializer = take(this.instances);
-		if (this.isCopy) {
-			return this.instances.reserveDuring(deserializer, () -> decode(this.first, topic, headers, data));
-		}
 		long start = TimeSource.SYSTEM.nanoTime();
 		try {
 			return decode(deserializer, topic, headers, data);
