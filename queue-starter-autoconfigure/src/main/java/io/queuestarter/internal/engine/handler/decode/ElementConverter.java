@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.handler.decode;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.Supplier;
 
@@ -11,6 +10,8 @@ import org.springframework.core.convert.ConverterNotFoundException;
 import org.springframework.format.support.DefaultFormattingConversionService;
 import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.converter.ConversionException;
+
+import io.queuestarter.internal.base.names.Utf8;
 
 /**
  * Converts a value that a handler takes as an element of a batch, or inside a {@code
@@ -36,7 +37,7 @@ public record ElementConverter(Supplier<ConversionService> converters) {
 		}
 		ConversionService own = this.converters.get();
 		boolean isOwn = own.canConvert(value.getClass(), type);
-		Object source = (!isOwn && value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : value;
+		Object source = (!isOwn && value instanceof byte[] bytes) ? textOf(bytes) : value;
 		try {
 			return Objects.<Object>requireNonNullElse((isOwn ? own : STANDARD).convert(source, type),
 					KafkaNull.INSTANCE);
@@ -44,6 +45,15 @@ public record ElementConverter(Supplier<ConversionService> converters) {
 		catch (ConversionFailedException | ConverterNotFoundException ex) {
 			throw new ConversionException("The value does not fit " + type.getTypeName(), ex);
 		}
+	}
+
+	/** Decodes a value for a handler, which must not get damaged text. */
+	static String textOf(byte[] value) {
+		String text = Utf8.textOf(value);
+		if (text == null) {
+			throw new ConversionException("The value is not valid UTF-8", null);
+		}
+		return text;
 	}
 
 	/**

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.convert.ConversionService;
 
+import io.queuestarter.internal.base.names.Utf8;
+
 /**
  * Reads values such as a {@code UUID}, a date or an enum, if they were sent as JSON.
  * Spring converts only their bare text. <em>Thread-safe.</em>
@@ -36,7 +38,10 @@ record SimpleValues(JsonReader reader, Supplier<ConversionService> converters) {
 	}
 
 	private Object fromJson(Object value, Class<?> type, boolean isSentType) {
-		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : (String) value;
+		String text = (value instanceof byte[] bytes) ? Utf8.textOf(bytes) : (String) value;
+		if (text == null) {
+			return value;
+		}
 		boolean isDoubtful = !isSentType && mayBeEncodedAsNumber(text, type);
 		boolean looksLikeJson = isDoubtful || JSON_START.matcher(text).lookingAt();
 		if (!isSentType && (!looksLikeJson || CharSequence.class.isAssignableFrom(type))) {

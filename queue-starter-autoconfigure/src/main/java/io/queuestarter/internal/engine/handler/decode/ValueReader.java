@@ -65,7 +65,7 @@ record ValueReader(@Nullable JsonPayloads json, Supplier<ConversionService> conv
 			return bytes;
 		}
 		if (this.converters.get().canConvert(String.class, type)) {
-			return new String(bytes, StandardCharsets.UTF_8);
+			return ElementConverter.textOf(bytes);
 		}
 		Object payload = (this.json != null && bytes.length > 0 && bytes[0] == '{') ? fromJson(bytes, type, record)
 				: null;
