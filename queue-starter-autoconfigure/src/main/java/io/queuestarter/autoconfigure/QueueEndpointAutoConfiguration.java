@@ -32,6 +32,7 @@ import io.queuestarter.actuate.QueueUiEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.actuate.command.DeadLetterActions;
 import io.queuestarter.actuate.command.QueueAudit;
+import io.queuestarter.actuate.guard.AnswerWriter;
 import io.queuestarter.actuate.guard.OperationGuard;
 import io.queuestarter.actuate.guard.PayloadAccess;
 import io.queuestarter.actuate.guard.RequestPathFilter;
@@ -156,8 +157,9 @@ public final class QueueEndpointAutoConfiguration {
 	// Applied after the guard and the mask, because it writes their results.
 	@Bean
 	@ConditionalOnWebApplication
-	StandardJson queueStarterStandardJson(KafkaQueueProperties properties, Environment environment) {
-		return new StandardJson(properties.standardJson(environment));
+	StandardJson queueStarterStandardJson(KafkaQueueProperties properties, Environment environment,
+			ObjectProvider<AnswerWriter> writer) {
+		return new StandardJson(properties.standardJson(environment), writer.getIfAvailable());
 	}
 
 	@Bean

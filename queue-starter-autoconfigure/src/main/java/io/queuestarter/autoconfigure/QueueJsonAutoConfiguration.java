@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +24,9 @@ import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.DecimalNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ValueNode;
 
 import io.queuestarter.autoconfigure.beans.JacksonSettings;
 import io.queuestarter.autoconfigure.beans.JacksonType;
@@ -61,6 +65,9 @@ public final class QueueJsonAutoConfiguration {
 	private static JsonPayloads payloads(JsonMapper mapper, ObjectReader strict) {
 		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
 		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
+		ObjectReader trees = strict.with(new WholeNumbers())
+			.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+			.withRootName("");
 		DroppedFields droppedFields = new DroppedFields(JacksonType.sourceOf(mapper));
 		return new JsonPayloads() {
 
@@ -82,6 +89,11 @@ public final class QueueJsonAutoConfiguration {
 			@Override
 			public @Nullable Object readStrictly(byte[] json, Type type) {
 				return readers.computeIfAbsent(type, readerFor).readValue(json);
+			}
+
+			@Override
+			public void checkFractions(byte[] json, Type type) {
+				readers.computeIfAbsent(type, readerFor).readValue(trees.readTree(json));
 			}
 
 			/**
@@ -106,6 +118,17 @@ public final class QueueJsonAutoConfiguration {
 			}
 
 		};
+	}
+
+	/** Builds trees in which a number such as 25.0 is a whole number. */
+	@SuppressWarnings("serial")
+	private static final class WholeNumbers extends JsonNodeFactory {
+
+		@Override
+		public ValueNode numberNode(BigDecimal number) {
+			return JsonPayloads.isWhole(number) ? numberNode(number.longValue()) : DecimalNode.valueOf(number);
+		}
+
 	}
 
 }

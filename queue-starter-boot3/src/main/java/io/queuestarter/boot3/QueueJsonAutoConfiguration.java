@@ -2,6 +2,9 @@ package io.queuestarter.boot3;
 
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,6 +15,13 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.DecimalNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ValueNode;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,13 +34,15 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 
+import io.queuestarter.actuate.guard.AnswerWriter;
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
 import io.queuestarter.autoconfigure.beans.JacksonSettings;
 import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 
 /**
- * Auto-configuration of payloads in JSON, with Jackson 2, which Spring Boot 3 has.
+ * Auto-configuration of payloads and answers in JSON, with Jackson 2, which Spring Boot 3
+ * has.
  *
  * @since 0.1.0
  */
@@ -38,7 +50,6 @@ import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 @AutoConfiguration(before = KafkaQueueAutoConfiguration.class,
 		afterName = "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration")
 @ConditionalOnClass(ObjectMapper.class)
-@ConditionalOnBean(ObjectMapper.class)
 public final class QueueJsonAutoConfiguration {
 
 	QueueJsonAutoConfiguration() {
@@ -46,6 +57,7 @@ public final class QueueJsonAutoConfiguration {
 
 	@Bean
 	@Lazy
+	@ConditionalOnBean(ObjectMapper.class)
 	@ConditionalOnMissingBean
 	JsonPayloads queueStarterJsonPayloads(ObjectProvider<ObjectMapper> mapper, Environment environment) {
 		ObjectMapper chosen = JacksonSettings.mapper(mapper);
@@ -59,9 +71,22 @@ public final class QueueJsonAutoConfiguration {
 		return payloads(chosen, strict);
 	}
 
+	@Bean
+	@Lazy
+	AnswerWriter queueStarterAnswerWriter() {
+		return JsonMapper.builder()
+			.addModule(new SimpleModule().addSerializer(Instant.class, ToStringSerializer.instance)
+				.addSerializer(Duration.class, ToStringSerializer.instance))
+			.enable(SerializationFeature.WRITE_ENUMS_USING_TO_STRING)
+			.build()::writeValueAsBytes;
+	}
+
 	private static JsonPayloads payloads(ObjectMapper mapper, ObjectReader strict) {
 		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
 		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
+		ObjectReader trees = strict.with(new WholeNumbers())
+			.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+			.withRootName("");
 		DroppedFields droppedFields = new DroppedFields(JacksonType.sourceOf(mapper));
 		return new JsonPayloads() {
 
@@ -86,6 +111,11 @@ public final class QueueJsonAutoConfiguration {
 			}
 
 			@Override
+			public void checkFractions(byte[] json, Type type) throws IOException {
+				readers.computeIfAbsent(type, readerFor).readValue(trees.readTree(json));
+			}
+
+			@Override
 			public @Nullable List<Object> fieldOf(Exception error) {
 				if (error instanceof JsonMappingException mismatch
 						&& !(error.getCause() instanceof JsonParseException)) {
@@ -103,6 +133,17 @@ public final class QueueJsonAutoConfiguration {
 			}
 
 		};
+	}
+
+	/** Builds trees in which a number such as 25.0 is a whole number. */
+	@SuppressWarnings("serial")
+	private static final class WholeNumbers extends JsonNodeFactory {
+
+		@Override
+		public ValueNode numberNode(BigDecimal number) {
+			return JsonPayloads.isWhole(number) ? numberNode(number.longValue()) : DecimalNode.valueOf(number);
+		}
+
 	}
 
 }

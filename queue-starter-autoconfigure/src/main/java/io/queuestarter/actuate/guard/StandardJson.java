@@ -1,6 +1,7 @@
 package io.queuestarter.actuate.guard;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Objects;
 
 import jakarta.servlet.http.HttpServletResponse;
@@ -15,14 +16,17 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.MimeType;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Keeps the application's mapper from shaping the web answers of the queue endpoints, by
- * writing them as {@link JsonText}. Spring Boot's isolated mapper would not do, because
- * it omits nulls and can be switched off. <em>Thread-safe.</em>
+ * writing them with an {@link AnswerWriter}. Spring Boot's isolated mapper would not do,
+ * because it omits nulls and can be switched off. <em>Thread-safe.</em>
  *
  * @since 0.1.0
  */
@@ -30,13 +34,21 @@ public final class StandardJson implements OperationInvokerAdvisor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(StandardJson.class);
 
+	private static final boolean HAS_JACKSON_3 = ClassUtils.isPresent("tools.jackson.databind.json.JsonMapper",
+			StandardJson.class.getClassLoader());
+
 	private final boolean forAllClients;
+
+	/** Null without Jackson; the application's converters then write the answers. */
+	private final @Nullable AnswerWriter writer;
 
 	/**
 	 * Creates the advisor. It must wrap all advisors that read or replace an answer.
 	 * @param forAllClients whether it applies to all web requests, or only to the page's
+	 * @param writer the writer, or {@code null} for that of Jackson 3
 	 */
-	public StandardJson(boolean forAllClients) {
+	public StandardJson(boolean forAllClients, @Nullable AnswerWriter writer) {
+		this.writer = (writer == null && HAS_JACKSON_3) ? new Jackson3() : writer;
 		this.forAllClients = forAllClients;
 	}
 
@@ -58,20 +70,44 @@ public final class StandardJson implements OperationInvokerAdvisor {
 		WebEndpointResponse<?> response = (answer instanceof WebEndpointResponse<?> given) ? given
 				: new WebEndpointResponse<>(answer);
 		Object body = response.getBody();
-		if (body == null || !isOurs(body)) {
+		if (body == null || !isOurs(body) || this.writer == null) {
 			return answer;
 		}
-		byte[] json = JsonText.write(body);
+		byte[] json = write(this.writer, body);
 		int status = response.getStatus();
 		MimeType contentType = Objects.requireNonNullElse(response.getContentType(), accepted.contentType());
 		return (RequestPath.HAS_SERVLETS && SpringMvc.send(json, status, contentType))
 				? new WebEndpointResponse<>(status) : new WebEndpointResponse<>(json, status, contentType);
 	}
 
+	private static byte[] write(AnswerWriter writer, Object body) {
+		try {
+			return writer.write(body);
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+	}
+
 	/** An application that extends an endpoint may answer with types of its own. */
 	private static boolean isOurs(Object body) {
 		return (body instanceof Record && body.getClass().getName().startsWith("io.queuestarter."))
 				|| OperationGuard.ALLOWED.equals(body);
+	}
+
+	/** Loaded only if the application has Jackson 3. */
+	static final class Jackson3 implements AnswerWriter {
+
+		/** Surrogates are escaped, because UTF-8 cannot encode half of a pair. */
+		private final JsonMapper mapper = JsonMapper.builder()
+			.disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+			.build();
+
+		@Override
+		public byte[] write(Object answer) {
+			return this.mapper.writeValueAsBytes(answer);
+		}
+
 	}
 
 	/**

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.handler.decode;
 
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,23 @@ public interface JsonPayloads {
 	 */
 	default @Nullable Object readStrictly(byte[] json, Type type) throws Exception {
 		return read(json, type);
+	}
+
+	/**
+	 * Throws like {@link #readStrictly}, but takes a number such as 25.0 for a whole one.
+	 */
+	default void checkFractions(byte[] json, Type type) throws Exception {
+		readStrictly(json, type);
+	}
+
+	/**
+	 * Whether a number with a decimal point or an exponent may stand for a whole one. A
+	 * larger number may not, because Jackson reads it as a double, which has 15 exact
+	 * digits.
+	 */
+	static boolean isWhole(BigDecimal number) {
+		return number.abs().compareTo(BigDecimal.valueOf(1_000_000_000_000_000L)) < 0
+				&& number.stripTrailingZeros().scale() <= 0;
 	}
 
 	/**
