@@ -18,10 +18,10 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  */
 /*
  * Because of their retries, the failed records of a burst end last. A minute later they
- * alone would be the latest, and the queue would seem to fail completely. So a failure is
- * backdated by up to ten seconds, to the first second in which a higher offset of its
- * partition succeeded. For example, if offset 8 succeeds in second 100 and offset 7 is
- * dead-lettered in second 104, both count in second 100.
+ * alone would be the latest, and the queue would seem to fail completely. So a failure
+ * remembers its neighbours: the successes of the first second in which a higher offset of
+ * its partition succeeded. The latest records include at least as many successes as their
+ * failures have neighbours. With steady traffic, they have that many anyway.
  */
 final class OutcomeWindow {
 
@@ -29,44 +29,34 @@ final class OutcomeWindow {
 
 	private static final int HOUR = 3_600;
 
-	private static final int MAX_BACKDATE_SECONDS = 10;
-
 	private static final int MIN_RECORDS = 20;
 
 	/** The latest first. */
 	private final NavigableMap<Long, Second> seconds = new TreeMap<>(Comparator.reverseOrder());
 
 	void add(long now, int partition, OffsetRanges offsets, OutcomeCounts counts) {
-		Second second = (counts.failed() > 0) ? secondOfFailure(now, partition, offsets.first(0)) : at(now);
+		Second second = this.seconds.computeIfAbsent(now, (key) -> new Second());
 		second.counts = second.counts.plus(counts);
-		second.changed = now;
 		if (counts.processed() > 0) {
 			second.highestProcessed.merge(partition, offsets.last(offsets.size() - 1), Math::max);
 		}
-	}
-
-	private Second secondOfFailure(long now, int partition, long offset) {
-		return this.seconds.headMap(now - MAX_BACKDATE_SECONDS, true)
-			.descendingMap()
-			.values()
-			.stream()
-			.filter((second) -> second.highestProcessed.getOrDefault(partition, -1L) > offset)
-			.findFirst()
-			.orElseGet(() -> at(now));
-	}
-
-	private Second at(long now) {
-		return this.seconds.computeIfAbsent(now, (key) -> new Second());
+		if (counts.failed() > 0) {
+			this.seconds.descendingMap()
+				.entrySet()
+				.stream()
+				.filter((
+						earlier) -> earlier.getValue().highestProcessed.getOrDefault(partition, -1L) > offsets.first(0))
+				.findFirst()
+				.ifPresent((found) -> second.neighbours.put(found.getKey(), found.getValue().counts.processed()));
+		}
 	}
 
 	/**
 	 * Stops counting the dead letters from before a second, because they are resolved.
 	 */
 	void forgetDeadLetters(long end) {
-		for (Second second : this.seconds.values()) {
-			if (second.changed < end) {
-				second.counts = second.counts.withoutDeadLetters();
-			}
+		for (Second second : this.seconds.tailMap(end, false).values()) {
+			second.counts = second.counts.withoutDeadLetters();
 		}
 	}
 
@@ -77,15 +67,13 @@ final class OutcomeWindow {
 	 */
 	OutcomeCounts latest(long now) {
 		OutcomeCounts sum = OutcomeCounts.NONE;
+		Map<Long, Double> neighbours = new HashMap<>();
 		Iterator<Map.Entry<Long, Second>> all = this.seconds.entrySet().iterator();
 		while (all.hasNext()) {
 			Map.Entry<Long, Second> second = all.next();
 			long age = now - second.getKey();
 			OutcomeCounts counts = second.getValue().counts;
 			double missing = MIN_RECORDS - sum.tried();
-			if (age > MAX_BACKDATE_SECONDS) {
-				second.getValue().highestProcessed.clear();
-			}
 			if (age < MINUTE) {
 				sum = sum.plus(counts);
 			}
@@ -99,9 +87,12 @@ final class OutcomeWindow {
 			}
 			else {
 				all.remove();
+				continue;
 			}
+			second.getValue().neighbours.forEach((time, count) -> neighbours.merge(time, count, Math::max));
 		}
-		return sum;
+		double lacking = neighbours.values().stream().mapToDouble(Double::doubleValue).sum() - sum.processed();
+		return (lacking > 0) ? sum.plus(new OutcomeCounts(lacking, Map.of(), Map.of(), Map.of())) : sum;
 	}
 
 	OutcomeCounts lastMinute(long now) {
@@ -112,16 +103,19 @@ final class OutcomeWindow {
 			.reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
 	}
 
-	/** The records that count in one second. */
+	/** The records that have ended in one second. */
 	private static final class Second {
 
 		/** By partition. */
 		private final Map<Integer, Long> highestProcessed = new HashMap<>();
 
-		private OutcomeCounts counts = OutcomeCounts.NONE;
+		/**
+		 * The number of neighbours of its failures, by the second in which they
+		 * succeeded.
+		 */
+		private final Map<Long, Double> neighbours = new HashMap<>();
 
-		/** The second in which the last of these records really ended. */
-		private long changed;
+		private OutcomeCounts counts = OutcomeCounts.NONE;
 
 	}
 
