@@ -7,7 +7,6 @@ data:
   proxy.yml: |
     spring.kafka.bootstrap-servers: kafka:9092
     kafka-queue:
-      preset: 2027b
       listeners:
         billing:
           group: billing

@@ -119,15 +119,12 @@ kafka-queue:
   defaults:
     retry:
       max-interval: 2s
-  listeners:
-    ledger-plain:
-      ledger:
-        defer-keys: false
 
 # The table shows what the failures of the locked account do
 logging:
   level:
     io.queuestarter.failures: off
+    org.springframework.kafka.listener: off
 
 ---
 # --page activates this profile

@@ -1,5 +1,4 @@
 kafka-queue:
-  preset: 2027b
   # In H2, the tables of outbox and inbox are created for you. Another database needs them in its migrations
   outbox:
     enabled: true

@@ -1,6 +1,5 @@
 # Demo of push delivery; the proxy itself is in src/proxy. To use it with your cluster, activate the profile 'kafka' and set KAFKA_BOOTSTRAP_SERVERS
 kafka-queue:
-  preset: 2027b
   listeners:
     billing:
       group: billing

@@ -190,7 +190,7 @@ public @interface QueueListener {
 	/**
 	 * Number of attempts before a record is dead-lettered; 1 disables retries, except
 	 * during an outage. Property: {@code retry.max-attempts}.
-	 * @return a number from 1; 3 by default, or 10 with the preset
+	 * @return a number from 1; 10 by default
 	 */
 	String maxAttempts() default "";
 

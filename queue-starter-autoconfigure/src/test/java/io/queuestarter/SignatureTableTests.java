@@ -89,10 +89,11 @@ class SignatureTableTests {
 			Map<String, TestRecord> bad = sendToAll(queues, signatures.keySet(), json("bad"));
 			queues.advance(Duration.ofSeconds(1));
 			Map<String, TestRecord> malformed = sendToAll(queues, signatures.keySet(), "{");
-			queues.advance(Duration.ofSeconds(3));
+			queues.advance(Duration.ofSeconds(15));
 
 			signatures.forEach((id, signature) -> {
-				assertThat(this.cards.get(id)).as("%s", signature).containsExactly("good", "bad", "bad", "bad");
+				assertThat(this.cards.get(id)).as("%s", signature).first().isEqualTo("good");
+				assertThat(this.cards.get(id)).as("%s", signature).hasSize(11).filteredOn("bad"::equals).hasSize(10);
 				assertThat(bad.get(id).awaitDeadLettered().exceptionMessage()).as("%s", signature)
 					.isEqualTo("Declined");
 				assertThat(malformed.get(id).awaitDeadLettered().reason()).as("%s", signature)

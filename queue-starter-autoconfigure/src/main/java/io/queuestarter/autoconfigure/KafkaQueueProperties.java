@@ -10,10 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.DefaultValue;
-import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.internal.control.browse.search.SearchSettings;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.view.observe.DoctorSettings;
@@ -25,8 +23,8 @@ import io.queuestarter.setting.QueueProperties;
  *
  * @param enabled Whether QueueListener methods run. With 'false', startup fails while any
  * such method remains.
- * @param preset Set of better defaults for queues: '2027b', '2027' or 'none'. Explicit
- * settings override it, and it does not apply to adopted listeners.
+ * @param preset Has no effect. Only '2027b' is accepted, whose values are the built-in
+ * ones.
  * @param requireUnits Whether a duration without a unit is refused. Otherwise it is read
  * as milliseconds, with a warning.
  * @param adopt Ids of the KafkaListener methods that run as queues, or "*" for all that
@@ -49,7 +47,7 @@ import io.queuestarter.setting.QueueProperties;
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
 public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nullable String preset,
-		@Nullable Boolean requireUnits, @DefaultValue List<String> adopt,
+		@DefaultValue("true") boolean requireUnits, @DefaultValue List<String> adopt,
 		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
@@ -62,20 +60,6 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 
 	public Set<String> listenerKeys() {
 		return (this.listeners != null) ? this.listeners.keySet() : Set.of();
-	}
-
-	/**
-	 * Resolves {@code send.type-mapping} with the preset.
-	 * @param environment knows where the preset is set
-	 * @return the value in effect
-	 */
-	public boolean sendTypeMapping(Environment environment) {
-		return Preset.of(this.preset, environment).flag("send.type-mapping", this.send.typeMapping());
-	}
-
-	/** Resolves {@code endpoints.standard-json} with the preset. */
-	boolean standardJson(Environment environment) {
-		return Preset.of(this.preset, environment).flag("endpoints.standard-json", this.endpoints.standardJson());
 	}
 
 	/** Whether any queue has lanes. */
@@ -248,7 +232,8 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * its alias in the producer's 'spring.json.type.mapping', and also name the type of a
 	 * value such as a UUID.
 	 */
-	public record Send(@DefaultValue("false") boolean applicationSerializers, @Nullable Boolean typeMapping) {
+	public record Send(@DefaultValue("false") boolean applicationSerializers,
+			@DefaultValue("true") boolean typeMapping) {
 	}
 
 	/**
@@ -289,7 +274,7 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * documented JSON, whatever the application's mapper is. The page always gets that
 	 * form.
 	 */
-	public record Endpoints(@Nullable Boolean standardJson) {
+	public record Endpoints(@DefaultValue("true") boolean standardJson) {
 	}
 
 	/**

@@ -157,9 +157,8 @@ public final class QueueEndpointAutoConfiguration {
 	// Applied after the guard and the mask, because it writes their results.
 	@Bean
 	@ConditionalOnWebApplication
-	StandardJson queueStarterStandardJson(KafkaQueueProperties properties, Environment environment,
-			ObjectProvider<AnswerWriter> writer) {
-		return new StandardJson(properties.standardJson(environment), writer.getIfAvailable());
+	StandardJson queueStarterStandardJson(KafkaQueueProperties properties, ObjectProvider<AnswerWriter> writer) {
+		return new StandardJson(properties.endpoints().standardJson(), writer.getIfAvailable());
 	}
 
 	@Bean

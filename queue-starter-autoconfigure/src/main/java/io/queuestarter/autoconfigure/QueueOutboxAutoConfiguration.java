@@ -145,7 +145,7 @@ public final class QueueOutboxAutoConfiguration {
 		RecordSerializers queueStarterOutboxSerializers(ObjectProvider<ProducerFactory<?, ?>> factories,
 				ObjectProvider<JsonPayloads> json, Environment environment) {
 			return RecordSerializers.of(ApplicationLookup.required(factories, PRODUCERS), json.getIfUnique(),
-					this.properties.send().applicationSerializers(), this.properties.sendTypeMapping(environment));
+					this.properties.send().applicationSerializers(), this.properties.send().typeMapping());
 		}
 
 		@Bean

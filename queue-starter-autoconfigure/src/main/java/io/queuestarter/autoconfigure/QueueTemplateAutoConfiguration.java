@@ -44,7 +44,7 @@ public final class QueueTemplateAutoConfiguration {
 		JsonPayloads mapper = json.getIfUnique();
 		return new Sender(() -> ApplicationLookup.required(factories, "QueueTemplate needs a ProducerFactory bean"),
 				(factory) -> RecordSerializers.of(factory, mapper, properties.send().applicationSerializers(),
-						properties.sendTypeMapping(context.getEnvironment())),
+						properties.send().typeMapping()),
 				new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
 				(template) -> observe(template, context), new QueueThreads(context.getClassLoader()));
 	}

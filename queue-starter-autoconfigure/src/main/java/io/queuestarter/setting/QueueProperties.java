@@ -49,9 +49,8 @@ import io.queuestarter.context.Foreign;
  * @param startup Waiting for the application before the queue joins its group.
  * @param shutdown Draining before partitions are revoked or the queue stops.
  * @param takeoverTime Time after a crash until another instance takes over. It sets
- * Kafka's session timeout, and heartbeats 16 times as often. Without it and without a
- * preset, Kafka's own values apply. Ordered queues and static members keep Kafka's
- * session unless you set this key yourself.
+ * Kafka's session timeout, and heartbeats 16 times as often. Ordered queues, static
+ * members and adopted listeners keep Kafka's session unless you set this key yourself.
  * @param reports Reports, through which each instance answers for the whole group.
  * @param lanes Lanes, which isolate traffic by a header.
  * @param zone Zones, which give priority to records from nearby.
@@ -60,15 +59,15 @@ import io.queuestarter.context.Foreign;
  */
 public record QueueProperties(@Nullable String group, @Setting(builtIn = "none", attribute = "inbox") String inbox,
 		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering,
-		@Setting(builtIn = "false") Boolean followTypeHeader, Dispatch dispatch, @Nullable Batch batch, Buffer buffer,
+		@Setting(builtIn = "true") Boolean followTypeHeader, Dispatch dispatch, @Nullable Batch batch, Buffer buffer,
 		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay,
 		@Setting(builtIn = "0s", min = "0ms", max = "3650d") Duration maxAge,
 		@Setting(builtIn = "dead_letter") TooOld onTooOld, Priority priority, FreshFirst freshFirst,
 		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,
 		@Setting(builtIn = "1h", min = "0ms", max = "1d") Duration maxTimeout, Retry retry, Ledger ledger, Dlq dlq,
 		CircuitBreaker circuitBreaker, Startup startup, Shutdown shutdown,
-		@Setting(min = "2s", max = "30m") @Nullable Duration takeoverTime, Reporting reports, Lanes lanes, Zone zone,
-		@Nullable Push push) {
+		@Setting(builtIn = "8s", min = "2s", max = "30m") @Nullable Duration takeoverTime, Reporting reports,
+		Lanes lanes, Zone zone, @Nullable Push push) {
 
 	/**
 	 * Whether records wait for earlier ones of their key or partition.
@@ -202,7 +201,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 */
 	public record Batch(@Setting(min = "1", attribute = "batchSize") Integer size,
 			@Setting(builtIn = "10ms", min = "0ms", max = "1m") Duration linger,
-			@Setting(builtIn = "false") Boolean keepOrder) {
+			@Setting(builtIn = "true") Boolean keepOrder) {
 
 	}
 
@@ -294,7 +293,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	}
 
 	/**
-	 * Retries of failed records.
+	 * Retries of failed records. By default, a record gets ten attempts, as in a plain
+	 * listener. Their nine delays add up to 15 seconds, or to 10.5 with the most jitter.
 	 *
 	 * @param maxAttempts Number of attempts before a record is dead-lettered. During an
 	 * outage, retries continue until 'give-up-after'.
@@ -324,14 +324,13 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * default is 'error-handler'.
 	 */
 	public record Retry(
-			@Setting(builtIn = "3", min = "1", max = "1000000", attribute = "maxAttempts") Integer maxAttempts,
-			@Setting(builtIn = "100ms", min = "0ms", max = "1d") Duration initialInterval,
-			@Setting(builtIn = "2.0", min = "1", max = "100") Double multiplier,
+			@Setting(builtIn = "10", min = "1", max = "1000000", attribute = "maxAttempts") Integer maxAttempts,
+			@Setting(builtIn = "200ms", min = "0ms", max = "1d") Duration initialInterval,
+			@Setting(builtIn = "1.5", min = "1", max = "100") Double multiplier,
 			@Setting(builtIn = "5m", min = "0ms", max = "1d") Duration maxInterval,
-			@Setting(builtIn = "1.0", min = "0", max = "1") Double jitter,
+			@Setting(builtIn = "0.3", min = "0", max = "1") Double jitter,
 			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
-			@Setting(builtIn = "false") Boolean giveUpOnTenants,
-			@Setting(builtIn = "false") Boolean pauseForFailingKeys,
+			@Setting(builtIn = "false") Boolean giveUpOnTenants, @Setting(builtIn = "true") Boolean pauseForFailingKeys,
 			@Setting(attribute = "outageFor") List<String> outageFor,
 			@Setting(attribute = "dlqFor") List<String> dlqFor,
 			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic, @Setting(builtIn = "true") Boolean crashSearch,
@@ -362,7 +361,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 */
 	public record Ledger(@Setting(min = "1") Integer capacity,
 			@Setting(builtIn = "500ms", min = "10ms", max = "1m") Duration commitInterval,
-			@Setting(builtIn = "false") Boolean deferKeys) {
+			@Setting(builtIn = "true") Boolean deferKeys) {
 
 	}
 
@@ -399,7 +398,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * breaker opens at the same time, but Resilience4j's meters and events show fewer
 	 * successes.
 	 */
-	public record CircuitBreaker(@Nullable String keyHeader, @Setting(builtIn = "true") Boolean reportAllSuccesses) {
+	public record CircuitBreaker(@Nullable String keyHeader, @Setting(builtIn = "false") Boolean reportAllSuccesses) {
 
 	}
 
@@ -407,9 +406,10 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * Waiting for the application before the queue joins its group.
 	 *
 	 * @param readyTimeout Maximum time that the queue waits at startup until the
-	 * application is ready, which is after its runners. With 0, there is no wait.
+	 * application is ready, which is after its runners. With 0, there is no wait, which
+	 * is the default for adopted listeners.
 	 */
-	public record Startup(@Setting(builtIn = "0s", min = "0ms", max = "1d") Duration readyTimeout) {
+	public record Startup(@Setting(builtIn = "1m", min = "0ms", max = "1d") Duration readyTimeout) {
 	}
 
 	/**
@@ -433,7 +433,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * 'dlq.exception-details: false' overrules it.
 	 */
 	public record Reporting(@Setting(builtIn = "queue-reports-{group}") String topic,
-			@Setting(builtIn = "false") Boolean exceptionMessages) {
+			@Setting(builtIn = "true") Boolean exceptionMessages) {
 
 	}
 

@@ -21,7 +21,6 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
-import org.springframework.core.env.Environment;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -110,7 +109,7 @@ public final class QueueTester implements AutoCloseable {
 			return RecordSerializers.of(beans.getBean(ProducerFactory.class), null, true, false);
 		}
 		TypeMapping mapping = null;
-		if (properties.sendTypeMapping(beans.getBean(Environment.class))) {
+		if (properties.send().typeMapping()) {
 			ProducerFactory<?, ?> producers = beans.getBeanProvider(ProducerFactory.class).getIfUnique();
 			mapping = TypeMapping.of((producers != null) ? producers.getConfigurationProperties() : Map.of(),
 					"the producer");

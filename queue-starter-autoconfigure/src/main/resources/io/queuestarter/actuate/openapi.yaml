@@ -6,7 +6,7 @@ info:
   description: |
     The actuator endpoints `queues`, `queuesearch`, `queuedlq` and `queuejobs`. Any instance answers for its whole consumer group.
 
-    Answers have this form with `kafka-queue.preset` or `kafka-queue.endpoints.standard-json: true`. Otherwise the application's JSON mapper decides.
+    Answers have this form whatever the settings of the application's JSON mapper are.
     Send `Accept: application/json`. Later releases may add fields, and values to the lists in `examples`.
 
     `x-right` says who sees a field:

@@ -25,10 +25,7 @@ class GeneratedClientTests {
 	@Test
 	void clientReadsTheAnswersAndStartsAMerge() throws ApiException {
 		String topic = Broker.newTopic("generated", 1);
-		try (QueueApp app = Checkout.exposed(QueueApp.of(Billing.class))
-			.with("topic", topic)
-			.with("kafka-queue.preset", 2027)
-			.start()) {
+		try (QueueApp app = Checkout.exposed(QueueApp.of(Billing.class)).with("topic", topic).start()) {
 			DefaultApi api = new DefaultApi(new ApiClient().setBasePath("http://localhost:"
 					+ app.context().getEnvironment().getProperty("local.server.port") + "/actuator"));
 			Broker.send(topic, "order-1", "declined");

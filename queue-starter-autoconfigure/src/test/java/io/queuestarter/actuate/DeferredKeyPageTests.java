@@ -33,9 +33,7 @@ class DeferredKeyPageTests extends BrowserVisits {
 			return new ProducerRecord<>(record.topic(), 0, "account-" + number % 20, record.value());
 		});
 
-		try (QueueApp app = Checkout.exposed(this.service.app(Accounts.class))
-			.with("kafka-queue.preset", "2027b")
-			.start()) {
+		try (QueueApp app = Checkout.exposed(this.service.app(Accounts.class)).start()) {
 			RigService.patiently().until(() -> app.bean(Accounts.class).booked.sum() == RECORDS / 20 * 19);
 
 			visit(app, "", null, (page) -> {

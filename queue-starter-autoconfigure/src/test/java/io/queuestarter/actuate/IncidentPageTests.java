@@ -154,7 +154,6 @@ class IncidentPageTests extends BrowserVisits {
 			.with("url", url)
 			// Both this and the queue's timeout are short, to save time.
 			.with("connection-timeout", 1_000)
-			.with("kafka-queue.preset", "2027")
 			.with("kafka-queue.inbox.initialize-schema", "always")
 			.with("server.servlet.context-path", "/billing")
 			.with("kafka-queue.security.write-roles", "SCOPE_queues.write");

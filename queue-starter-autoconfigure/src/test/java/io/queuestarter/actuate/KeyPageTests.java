@@ -116,7 +116,6 @@ class KeyPageTests extends BrowserVisits {
 
 	private QueueApp.Builder ledger() {
 		return Checkout.exposed(this.service.app(Ledger.class))
-			.with("kafka-queue.preset", "2027b")
 			.prepare((context) -> context.registerBean(QueuePayloadMask.class,
 					() -> (queue, part, text) -> text.replace("4711", "****")));
 	}

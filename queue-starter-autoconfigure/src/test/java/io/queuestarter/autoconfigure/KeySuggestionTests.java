@@ -60,7 +60,6 @@ class KeySuggestionTests {
 			listener.billing.timeout, kafka-queue.listeners.billing.timeout
 			listeners.max-in-flight, kafka-queue.listeners.<id>.dispatch.max-in-flight
 			show-payloads, dlq.show-payloads
-			defaults.preset, kafka-queue.preset
 			listeners.billing.dlq.max-merges, kafka-queue.dlq.max-merges
 			defaults.lanes.named.test.max-in-flight, dispatch.max-in-flight
 			defaults.lanes.named.test.push.url, push-url

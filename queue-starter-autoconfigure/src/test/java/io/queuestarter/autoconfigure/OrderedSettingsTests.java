@@ -1,12 +1,9 @@
 package io.queuestarter.autoconfigure;
 
-import java.util.stream.Stream;
-
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
-import org.springframework.core.NestedExceptionUtils;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
@@ -26,24 +23,10 @@ class OrderedSettingsTests {
 		.withBean(Ledger.class);
 
 	@ParameterizedTest
-	@CsvSource({ "ordering=partition,UNSUPPORTED,needs 'ordering: key'",
-			"ordering=unordered,UNSUPPORTED,needs 'ordering: key'", "lanes.header=lane,UNSUPPORTED,not work with lanes",
-			"ledger.capacity=100,OFF,not work with ledger.capacity" })
-	void deferringIsRefusedWhereItCannotWorkUnlessItIsADefault(String setting, Deferring result, String cause) {
-		ApplicationContextRunner other = this.runner.withPropertyValues(OWN + setting);
-
-		other.withPropertyValues(OWN + "ledger.defer-keys=true")
-			.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
-				.hasMessageContainingAll("ledger.defer-keys is true, set by", cause));
-		Stream.of("kafka-queue.preset=2027b", "kafka-queue.defaults.ledger.defer-keys=true")
-			.forEach((shared) -> other.withPropertyValues(shared)
-				.run((context) -> assertThat(settings(context).deferring()).isEqualTo(result)));
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "none,OFF", "2027,OFF", "2027b,ON" })
-	void onlyTheNewestPresetDefers(String preset, Deferring result) {
-		this.runner.withPropertyValues("kafka-queue.preset=" + preset)
+	@CsvSource({ "ordering=key,ON", "ordering=partition,UNSUPPORTED", "ordering=unordered,UNSUPPORTED",
+			"lanes.header=lane,UNSUPPORTED", "ledger.capacity=100,OFF" })
+	void keysAreDeferredWhereverThatCanWork(String setting, Deferring result) {
+		this.runner.withPropertyValues(OWN + setting)
 			.run((context) -> assertThat(settings(context).deferring()).isEqualTo(result));
 	}
 

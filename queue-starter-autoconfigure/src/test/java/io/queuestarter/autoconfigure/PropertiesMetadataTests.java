@@ -14,14 +14,12 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.core.env.StandardEnvironment;
 import org.springframework.kafka.annotation.EnableKafka;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.autoconfigure.settings.SettingKey;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
@@ -115,25 +113,13 @@ class PropertiesMetadataTests {
 		GeneratedTable.require("reference/configuration.md", "keys", List.of("Key", "Default", "Description"),
 				list("properties").stream()
 					.filter((property) -> nameOf(property).startsWith("kafka-queue."))
-					.map((property) -> List.of("`" + nameOf(property).replace(OF_QUEUE, "") + "`",
-							defaultWithPreset(property), String.valueOf(property.get("description")))));
+					.map((property) -> List.of("`" + nameOf(property).replace(OF_QUEUE, "") + "`", defaultOf(property),
+							String.valueOf(property.get("description")))));
 	}
 
-	private static String defaultWithPreset(Map<String, Object> property) {
-		String ofPreset = Preset.LATEST.rows().get(nameOf(property).replace("kafka-queue.", ""));
-		Object value = (ofPreset != null) ? ofPreset : property.get("defaultValue");
+	private static String defaultOf(Map<String, Object> property) {
+		Object value = property.get("defaultValue");
 		return (value != null) ? "`" + value + "`" : "";
-	}
-
-	@Test
-	void manualHasEachRowOfThePresets() throws IOException {
-		Preset older = Preset.of("2027", new StandardEnvironment());
-		String page = Files.readString(Path.of("../src/docs/reference/presets.md"));
-
-		Preset.LATEST.rows()
-			.forEach((key, value) -> assertThat(page)
-				.contains("| `%s` | `%s` | %s".formatted(("kafka-queue." + key).replace(OF_QUEUE, ""), value,
-						older.rows().containsKey(key) ? "`" + value + "` |" : "")));
 	}
 
 	private static String nameOf(Map<String, Object> property) {

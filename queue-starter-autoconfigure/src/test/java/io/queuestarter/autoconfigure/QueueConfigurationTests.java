@@ -63,7 +63,7 @@ class QueueConfigurationTests {
 			assertThat(settings.limits().records()).isEqualTo(1000);
 			assertThat(settings.limits().bytes()).isEqualTo(10 << 20);
 			assertThat(settings.limits().partitionRecords()).isEqualTo(500);
-			assertThat(value(settings, "retry.initial-interval")).isEqualTo("PT0.1S");
+			assertThat(value(settings, "retry.initial-interval")).isEqualTo("PT0.2S");
 			assertThat(settings.properties().ledger().commitInterval()).hasMillis(500);
 			assertThat(settings.properties().shutdown().drainTimeout()).hasSeconds(10);
 			assertThat(settings.properties().dlq().topic()).isEqualTo("{topic}-dlq");
@@ -555,13 +555,13 @@ class QueueConfigurationTests {
 			.run((context) -> assertThat(
 					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
 				.extracting(QueueProperties::batch)
-				.isEqualTo(new QueueProperties.Batch(100, Duration.ofMillis(10), false)));
+				.isEqualTo(new QueueProperties.Batch(100, Duration.ofMillis(10), true)));
 		this.runner.withBean(Batch.class)
 			.withPropertyValues("kafka-queue.defaults.batch.size=7", "kafka-queue.listeners.batch.batch.linger=1s")
 			.run((context) -> assertThat(
 					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
 				.extracting(QueueProperties::batch)
-				.isEqualTo(new QueueProperties.Batch(7, Duration.ofSeconds(1), false)));
+				.isEqualTo(new QueueProperties.Batch(7, Duration.ofSeconds(1), true)));
 	}
 
 	@Test
@@ -571,7 +571,7 @@ class QueueConfigurationTests {
 			.run((context) -> assertThat(
 					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
 				.extracting(QueueProperties::batch)
-				.isEqualTo(new QueueProperties.Batch(8, Duration.ofMillis(10), false)));
+				.isEqualTo(new QueueProperties.Batch(8, Duration.ofMillis(10), true)));
 		this.runner.withBean(Batch.class)
 			.withPropertyValues("kafka-queue.listeners.batch.batch.size=251")
 			.run((context) -> refused(context.getStartupFailure())
@@ -588,8 +588,8 @@ class QueueConfigurationTests {
 			.run((context) -> {
 				QueueSettings settings = context.getBean(Queues.class).find("batch").orElseThrow().settings();
 				assertThat(settings.lanes().served().values()).extracting((lane) -> lane.properties().batch())
-					.containsExactly(new QueueProperties.Batch(50, Duration.ofMillis(10), false),
-							new QueueProperties.Batch(4, Duration.ofMillis(10), false));
+					.containsExactly(new QueueProperties.Batch(50, Duration.ofMillis(10), true),
+							new QueueProperties.Batch(4, Duration.ofMillis(10), true));
 			});
 	}
 

@@ -28,12 +28,10 @@ public final class Settings {
 	private Settings() {
 	}
 
-	/** Resolves keys such as {@code dispatch.max-in-flight}, and {@code preset}. */
+	/** Resolves keys such as {@code dispatch.max-in-flight}. */
 	public static QueueSettings of(Map<String, ?> keys, boolean takesBatch) {
 		Map<String, Object> values = new LinkedHashMap<>();
-		keys.forEach((key, value) -> values.put(
-				key.equals("preset") ? "kafka-queue.preset" : "kafka-queue.listeners." + ID + "." + key,
-				value.toString()));
+		keys.forEach((key, value) -> values.put("kafka-queue.listeners." + ID + "." + key, value.toString()));
 		KafkaQueueProperties properties = new Binder(new MapConfigurationPropertySource(values))
 			.bindOrCreate("kafka-queue", KafkaQueueProperties.class);
 		Method method = ReflectionUtils.findMethod(Handlers.class, "handle", takesBatch ? List.class : String.class);

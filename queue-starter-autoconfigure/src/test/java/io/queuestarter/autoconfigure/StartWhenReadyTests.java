@@ -40,8 +40,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * With the preset, queues wait until the application is ready. One record is in the topic
- * before each start.
+ * Queues wait until the application is ready. One record is in the topic before each
+ * start.
  */
 @Tag("broker")
 class StartWhenReadyTests {
@@ -92,8 +92,8 @@ class StartWhenReadyTests {
 
 	@Test
 	@Variant(of = "queueJoinsItsGroupAfterTheRunners")
-	void withoutThePresetQueuesRunBesideTheRunners() {
-		withRunner(this::awaitRecord).with("kafka-queue.preset", "").start().close();
+	void withoutATimeoutQueuesRunBesideTheRunners() {
+		withRunner(this::awaitRecord).with("kafka-queue.defaults.startup.ready-timeout", "0s").start().close();
 	}
 
 	@Test
@@ -210,15 +210,13 @@ class StartWhenReadyTests {
 		SpringCaches.newRunner()
 			.withUserConfiguration(ExistingBeansTests.Application.class)
 			.withBean(Billing.class, () -> this.billing)
-			.withPropertyValues("kafka-queue.preset=2027", "topic=" + this.topic,
-					"spring.kafka.bootstrap-servers=" + Broker.bootstrap())
+			.withPropertyValues("topic=" + this.topic, "spring.kafka.bootstrap-servers=" + Broker.bootstrap())
 			.run((started) -> awaitRecord());
 	}
 
 	private QueueApp.Builder withRunner(Runnable runner) {
 		Broker.send(this.topic, null, "first");
 		return QueueApp.of()
-			.with("kafka-queue.preset", 2027)
 			.with("topic", this.topic)
 			.logging(ApplicationReadiness.class.getName(), Level.INFO)
 			.prepare((created) -> {

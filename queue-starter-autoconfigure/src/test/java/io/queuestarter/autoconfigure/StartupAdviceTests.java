@@ -7,7 +7,6 @@ import java.util.concurrent.CompletableFuture;
 
 import ch.qos.logback.classic.Level;
 import jakarta.validation.Valid;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,8 +15,6 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.kafka.annotation.KafkaHandler;
-import org.springframework.messaging.Message;
 import org.springframework.scheduling.annotation.Async;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
@@ -55,37 +52,6 @@ class StartupAdviceTests {
 
 		assertThat(warnings(surprised)).contains(key);
 		assertThat(warnings(surprised.withPropertyValues(key + "=" + value))).doesNotContain(key);
-	}
-
-	@Test
-	void giveUpAfterThatSparesPausedTenantsIsNamed() {
-		String setting = "retry.give-up-on-tenants";
-		ApplicationContextRunner tenants = this.runner.withBean(Billing.class)
-			.withPropertyValues("kafka-queue.defaults.dispatch.tenant-header=tenant");
-		ApplicationContextRunner limited = tenants.withPropertyValues("kafka-queue.defaults.retry.give-up-after=10s");
-
-		assertThat(warnings(limited)).contains(setting);
-		assertThat(List.of(tenants, limited.withPropertyValues("kafka-queue.preset=2027"),
-				limited.withPropertyValues("kafka-queue.defaults." + setting + "=false")))
-			.noneMatch((quiet) -> warnings(quiet).contains(setting));
-	}
-
-	@Test
-	void handlersThatGetMappedObjectsInsteadOfTextAreNamedOnce() {
-		String consumer = "spring.kafka.consumer.properties.spring.json.";
-		ApplicationContextRunner unmapped = this.runner.withBean(TakesAny.class)
-			.withBean(Audit.class)
-			.withPropertyValues("kafka-queue.defaults.lanes.header=lane",
-					"kafka-queue.defaults.lanes.named.test.values=test");
-		ApplicationContextRunner mapped = unmapped
-			.withPropertyValues(consumer + "type.mapping=ride:" + Audit.Trip.class.getName());
-
-		assertThat(warnings(mapped)).containsOnlyOnce("TakesAny.record takes any object")
-			.contains("TakesAny.message takes", "Audit.other takes", "spring.json.use.type.headers=false")
-			.doesNotContain("TakesAny.text", "Audit.charge");
-		assertThat(List.of(unmapped, mapped.withPropertyValues("kafka-queue.preset=2027"),
-				mapped.withPropertyValues(consumer + "use.type.headers=false")))
-			.noneMatch((quiet) -> warnings(quiet).contains("takes any object"));
 	}
 
 	@Test
@@ -191,38 +157,6 @@ class StartupAdviceTests {
 
 		@QueueListener(id = "billing", topics = "trips", groupId = "${group:billing}", batch = "${batch:}")
 		void charge(String trip) {
-		}
-
-	}
-
-	static class TakesAny {
-
-		@QueueListener(id = "record", topics = "record", groupId = "record")
-		void record(ConsumerRecord<String, Object> record) {
-		}
-
-		@QueueListener(id = "message", topics = "message", groupId = "message")
-		void message(Message<?> message) {
-		}
-
-		@QueueListener(id = "text", topics = "text", groupId = "text")
-		void text(ConsumerRecord<String, String> record) {
-		}
-
-	}
-
-	@QueueListener(id = "audit", topics = "audit", groupId = "audit")
-	static class Audit {
-
-		@KafkaHandler
-		void charge(Trip trip) {
-		}
-
-		@KafkaHandler(isDefault = true)
-		void other(Object value) {
-		}
-
-		record Trip(String id) {
 		}
 
 	}

@@ -36,7 +36,6 @@ import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.util.ClassUtils;
 
-import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.docs.Examples.Example;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
@@ -119,7 +118,6 @@ final class Recipe implements AutoCloseable {
 				.concat(components(),
 						hasDatabase ? Stream.of(Database.Beans.class, Transactions.class) : Stream.empty())
 				.toArray(Class<?>[]::new))
-			.with("kafka-queue.preset", Preset.LATEST.name())
 			.prepare((context) -> {
 				context.setClassLoader(loader);
 				this.types.stream()

@@ -60,8 +60,8 @@ final class MainJob {
 				.allMatch((instance) -> instance.get("queues/billing").json().at("/partitionList").size() == 1));
 		// First, so that a failure on the common pool starts the thread that writes
 		// copies.
-		List<String> toMerge = deadLetter("bad-card");
-		deadLetter("bad-amount");
+		List<String> toMerge = send("bad-card", 4);
+		awaitLetters(toMerge, send("bad-amount", 4));
 		processAndRetry();
 		keepLanesApart();
 		schedule();
@@ -74,12 +74,11 @@ final class MainJob {
 		awaitCharged(toMerge);
 	}
 
-	private List<String> deadLetter(String kind) {
-		List<String> bad = send(kind, 4);
+	private void awaitLetters(List<String> cards, List<String> amounts) {
 		awaitCommitted();
-		assertThat(letters(kind)).hasSize(4);
-		assertThat(bad).allSatisfy((id) -> assertThat(ids("failed")).filteredOn(id::equals).hasSize(3));
-		return bad;
+		assertThat(List.of("bad-card", "bad-amount")).allSatisfy((kind) -> assertThat(letters(kind)).hasSize(4));
+		assertThat(Stream.concat(cards.stream(), amounts.stream()))
+			.allSatisfy((id) -> assertThat(ids("failed")).filteredOn(id::equals).hasSize(10));
 	}
 
 	private void processAndRetry() {

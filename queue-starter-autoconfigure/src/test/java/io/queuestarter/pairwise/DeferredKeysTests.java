@@ -35,7 +35,7 @@ class DeferredKeysTests {
 	@CsvSource({ "20,1,60000,false,poison", "20,1,60000,true,poison", "2000,40,60000,true,down",
 			"128,64,60000,false,down" })
 	void healthyKeysKeepTheirRate(int accounts, int failing, int records, boolean hasLetters, String trouble) {
-		Setup setup = Ledgers.strict("2027b").with("dlq.enabled", hasLetters);
+		Setup setup = Ledgers.strict().with("dlq.enabled", hasLetters);
 		this.world = Ledgers.start(setup);
 		long usual = Ledgers.await(this.world, healthyOf(send(records, accounts, failing)), 120_000);
 
@@ -58,7 +58,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@CsvSource({ "1,0", "64,0", "1,50" })
 	void importDoesNotDelayOtherAccounts(int importing, int batchSize) {
-		Setup setup = Ledgers.strict("2027b");
+		Setup setup = Ledgers.strict();
 		this.world = Ledgers.start((batchSize > 0) ? setup.withBatches(batchSize) : setup);
 		this.world.send(30_000, (trip, number) -> {
 			trip.key = "import-" + number % importing;
@@ -79,7 +79,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
 	void keysThatFillTheWindowAloneAreDeferredInTheirPause(boolean isOutage) {
-		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		this.world = Ledgers.start(Ledgers.strict());
 		send(40_000, 64, 64);
 		poison(!isOutage);
 		if (isOutage) {
@@ -92,7 +92,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "deployment", "crash", "cut off", "setting off", "unordered" })
 	void backlogSurvives(String event) {
-		Setup setup = Ledgers.strict("2027b").on(2, 1);
+		Setup setup = Ledgers.strict().on(2, 1);
 		deferOneKey(setup);
 		Instance owner = owner();
 
@@ -122,7 +122,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@CsvSource({ "deployment,0", "crash,64" })
 	void catchingUpSurvives(String event, int mostRepeatsPerKey) {
-		Setup setup = Ledgers.strict("2027b").on(2, 1);
+		Setup setup = Ledgers.strict().on(2, 1);
 		this.world = Ledgers.start(setup);
 		this.world.down.add(BAD);
 		Ledgers.await(this.world, healthyOf(send(30_000, 100, 10)), 60_000);
@@ -144,7 +144,7 @@ class DeferredKeysTests {
 
 	@Test
 	void takeoverOfFailingKeysPausesNobody() {
-		Setup setup = Ledgers.strict("2027b");
+		Setup setup = Ledgers.strict();
 		this.world = Ledgers.start(setup);
 		this.world.down.add(BAD);
 		Ledgers.await(this.world, healthyOf(send(30_000, 200, 64)), 60_000);
@@ -157,7 +157,7 @@ class DeferredKeysTests {
 
 	@Test
 	void moreKeysStopThePartitionWithAFinding() {
-		this.world = Ledgers.start(Ledgers.strict("2027b").withReports());
+		this.world = Ledgers.start(Ledgers.strict().withReports());
 		this.world.down.add(BAD);
 		List<Trip> healthy = healthyOf(send(60_000, 400, 100));
 
@@ -172,7 +172,7 @@ class DeferredKeysTests {
 
 	@Test
 	void busyKeysLeaveRoomForAFailingOne() {
-		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		this.world = Ledgers.start(Ledgers.strict());
 		this.world.send(26_000, (trip, number) -> {
 			trip.key = "busy-" + number % 64;
 			trip.millis = 1_000;
@@ -186,7 +186,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@ValueSource(ints = { 20, 200 })
 	void quickOrEvenlySpreadBacklogIsNotDeferred(int accounts) {
-		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		this.world = Ledgers.start(Ledgers.strict());
 		this.world.send(40_000, (trip, number) -> {
 			trip.key = "account-" + number % accounts;
 			trip.millis = (accounts > 20) ? 200 : 0;
@@ -202,7 +202,7 @@ class DeferredKeysTests {
 	@ValueSource(longs = { 1, 15_000 })
 	void scheduledRecordWaitsForTheBacklogBeforeIt(long due) {
 		// Only a part of the backlog fits into this memory.
-		deferOneKey(Ledgers.strict("2027b").with("buffer.max-size", "2MB"));
+		deferOneKey(Ledgers.strict().with("buffer.max-size", "2MB"));
 		List<Trip> before = Ledgers.ofTenant(this.world.trips, BAD);
 		List<Trip> scheduled = this.world.send(40, (trip, number) -> {
 			trip.key = "account-0";
@@ -223,7 +223,7 @@ class DeferredKeysTests {
 
 	@Test
 	void scheduledRecordKeepsItsPlaceWhenItsKeyIsDeferred() {
-		this.world = Ledgers.start(Ledgers.strict("2027b").with("buffer.max-size", "2MB"));
+		this.world = Ledgers.start(Ledgers.strict().with("buffer.max-size", "2MB"));
 		this.world.down.add(BAD);
 		List<Trip> first = new ArrayList<>(Ledgers.ofTenant(send(200, 20, 1), BAD));
 		this.world.run(1_000);
@@ -245,7 +245,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void keyWithASkippedLaterRecordIsNotDeferred(boolean isDeployed) {
-		Setup setup = Ledgers.strict("2027b").withReports();
+		Setup setup = Ledgers.strict().withReports();
 		this.world = Ledgers.start(setup);
 		Trip skipped = send(10, 1, 1).get(5);
 		poison(true);
@@ -269,7 +269,7 @@ class DeferredKeysTests {
 
 	@Test
 	void operatorSkipsOnlyTheFirstRecordOfADeferredKey() {
-		deferOneKey(Ledgers.strict("2027b"));
+		deferOneKey(Ledgers.strict());
 		List<Trip> backlog = Ledgers.ofTenant(this.world.trips, BAD);
 
 		this.world.operator.command(Command.Action.SKIP, backlog.get(1_000));
@@ -282,7 +282,7 @@ class DeferredKeysTests {
 
 	@Test
 	void figuresCountTheBacklogAndNotTheLag() {
-		deferOneKey(Ledgers.strict("2027b").withReports());
+		deferOneKey(Ledgers.strict().withReports());
 		this.world.step = 1_000;
 		this.world.run(6 * Shop.MINUTE);
 
@@ -302,7 +302,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@ValueSource(ints = { 0, 1 })
 	void deadlyRecordInTheBacklogIsFound(int waiting) {
-		this.world = Ledgers.start(Ledgers.strict("2027b").with("dlq.enabled", true));
+		this.world = Ledgers.start(Ledgers.strict().with("dlq.enabled", true));
 		this.world.send(waiting, (trip, number) -> {
 			trip.key = "waiting";
 			trip.retryAfter = 600_000;
@@ -339,7 +339,7 @@ class DeferredKeysTests {
 
 	@Test
 	void keyOfADeadlyRecordWithoutALetterStopsNoOther() {
-		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		this.world = Ledgers.start(Ledgers.strict());
 		send(1, 1, 1).get(0).isDeadly = true;
 		this.world.step = 50;
 		this.world.run(60_000);
@@ -351,7 +351,7 @@ class DeferredKeysTests {
 
 	@Test
 	void keyThatHasLostDroppedRecordsToCompactionIsDeferred() {
-		this.world = Ledgers.start(Ledgers.strict("2027b"));
+		this.world = Ledgers.start(Ledgers.strict());
 		List<Trip> large = this.world.send(3_000, (trip, number) -> {
 			trip.key = "account-" + number % 2;
 			trip.bytes = 5_000;
@@ -370,7 +370,7 @@ class DeferredKeysTests {
 
 	@Test
 	void scheduledRecordsThatFillTheWindowAreAFinding() {
-		this.world = Ledgers.start(Ledgers.strict("2027b").withReports());
+		this.world = Ledgers.start(Ledgers.strict().withReports());
 		this.world.send(30_000, (trip, number) -> {
 			trip.key = "account-0";
 			trip.due = 1;
@@ -385,8 +385,7 @@ class DeferredKeysTests {
 
 	@Test
 	void oldRecordsExpireOnce() {
-		this.world = Ledgers
-			.start(Ledgers.strict("2027b").with("dlq.enabled", true).withReports().with("max-age", "1h"));
+		this.world = Ledgers.start(Ledgers.strict().with("dlq.enabled", true).withReports().with("max-age", "1h"));
 		this.world.run(10_000);
 		this.world.down.add(BAD);
 		this.world.send(40_000, (trip, number) -> {
@@ -405,7 +404,7 @@ class DeferredKeysTests {
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
 	void onlyRetentionCountsAsALoss(boolean isRetention) {
-		deferOneKey(Ledgers.strict("2027b"));
+		deferOneKey(Ledgers.strict());
 		this.world.leave(owner());
 		for (ConsumerRecord<byte[], byte[]> record : this.world.kafka.records(World.TOPIC)) {
 			if (isRetention ? record.offset() < 10_000 : record.offset() % 3 == 1) {
@@ -423,7 +422,7 @@ class DeferredKeysTests {
 
 	@Test
 	void backlogThatCannotBeReadIsAFindingUntilItCan() {
-		Setup setup = Ledgers.strict("2027b").withReports();
+		Setup setup = Ledgers.strict().withReports();
 		deferOneKey(setup);
 		this.world.kafka.isFetchDenied = true;
 		this.world.deploy(setup);
@@ -439,7 +438,7 @@ class DeferredKeysTests {
 
 	@Test
 	void interceptorForBytesPreventsRereading() {
-		this.world = Ledgers.start(Ledgers.strict("2027b").withReports());
+		this.world = Ledgers.start(Ledgers.strict().withReports());
 		owner().queue.setHasByteInterceptors(true);
 		send(30_000, 20, 1).forEach((trip) -> trip.millis = 0);
 		poison(true);

@@ -23,10 +23,9 @@ class FailingKeysTests {
 
 	/** Calls that began before the release succeed after its first failures. */
 	@ParameterizedTest
-	@CsvSource({ "2027b,1,plain,0", "2027b,2,plain,0", "2027b,1,batches,0", "2027b,1,circuit keys,0",
-			"2027,1,plain,150" })
-	void badReleaseWritesNoLetter(String preset, int instances, String feature, int letters) {
-		Setup setup = new Setup().with("preset", preset).with("ordering", "key").on(instances, 2);
+	@CsvSource({ "1,plain", "2,plain", "1,batches", "1,circuit keys" })
+	void badReleaseWritesNoLetter(int instances, String feature) {
+		Setup setup = new Setup().with("ordering", "key").on(instances, 2);
 		start(switch (feature) {
 			case "batches" -> setup.withBatches(20);
 			case "circuit keys" -> setup.with("circuit-breaker.key-header", "tenant");
@@ -43,7 +42,7 @@ class FailingKeysTests {
 		trips.forEach((trip) -> trip.isPoison = false);
 		this.world.finish(60_000);
 
-		assertThat(letters()).isEqualTo(letters);
+		assertThat(letters()).isZero();
 	}
 
 	@ParameterizedTest
@@ -132,7 +131,7 @@ class FailingKeysTests {
 	}
 
 	private static Setup ordered() {
-		return new Setup().withPreset().with("ordering", "key");
+		return new Setup().with("ordering", "key");
 	}
 
 	private void start(Setup setup) {

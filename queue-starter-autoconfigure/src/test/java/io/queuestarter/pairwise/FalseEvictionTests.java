@@ -56,7 +56,7 @@ class FalseEvictionTests {
 	}
 
 	private static World start(Setup setup, int instances) {
-		World world = setup.withPreset().on(instances, 6).start();
+		World world = setup.on(instances, 6).start();
 		world.isWatched = false;
 		world.run(1_000);
 		return world;

@@ -14,14 +14,14 @@ enum Feature {
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP, CLOCKS,
-	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PRESET, PROVIDER_DOWN, MAX_AGE, SLOW_DECODING, PARTLY_FAILED_BATCHES,
+	BROKEN_CONSUMER, SILENT_WRITES, LOST_OFFSETS, PROVIDER_DOWN, MAX_AGE, SLOW_DECODING, PARTLY_FAILED_BATCHES,
 	DEFERRED_KEYS;
 
 	/**
 	 * Features with which the rules of progress and of fair slots judge most occasions.
 	 */
 	static final Set<Feature> CALM = EnumSet.of(LANES, ZONES, CIRCUIT_KEYS, SCHEDULE, PRIORITY, TENANTS, ADAPTIVE,
-			ASYNCHRONOUS, SLOW_TENANT, TENANT_LIMIT, REPORTS, ATTEMPTS, PRESET);
+			ASYNCHRONOUS, SLOW_TENANT, TENANT_LIMIT, REPORTS, ATTEMPTS);
 
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
@@ -75,7 +75,6 @@ enum Feature {
 			case ATTEMPTS -> setup.with("retry.max-attempts", variant ? 2 : 5);
 			case GIVE_UP -> setup.with("retry.give-up-after", variant ? "10s" : "40s");
 			case MAX_AGE -> setup.with("max-age", variant ? "20s" : "90s");
-			case PRESET -> (variant && random.nextBoolean()) ? setup.with("preset", 2027) : setup.withPreset();
 			case REPORTS -> setup.withReports();
 			case DEFERRED_KEYS -> withDeferredKeys(setup, variant);
 		};
@@ -90,12 +89,7 @@ enum Feature {
 				|| setup.keys.containsKey("ledger.capacity")) {
 			return setup;
 		}
-		setup.with("ordering", "key").with("ledger.defer-keys", true);
-		if (setup.keys.containsKey("batch.size")) {
-			// As in the preset. maintainers/rare-limits.md, "Deferred keys", says what
-			// is repeated otherwise.
-			setup.with("batch.keep-order", true);
-		}
+		setup.with("ordering", "key");
 		return hasLittleMemory ? setup.with("buffer.max-size", "30KB") : setup;
 	}
 

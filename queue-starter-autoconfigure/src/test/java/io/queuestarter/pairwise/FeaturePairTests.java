@@ -107,7 +107,8 @@ class FeaturePairTests {
 	@ParameterizedTest
 	@ValueSource(ints = { 0, 1 })
 	void mergedRecordNeverRunsBesideOneOfItsKey(int merger) {
-		World world = new Setup().on(2, 2).with("ordering", "key").start();
+		// Otherwise so many failing keys would pause the queue for an hour.
+		World world = new Setup().on(2, 2).with("ordering", "key").with("retry.give-up-after", "0s").start();
 		List<Trip> merged = world.send(20 * SCALE, (trip, number) -> {
 			trip.key = "card" + number % 20;
 			trip.isPoison = true;
@@ -462,7 +463,7 @@ class FeaturePairTests {
 		world.finish(10 * MINUTE);
 
 		assertThat(world.kafka.records(World.SIDE + "-scheduled")).isNotEmpty();
-		assertThat(trips).allMatch((trip) -> trip.starts.size() == 3 && trip.letter != null);
+		assertThat(trips).allMatch((trip) -> trip.starts.size() == 10 && trip.letter != null);
 		assertThat(trips).allSatisfy((trip) -> assertThat(DeadLetterHeaders.original(trip.letter))
 			.containsExactlyElementsOf(world.kafka.log(trip.source()).get((int) trip.offset).headers()));
 	}

@@ -174,7 +174,7 @@ class FullSideTopicTests {
 		start(new Setup().with("retry.give-up-after", "1m"));
 		List<Trip> failing = sendFailing(40, (trip) -> trip.millis = 1_000);
 
-		run(110);
+		run(135);
 
 		assertThat(failing).allSatisfy((trip) -> {
 			assertThat(trip.deadLettered - trip.starts.get(0)).isBetween(60_000L, 85_000L);

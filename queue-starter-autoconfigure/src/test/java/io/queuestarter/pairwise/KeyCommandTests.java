@@ -178,7 +178,7 @@ class KeyCommandTests {
 	}
 
 	private static Setup ordered() {
-		return new Setup().withPreset().with("ordering", "key").with("retry.max-attempts", 1_000).on(2, 2);
+		return new Setup().with("ordering", "key").with("retry.max-attempts", 1_000).on(2, 2);
 	}
 
 	private void start(String state) {

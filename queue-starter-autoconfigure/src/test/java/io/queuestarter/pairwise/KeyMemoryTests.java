@@ -11,8 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The records that wait for a key or tenant do not take the memory of the others. No
- * preset is needed.
+ * The records that wait for a key or tenant do not take the memory of the others.
  */
 @ExtendWith(Quiet.class)
 class KeyMemoryTests {
@@ -20,7 +19,7 @@ class KeyMemoryTests {
 	@ParameterizedTest
 	@CsvSource({ "1,plain", "30,plain", "1,batches", "1,lanes" })
 	void failingKeysLeaveMemoryForOthers(int keys, String feature) {
-		Setup setup = Ledgers.strict("none");
+		Setup setup = Ledgers.strict();
 		World world = Ledgers.start(switch (feature) {
 			case "batches" -> setup.withBatches(20);
 			case "lanes" -> setup.withLanes();
@@ -47,7 +46,7 @@ class KeyMemoryTests {
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 3 })
 	void busyKeysLeaveMemoryForAnotherPartition(int keysPerPartition) {
-		World world = Ledgers.start(Ledgers.strict("none").on(1, 3));
+		World world = Ledgers.start(Ledgers.strict().on(1, 3));
 		List<Trip> busy = world.send(3_000, (trip, number) -> {
 			trip.partition = number % 2;
 			trip.key = "busy-" + number % (2 * keysPerPartition);
@@ -74,7 +73,7 @@ class KeyMemoryTests {
 	@ParameterizedTest
 	@CsvSource({ "1,500,true", "40,3000,false" })
 	void nothingIsDroppedUnlessItBlocksOthers(int keys, int records, boolean fails) {
-		World world = Ledgers.start(Ledgers.strict("none"));
+		World world = Ledgers.start(Ledgers.strict());
 		world.send(records, (trip, number) -> {
 			trip.key = "account-" + number % keys;
 			trip.bytes = 5_000;

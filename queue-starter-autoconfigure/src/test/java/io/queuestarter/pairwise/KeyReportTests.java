@@ -85,9 +85,9 @@ class KeyReportTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "2027b,true,true", "2027b,false,false", "2027,true,false" })
-	void messagesLeaveTheOwnerOnlyIfBothSettingsAllowIt(String preset, boolean hasDetails, boolean isReported) {
-		start(ordered().with("preset", preset).with("dlq.exception-details", hasDetails));
+	@CsvSource({ "true,true,true", "true,false,false", "false,true,false" })
+	void messagesLeaveTheOwnerOnlyIfBothSettingsAllowIt(boolean hasMessages, boolean hasDetails, boolean isReported) {
+		start(ordered().with("reports.exception-messages", hasMessages).with("dlq.exception-details", hasDetails));
 		send("acct-7", 2, 0).get(0).isPoison = true;
 		this.world.run(10_000);
 
@@ -117,7 +117,7 @@ class KeyReportTests {
 	}
 
 	private static Setup ordered() {
-		return new Setup().withPreset().withReports().with("ordering", "key").with("dlq.enabled", false).on(2, 2);
+		return new Setup().withReports().with("ordering", "key").with("dlq.enabled", false).on(2, 2);
 	}
 
 	private void start(Setup setup) {

@@ -35,8 +35,8 @@ final class Ledgers {
 		return world;
 	}
 
-	static Setup strict(String preset) {
-		return new Setup().with("preset", preset).with("ordering", "key").with("dlq.enabled", false);
+	static Setup strict() {
+		return new Setup().with("ordering", "key").with("dlq.enabled", false);
 	}
 
 	/** Runs until records are finished, and returns the milliseconds that this took. */

@@ -26,14 +26,14 @@ class LongWaitTests {
 	@ValueSource(booleans = { false, true })
 	void requestedDelayOutlivesItsInstanceWithItsAttempts(boolean isKilled) {
 		World world = new Setup().start();
-		Trip trip = sendDelayed(world, 5);
+		Trip trip = sendDelayed(world, 99);
 		assertThat(world.kafka.commits.get(trip.source()).offset()).isOne();
 		assertThat(world.instances.get(0).queue.records().stream().flatMap((records) -> records.first(1).stream()))
 			.singleElement()
 			.extracting(OpenRecord::attempt)
 			.isEqualTo(1);
 
-		for (int restart = 0; restart < 2; restart++) {
+		for (int restart = 0; restart < 9; restart++) {
 			Consumer<Instance> end = isKilled ? world::crash : world::leave;
 			end.accept(world.instances.get(0));
 			world.join();
@@ -42,7 +42,7 @@ class LongWaitTests {
 		world.finish(MINUTE);
 
 		assertThat(trip.letter).isNotNull();
-		assertThat(trip.starts).extracting((start) -> start / MINUTE).containsExactly(0L, 20L, 40L);
+		assertThat(trip.starts).extracting((start) -> start / MINUTE).containsExactly(0L, 20L, 40L, 60L, 80L, 100L, 120L, 140L, 160L, 180L);
 	}
 
 	@ParameterizedTest

@@ -71,13 +71,9 @@ class NewestWinsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "key,2027b,true,true", "key,2027b,false,true", "partition,2027b,true,true", "key,2027,true,false" })
-	void laterRecordsRunAgainAfterAFailureInTheirBatch(String ordering, String preset, boolean hasLetters,
-			boolean runAgain) {
-		start(new Setup().with("preset", preset)
-			.with("ordering", ordering)
-			.with("dlq.enabled", hasLetters)
-			.withBatches(100));
+	@CsvSource({ "key,true", "key,false", "partition,true" })
+	void laterRecordsRunAgainAfterAFailureInTheirBatch(String ordering, boolean hasLetters) {
+		start(new Setup().with("ordering", ordering).with("dlq.enabled", hasLetters).withBatches(100));
 		this.world.namesAllFailures = true;
 
 		this.world.send(30, (trip, number) -> {
@@ -86,7 +82,7 @@ class NewestWinsTests {
 		});
 		this.world.finish(60_000);
 
-		assertThat(lastOfEachKey().values()).allMatch((last) -> last.offset % 3 == (runAgain ? 2 : 0));
+		assertThat(lastOfEachKey().values()).allMatch((last) -> last.offset % 3 == 2);
 	}
 
 	@ParameterizedTest
@@ -177,7 +173,9 @@ class NewestWinsTests {
 			"key,0,2000,nothing" })
 	void lettersThatAreStoredInAPauseRunBeforeTheWaitingRecords(String ordering, int batchSize, int bytes,
 			String event) {
+		// Each failure becomes a letter at once, instead of starting a pause.
 		Setup setup = new Setup().with("ordering", ordering)
+			.with("retry.give-up-after", "0s")
 			.with("retry.max-attempts", 1)
 			.with("buffer.max-size", "60KB")
 			.on(2, 2);
@@ -263,7 +261,7 @@ class NewestWinsTests {
 	}
 
 	private static Setup ordered() {
-		return new Setup().withPreset().with("ordering", "key");
+		return new Setup().with("ordering", "key");
 	}
 
 	private void start(Setup setup) {

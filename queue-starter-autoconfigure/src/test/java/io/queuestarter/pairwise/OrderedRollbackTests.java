@@ -31,7 +31,7 @@ class OrderedRollbackTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "key", "partition" })
 	void plainConsumerGetsNoKeyThatAStoppingInstanceStillRuns(String ordering) {
-		World world = new Setup().withPreset().with("ordering", ordering).on(2, 6).withReports().start();
+		World world = new Setup().with("ordering", ordering).on(2, 6).withReports().start();
 		world.run(5_000);
 		List<Trip> slow = world.send(6, (trip, number) -> {
 			trip.key = "rider";

@@ -115,7 +115,7 @@ class OutageOrBadDataTests {
 			trip.service = (number % 101 == 100) ? never : null;
 		});
 
-		world.finish(10 * MINUTE);
+		world.finish(33 * MINUTE);
 
 		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip.service != null));
 	}
@@ -127,7 +127,8 @@ class OutageOrBadDataTests {
 		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
 		List<Trip> trips = world.send(100, (trip, number) -> trip.service = (number < 6) ? never : null);
 
-		world.finish(11 * MINUTE);
+		// Six records, each with ten timeouts and their delays.
+		world.finish(33 * MINUTE);
 
 		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip.service != null));
 	}

@@ -27,9 +27,6 @@ final class OutcomeRules {
 
 	private static final long MINUTE = 60_000;
 
-	/** A failure may count this much earlier: maintainers/verdict.md. */
-	private static final long RETRY_MILLIS = 10_000;
-
 	private static final long INTERVAL_MILLIS = 5_000;
 
 	/** Interval of the count of dead letters, and its way into the reports. */
@@ -116,13 +113,17 @@ final class OutcomeRules {
 	private void requireVerdict(Verdict verdict) {
 		long now = this.world.millis();
 		long letters = count((trip) -> trip.deadLettered < now - 2 * REPORTED_MILLIS);
-		long failed = count((trip) -> trip.hasFailed
-				&& trip.deadLettered > Math.max(this.lastLeft, now - MINUTE + RETRY_MILLIS + REPORTED_MILLIS)
-				&& trip.deadLettered < now - REPORTED_MILLIS);
+		Predicate<Trip> isCounted = (trip) -> trip.hasFailed
+				&& trip.deadLettered > Math.max(this.lastLeft, now - MINUTE + REPORTED_MILLIS)
+				&& trip.deadLettered < now - REPORTED_MILLIS;
+		long failed = count(isCounted);
+		// maintainers/verdict.md: failures count together with their neighbours.
+		long since = this.world.trips.stream().filter(isCounted).mapToLong((trip) -> trip.sent).min().orElse(now);
+		long neighbours = count((trip) -> trip.succeeded >= since && trip.succeeded < since + MINUTE);
 		// Each topic, lane and instance may fill up with 20 older records.
 		long processed = Math.min(count((trip) -> trip.successes > 0),
-				count((trip) -> trip.succeeded > now - MINUTE - REPORTED_MILLIS)
-						+ 40L * this.world.sources.size() * this.world.instances.size());
+				Math.max(neighbours, count((trip) -> trip.succeeded > now - MINUTE - REPORTED_MILLIS)
+						+ 40L * this.world.sources.size() * this.world.instances.size()));
 		// A count that has failed is repeated after its interval. Until then, the verdict
 		// says so.
 		boolean awaitsCount = now < this.countsFailUntil + COUNT_MILLIS

@@ -81,7 +81,21 @@ class OutcomeTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "600, 0", "600, 1", "3000, 0" })
+	@CsvSource({ "20, false", "30, true" })
+	void lateFailuresAreJudgedByTheirTrueShare(int percent, boolean pages) {
+		start(new Setup());
+		this.world.isWatched = false;
+
+		traffic(120, 20, (trip, number) -> {
+			trip.isPoison = number / 2 % 10 < percent / 10;
+			trip.millis = trip.isPoison ? 2_000 : 0;
+		});
+
+		assertThat(pages()).isEqualTo(pages);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0, 0", "600, 0", "600, 1", "3000, 0", "3000, 1" })
 	void fewBadRecordsOfABurstPageNobodyAlthoughTheyEndLast(int millis, int laterPerSecond) {
 		start(new Setup());
 		this.world.send(2_000, (trip, number) -> {
@@ -126,9 +140,11 @@ class OutcomeTests {
 		assertThat(verdict().text()).contains("retry: 540 records").doesNotContain("All is well");
 	}
 
-	@Test
-	void renamedFieldThatThrowsInTheHandlerIsNamedBesideItsPause() {
-		start(new Setup());
+	/** With few attempts, some records are dead-lettered before the pause. */
+	@ParameterizedTest
+	@CsvSource({ "10,", "2,java.lang.IllegalStateException" })
+	void renamedFieldThatThrowsInTheHandlerIsNamedBesideItsPause(int attempts, String ofLetters) {
+		start(new Setup().with("retry.max-attempts", attempts));
 		this.world.isWatched = false;
 		traffic(30, 100, (trip, number) -> trip.isPoison = false);
 
@@ -136,7 +152,7 @@ class OutcomeTests {
 
 		assertThat(verdict().level()).isEqualTo(Verdict.Level.BAD);
 		assertThat(verdict().text()).contains("They fail with IllegalStateException.");
-		assertThat(verdict().exception()).isEqualTo(IllegalStateException.class.getName());
+		assertThat(verdict().exception()).isEqualTo(ofLetters);
 	}
 
 	@Test

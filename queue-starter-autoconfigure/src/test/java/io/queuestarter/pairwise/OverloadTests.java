@@ -99,17 +99,17 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@CsvSource(textBlock = """
-			1, 5, 3
+			1, 5, 10
 			# These look like a partial outage, until later records have succeeded.
-			1, 45, 6
-			2, 20, 6
+			1, 45, 13
+			2, 20, 13
 			""")
 	void recordsThatAlwaysHangDoNotSlowTheRest(int instances, int hanging, int mostAttempts) {
 		World world = idle(new Setup(), instances);
 		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
 		List<Trip> bad = world.send(hanging, (trip, number) -> trip.service = never);
 
-		for (int second = 0; second < 200; second += 2) {
+		for (int second = 0; second < 500; second += 2) {
 			List<Trip> good = world.send(60, (trip, number) -> trip.millis = 200);
 			world.run(2_000);
 			assertThat(good).allMatch((trip) -> trip.processed < trip.sent + 700);
@@ -126,7 +126,7 @@ class OverloadTests {
 		world.run(5 * MINUTE);
 
 		Trip good = world.send(1, (trip, number) -> trip.millis = 50).get(0);
-		for (int second = 0; second < 600; second += 10) {
+		for (int second = 0; second < 2_000; second += 10) {
 			world.run(10_000);
 			world.send(1, (trip, number) -> trip.millis = 50);
 		}
@@ -238,9 +238,9 @@ class OverloadTests {
 		world.run(2_000);
 		List<Trip> bad = world.send(100, (trip, number) -> trip.service = expired);
 
-		world.run(2_000);
+		world.run(16_000);
 
-		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() == 3);
+		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() == 10);
 	}
 
 	@Test

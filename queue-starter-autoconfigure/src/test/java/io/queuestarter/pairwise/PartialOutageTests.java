@@ -175,35 +175,35 @@ class PartialOutageTests {
 	}
 
 	@Test
-	void oneInAHundredOfABacklogGetsThreeAttempts() {
+	void oneInAHundredOfABacklogGetsTenAttempts() {
 		World world = start(new Setup());
 
 		send(world, 3_000, 1, hangingUntil(world, 60 * MINUTE));
-		world.finish(2 * MINUTE);
+		world.finish(6 * MINUTE);
 
 		assertThat(world.trips).filteredOn((trip) -> trip.service != null)
 			.isNotEmpty()
-			.allMatch((trip) -> trip.letter != null && trip.starts.size() == 3);
+			.allMatch((trip) -> trip.letter != null && trip.starts.size() == 10);
 	}
 
 	@Test
-	@Variant(of = "oneInAHundredOfABacklogGetsThreeAttempts")
-	void oneInAHundredThatAlwaysHangsGetsThreeAttempts() {
+	@Variant(of = "oneInAHundredOfABacklogGetsTenAttempts")
+	void oneInAHundredThatAlwaysHangsGetsTenAttempts() {
 		World world = start(new Setup());
 
 		flow(world, 600, 1, new SmallService(100_000, () -> 60 * MINUTE));
-		world.finish(2 * MINUTE);
+		world.finish(6 * MINUTE);
 
 		assertThat(world.trips).filteredOn((trip) -> trip.service != null)
 			.isNotEmpty()
-			.allMatch((trip) -> trip.letter != null && trip.starts.size() == 3);
+			.allMatch((trip) -> trip.letter != null && trip.starts.size() == 10);
 	}
 
 	@Test
 	void recordsAreGivenUpAsInAnyOutage() {
 		World world = start(new Setup().with("retry.give-up-after", "3m"));
 
-		flow(world, 480, 5, new SmallService(100_000, () -> 60 * MINUTE));
+		flow(world, 780, 5, new SmallService(100_000, () -> 60 * MINUTE));
 
 		assertThat(world.trips).filteredOn((trip) -> trip.service != null && trip.sent < MINUTE)
 			.isNotEmpty()

@@ -200,12 +200,12 @@ class ProviderOutageTests {
 		assertThat(millisToProcess(this.world.send(1, (trip, number) -> {
 			trip.tenant = "b";
 			trip.isPoison = true;
-		}))).isLessThan(1_000);
+		}))).as("the delays of its ten attempts").isLessThan(16_000);
 		assertThat(pausedCircuits()).containsExactly("billing.a");
 	}
 
 	@Test
-	void longCallsLetABrokenHandlerDeadLetterNoMoreRecords() {
+	void longCallsLetABrokenHandlerDeadLetterNoRecord() {
 		start(new Setup());
 		send(20, 25_000, (number) -> "up");
 		this.world.run(1_000);
@@ -214,7 +214,7 @@ class ProviderOutageTests {
 			this.world.run(this.world.step);
 		}
 		assertThat(pausedCircuits()).containsExactly("billing");
-		assertThat(Shop.finished(this.world.trips)).isBetween(1L, 200L);
+		assertThat(Shop.finished(this.world.trips)).isZero();
 	}
 
 	@Test
@@ -225,7 +225,7 @@ class ProviderOutageTests {
 			trip.tenant = trip.isPoison ? "bad" : "good";
 			trip.millis = 20;
 		});
-		this.world.finish(10_000);
+		this.world.finish(25_000);
 		assertThat(this.world.trips).allMatch((trip) -> (trip.letter != null) == trip.isPoison);
 	}
 

@@ -158,10 +158,9 @@ class ReportTests {
 		assertThat(verdict()).isEqualTo("All is well: no record is due.");
 	}
 
-	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
-	void fewRecordsThatAllMeetAnOutageNameItsException(boolean hasPreset) {
-		start(hasPreset ? new Setup().withPreset() : new Setup());
+	@Test
+	void fewRecordsThatAllMeetAnOutageNameItsException() {
+		start(new Setup());
 		this.world.down.add("a");
 		this.world.send(9, (trip, number) -> trip.partition = 0);
 

@@ -47,10 +47,6 @@ final class Setup {
 		return this;
 	}
 
-	Setup withPreset() {
-		return with("preset", "2027b");
-	}
-
 	Setup withLanes() {
 		return with("lanes.header", "lane").with("lanes.named.test.values", "test");
 	}

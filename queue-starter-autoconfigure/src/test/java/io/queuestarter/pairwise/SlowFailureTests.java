@@ -20,24 +20,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("simulation")
 class SlowFailureTests {
 
-	/** The service takes about a second whatever its load is, and declines 40 records. */
+	/** The service takes about a second whatever its load is, and declines 14 records. Over 150 slow failures in a row would lower the limit. */
 	@ParameterizedTest
 	@CsvSource({ "1, 0, 1000, 0", "1, 100, 1000, 0", "1, 300, 1000, 0", "1, 0, 1400, 100", "50, 0, 3000, 0",
 			"50, 100, 1000, 0" })
 	void quickSuccessesGiveSlowFailuresNoFurtherAttempts(int quickCalls, long quick, long failing, long spread) {
-		World world = new Setup().with("dispatch.max-in-flight", 20).start();
+		World world = new Setup().with("dispatch.max-in-flight", 7).start();
 		succeed(world, quickCalls, quick);
 		world.send(5, (trip, number) -> trip.millis = 1_000 + number * spread);
 		world.run(2_000);
 
-		List<Trip> poison = world.send(40, (trip, number) -> {
+		List<Trip> poison = world.send(14, (trip, number) -> {
 			trip.millis = failing;
 			trip.isPoison = true;
 		});
 		world.finish(10 * Shop.MINUTE);
 
-		assertThat(poison.stream().mapToInt((trip) -> trip.starts.size()).sum()).isEqualTo(120);
-		assertThat(poison).allMatch((trip) -> trip.deadLettered - trip.sent < 8 * failing);
+		assertThat(poison.stream().mapToInt((trip) -> trip.starts.size()).sum()).isEqualTo(140);
+		// 140 calls in 7 slots, and the delays between the attempts.
+		assertThat(poison).allMatch((trip) -> trip.deadLettered - trip.sent < 20 * failing + 15_000);
 	}
 
 	/** Calls took 100 ms before. The records arrive at once, or a little too quickly. */
@@ -64,13 +65,11 @@ class SlowFailureTests {
 
 	/** The service has never been quicker, so no success shows that calls queue. */
 	@ParameterizedTest
-	@Cases(value = { "true, 1, 3000, 480, 0", "false, 1, 3000, 480, 10", "true, 2, 3000, 480, 0" },
-			variants = { "true, 1, 3000, 40, 0", "true, 1, 3000, 100, 0", "true, 1, 4000, 480, 0",
-					"true, 1, 2000, 480, 0", "false, 2, 3000, 480, 10" })
-	void serviceThatIsAlwaysSlowAndHidesItsTimeoutIsKeptBusy(boolean hasPreset, int instances, long millis, int keys,
-			int mostLetters) {
+	@Cases(value = { "1, 3000, 480", "2, 3000, 480" },
+			variants = { "1, 3000, 40", "1, 3000, 100", "1, 4000, 480", "1, 2000, 480" })
+	void serviceThatIsAlwaysSlowAndHidesItsTimeoutIsKeptBusy(int instances, long millis, int keys) {
 		Setup setup = new Setup().on(instances, 4).with("ordering", (keys < 480) ? "key" : "unordered");
-		World world = (hasPreset ? setup.withPreset() : setup).start();
+		World world = setup.start();
 		world.isWatched = false;
 		world.run(7_000);
 		SmallService service = new SmallService(10, () -> millis);
@@ -84,7 +83,7 @@ class SlowFailureTests {
 		world.run(300_000);
 
 		assertThat(trips.stream().filter((trip) -> trip.successes > 0).count()).isGreaterThan(300);
-		assertThat(trips.stream().filter((trip) -> trip.letter != null).count()).isLessThanOrEqualTo(mostLetters);
+		assertThat(trips.stream().filter((trip) -> trip.letter != null).count()).isZero();
 	}
 
 	/** A call takes two seconds whether it fails or not. */

@@ -177,9 +177,9 @@ final class World implements TimeSource {
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.served().forEach((name, lane) -> served.put(name, seeded(lane, random)));
 		QueueProperties.Retry retry = settings.properties().retry();
-		// Delays are capped to keep lives short, but not those within the preset's
+		// Delays are capped to keep lives short, but not those within the default
 		// attempts.
-		Duration longest = Duration.ofSeconds(settings.isDefault("retry.jitter") ? 4 : 6);
+		Duration longest = Duration.ofSeconds(6);
 		Backoff backoff = new Backoff(retry.initialInterval(), retry.multiplier(), longest, retry.jitter(),
 				random::nextDouble);
 		return settings

@@ -52,9 +52,9 @@ public final class Soak {
 			FileSystemUtils.deleteRecursively(folder);
 			logToFile(Files.createDirectories(folder).resolve("controller.log"));
 			System.out.printf(
-					"Soak of %d min with seed %d, the %s group protocol, preset %s, and %d records a second for each of %d queues, ten times as many for the ledger%nLogs and history: %s%nStarting three brokers, PostgreSQL and three instances%n",
-					options.minutes(), options.seed(), options.groupProtocol(), options.preset(), options.rate(),
-					Workload.QUEUES.size(), folder);
+					"Soak of %d min with seed %d, the %s group protocol, and %d records a second for each of %d queues, ten times as many for the ledger%nLogs and history: %s%nStarting three brokers, PostgreSQL and three instances%n",
+					options.minutes(), options.seed(), options.groupProtocol(), options.rate(), Workload.QUEUES.size(),
+					folder);
 			try (SoakSystem system = new SoakSystem(folder)) {
 				system.start(options);
 				new Soak(options, folder, system).run();

@@ -50,13 +50,11 @@ final class SoakInstance implements AutoCloseable {
 				"--spring.kafka.bootstrap-servers="
 						+ this.toBrokers.stream().map(Relay::bootstrap).collect(Collectors.joining(",")),
 				"--spring.kafka.consumer.properties.group.protocol=" + options.groupProtocol(),
-				"--kafka-queue.preset=" + options.preset(), "--kafka-queue.adopt=" + Workload.ADOPTED,
-				"--kafka-queue.inbox.initialize-schema=always", "--kafka-queue.outbox.enabled=true",
-				"--kafka-queue.outbox.initialize-schema=always",
+				"--kafka-queue.adopt=" + Workload.ADOPTED, "--kafka-queue.inbox.initialize-schema=always",
+				"--kafka-queue.outbox.enabled=true", "--kafka-queue.outbox.initialize-schema=always",
 				"--kafka-queue.listeners.pushed.group=" + Workload.PUSHED,
 				"--kafka-queue.listeners.pushed.push.topics=" + Workload.PUSHED,
 				"--kafka-queue.listeners.pushed.push.url=" + pushUrl,
-				"--kafka-queue.listeners.ledger.ledger.defer-keys=true",
 				"--kafka-queue.listeners.ledger.retry.max-interval=5s",
 				"--kafka-queue.listeners.unordered.dispatch.tenant-header=tenant");
 	}

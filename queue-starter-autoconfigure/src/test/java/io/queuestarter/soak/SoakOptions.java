@@ -11,7 +11,7 @@ import io.queuestarter.soak.service.Workload;
  * The system properties of a soak.
  *
  * @param minutes how long records are sent
- * @param seed chooses the faults, the group protocol and the preset
+ * @param seed chooses the faults and the group protocol
  * @param rate records a second for each queue but the ledger
  */
 record SoakOptions(int minutes, long seed, int rate) {
@@ -50,18 +50,10 @@ record SoakOptions(int minutes, long seed, int rate) {
 	}
 
 	/**
-	 * Seeds 1 and 2 have the preset, 3 and 4 do not, and so on. So it meets each
-	 * protocol.
-	 */
-	String preset() {
-		return ((this.seed + 1) % 4 >= 2) ? "2027b" : "none";
-	}
-
-	/**
 	 * The session that the manual promises. With the new protocol, the brokers decide.
 	 */
 	long sessionMillis(String queue) {
-		boolean isShort = !preset().equals("none") && groupProtocol().equals("classic")
+		boolean isShort = groupProtocol().equals("classic")
 				&& !Set.of(Workload.ORDERED, Workload.LEDGER, Workload.ADOPTED).contains(queue);
 		return isShort ? 8_000 : 45_000;
 	}

@@ -57,25 +57,18 @@ class RoundTripTests {
 	private final ByType byType = new ByType();
 
 	@Test
-	void withThePreset() {
-		roundTrip(true, false);
+	void withTheBuiltInSerializer() {
+		roundTrip(false);
 	}
 
 	@Test
-	@Variant(of = "withThePreset")
-	void withoutThePreset() {
-		roundTrip(false, false);
-	}
-
-	@Test
-	@Variant(of = "withThePreset")
+	@Variant(of = "withTheBuiltInSerializer")
 	void withTheSerializerOfTheApplication() {
-		roundTrip(true, true);
+		roundTrip(true);
 	}
 
-	private void roundTrip(boolean hasPreset, boolean usesOwnSerializer) {
-		Map<String, Object> properties = Map.of("kafka-queue.preset", hasPreset ? "2027" : "none",
-				"spring.kafka.properties.spring.json.type.mapping", MAPPING,
+	private void roundTrip(boolean usesOwnSerializer) {
+		Map<String, Object> properties = Map.of("spring.kafka.properties.spring.json.type.mapping", MAPPING,
 				"spring.kafka.consumer.properties.spring.json.trusted.packages", "*");
 		QueueApp.Builder builder = QueueApp.of(Plain.class, Database.Beans.class)
 			.with("topic", this.topic)
@@ -103,16 +96,13 @@ class RoundTripTests {
 				boolean isOfSpring = usesOwnSerializer || key.startsWith("KafkaTemplate");
 				Sent original = this.sent.get(key);
 				if (original.value() instanceof PayloadKinds.Trip) {
-					assertThat(record.headers().lastHeader("__TypeId__").value()).asString()
-						.isEqualTo((hasPreset || isOfSpring) ? "ride" : PayloadKinds.Trip.class.getName());
+					assertThat(record.headers().lastHeader("__TypeId__").value()).asString().isEqualTo("ride");
 				}
-				if (namesItsType(original.value(), hasPreset, isOfSpring)) {
+				if (namesItsType(original.value(), isOfSpring)) {
 					assertThat(plain.get(key)).as("plain listener, %s", key).isEqualTo(original.value());
-					checkClassHandler(queues, record, original.value(), hasPreset);
+					checkClassHandler(queues, record, original.value());
 				}
-				boolean keepsQuotes = original.value() instanceof String && isOfSpring && !hasPreset;
-				checkForms(queues, record, key,
-						keepsQuotes ? new String(record.value(), StandardCharsets.UTF_8) : original.value());
+				checkForms(queues, record, key, original.value());
 			}
 			checkTestKit(queues);
 		}
@@ -122,9 +112,9 @@ class RoundTripTests {
 	 * No header names the elements of a map, and the starter sends text as it is. Spring
 	 * cannot read its own header for a constant with a body.
 	 */
-	private static boolean namesItsType(Object value, boolean hasPreset, boolean isOfSpring) {
-		return !(value instanceof Map) && !(isOfSpring && value.getClass().isAnonymousClass()) && (isOfSpring
-				|| (!(value instanceof String) && (hasPreset || !value.getClass().getName().startsWith("java."))));
+	private static boolean namesItsType(Object value, boolean isOfSpring) {
+		return !(value instanceof Map) && !(isOfSpring && value.getClass().isAnonymousClass())
+				&& (isOfSpring || !(value instanceof String));
 	}
 
 	@SuppressWarnings("unchecked")
@@ -158,13 +148,10 @@ class RoundTripTests {
 		}
 	}
 
-	/** Without the preset, the default method gets text. */
-	private void checkClassHandler(QueueSimulator queues, ConsumerRecord<byte[], byte[]> record, Object value,
-			boolean hasPreset) {
+	private void checkClassHandler(QueueSimulator queues, ConsumerRecord<byte[], byte[]> record, Object value) {
 		boolean hasMethod = value instanceof UUID || value instanceof Long || value instanceof PayloadKinds.Trip;
 		queues.send(copy(record, "by-type"));
-		assertThat(this.byType.received).containsExactly(hasMethod ? "own" : "default",
-				(hasMethod || hasPreset) ? value : new String(record.value(), StandardCharsets.UTF_8));
+		assertThat(this.byType.received).containsExactly(hasMethod ? "own" : "default", value);
 		this.byType.received.clear();
 	}
 

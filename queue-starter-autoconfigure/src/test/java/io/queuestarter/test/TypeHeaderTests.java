@@ -34,7 +34,7 @@ import io.queuestarter.testkit.LogLines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Which class a handler gets for a type header, without and with the preset.
+ * Which class a handler gets for a type header.
  */
 class TypeHeaderTests {
 
@@ -46,16 +46,13 @@ class TypeHeaderTests {
 
 	private static final List<Object> RECEIVED = new ArrayList<>();
 
-	private static final QueueSimulator BUILT_IN = simulator("none");
-
-	private static final QueueSimulator PRESET = simulator("2027");
+	private static final QueueSimulator QUEUES = simulator();
 
 	private final LogLines log = LogLines.of("io.queuestarter.internal.engine.handler.decode.type", Level.WARN);
 
-	private static QueueSimulator simulator(String preset) {
+	private static QueueSimulator simulator() {
 		return QueueSimulator.of(
-				new SimulatorProperties(Map.of("kafka-queue.preset", preset,
-						"spring.kafka.consumer.properties.spring.json.type.mapping",
+				new SimulatorProperties(Map.of("spring.kafka.consumer.properties.spring.json.type.mapping",
 						"ride:$Trip, back : $Refund,\n tip:$Tip,pool:$Pooled,event:$Event".replace("$", OWN),
 						"spring.kafka.producer.properties.spring.json.type.mapping", "sent:" + OWN + "Refund",
 						"kafka-queue.listeners.laned.lanes.header", "lane",
@@ -72,89 +69,85 @@ class TypeHeaderTests {
 
 	@AfterAll
 	static void close() {
-		BUILT_IN.close();
-		PRESET.close();
+		QUEUES.close();
 	}
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			# The mapping applies without the preset.
-			class-any     | ride    | Trip           | Trip           |
-			class-any     | back    | Refund         | Refund         |
-			class-any     | tip     | default Tip    | default Tip    |
-			class-any     | pool    | Pooled         | Pooled         |
-			class-only    | ride    | Trip           | Trip           |
-			class-only    | tip     | refused        | refused        |
-			any           | ride    | Trip           | Trip           |
-			any-record    | ride    | Trip           | Trip           |
-			any-message   | back    | Refund         | Refund         |
-			any-batch     | back    | Refund         | Refund         |
-			any-records   | back    | Refund         | Refund         |
-			any-messages  | back    | Refund         | Refund         |
-			serializable  | ride    | Trip           | Trip           |
-			event         | back    | Refund         | Refund         |
-			trip          | pool    | Pooled         | Pooled         |
-			trip          | back    | refused        | refused        |
-			trip          | event   | Trip           | Trip           |
-			trip-record   | back    | refused        | refused        |
-			trip-batch    | back    | refused        | refused        |
-			trip-optional | back    | refused        | refused        |
-			own-mapping   | ride    | Refund         | Refund         |
+			# Aliases of the mapping.
+			class-any     | ride    | Trip           |
+			class-any     | back    | Refund         |
+			class-any     | tip     | default Tip    |
+			class-any     | pool    | Pooled         |
+			class-only    | ride    | Trip           |
+			class-only    | tip     | refused        |
+			any           | ride    | Trip           |
+			any-record    | ride    | Trip           |
+			any-message   | back    | Refund         |
+			any-batch     | back    | Refund         |
+			any-records   | back    | Refund         |
+			any-messages  | back    | Refund         |
+			serializable  | ride    | Trip           |
+			event         | back    | Refund         |
+			trip          | pool    | Pooled         |
+			trip          | back    | refused        |
+			trip          | event   | Trip           |
+			trip-record   | back    | refused        |
+			trip-batch    | back    | refused        |
+			trip-optional | back    | refused        |
+			own-mapping   | ride    | Refund         |
 			# A method that takes text keeps its records.
-			class-text    | ride    | default String | Trip           | $Trip as java.lang.String
-			class-text    | tip     | default String | default String |
-			class-text    | $Refund | Refund         | Refund         |
-			text          | ride    | String         | String         |
-			text-record   | ride    | String         | String         |
-			beside-text   | ride    | String         | String         |
-			any-bytes     | ride    | byte[]         | Trip           | $Trip as byte[]
-			class-text    | journey | default String | default String | knows no class
-			class-string  | tip     | String         | refused        |
-			# The names of classes need the preset.
-			any-record    | java.util.UUID | String  | refused        | get their own type
-			trip          | $Refund | Trip           | refused        | dead-letter them instead
-			trip          | $Pooled | Trip           | Pooled         | get their own type
-			trip-record   | $Pooled | Trip           | Pooled         | get their own type
-			trip-batch    | $Refund | Trip           | refused        | dead-letter them instead
-			view          | ride    | View           | refused        | dead-letter them instead
-			event         | $Tip    | refused        | Tip            | get their own type
-			unmapped-trip | $Refund | Trip           | refused        | dead-letter them instead
-			trusting      | $Refund | String         | Refund         | get their own type
-			class-any     | $Pooled | default String | Pooled         | get their own type
-			class-any     | $Tip    | default String | default Tip    | get their own type
-			any-record    | java.util.ImmutableCollections$MapN | String         | LinkedHashMap  | get their own type
-			default-type  |         | String         | Trip           | get their own type
+			class-text    | ride    | Trip           |
+			class-text    | tip     | default String |
+			class-text    | $Refund | Refund         |
+			text          | ride    | String         |
+			text-record   | ride    | String         |
+			beside-text   | ride    | String         |
+			any-bytes     | ride    | Trip           |
+			class-text    | journey | default String | knows no class
+			class-string  | tip     | refused        |
+			# Names of classes.
+			any-record    | java.util.UUID | refused        |
+			trip          | $Refund | refused        |
+			trip          | $Pooled | Pooled         |
+			trip-record   | $Pooled | Pooled         |
+			trip-batch    | $Refund | refused        |
+			view          | ride    | refused        |
+			event         | $Tip    | Tip            |
+			unmapped-trip | $Refund | refused        |
+			trusting      | $Refund | Refund         |
+			class-any     | $Pooled | Pooled         |
+			class-any     | $Tip    | default Tip    |
+			any-record    | java.util.ImmutableCollections$MapN | LinkedHashMap  |
+			default-type  |         | Trip           |
 			# The alias of the application's own producer.
-			class-only    | sent    | Refund         | Refund         |
-			any-record    | sent    | String         | Refund         | get their own type
+			class-only    | sent    | Refund         |
+			any-record    | sent    | Refund         |
 			# Unknown and untrusted names, maps and trees say nothing.
-			trip          | com.sender.Journey | Trip           | Trip           |
-			trip          | org.apache.kafka.common.TopicPartition | Trip           | Trip           |
-			trip          | java.util.HashMap | Trip           | Trip           |
-			trip          | [Ljava.lang. | Trip           | Trip           |
-			trip          |         | Trip           | Trip           |
-			class-only    | com.sender.Trip | Trip           | Trip           |
-			map           | back    | LinkedHashMap  | LinkedHashMap  |
-			ignoring      | back    | Trip           | Trip           |
-			any-record    | journey | String         | String         | knows no class for the type 'journey'
-			any-record    | java.lang.ProcessBuilder | String         | String         | knows no class
-			untrusting    | $Trip   | String         | String         | spring.json.trusted.packages
-			class-any     | journey | default String | default String | knows no class
+			trip          | com.sender.Journey | Trip           |
+			trip          | org.apache.kafka.common.TopicPartition | Trip           |
+			trip          | java.util.HashMap | Trip           |
+			trip          | [Ljava.lang. | Trip           |
+			trip          |         | Trip           |
+			class-only    | com.sender.Trip | Trip           |
+			map           | back    | LinkedHashMap  |
+			ignoring      | back    | Trip           |
+			any-record    | journey | String         | knows no class for the type 'journey'
+			any-record    | java.lang.ProcessBuilder | String         | knows no class
+			untrusting    | $Trip   | String         | spring.json.trusted.packages
+			class-any     | journey | default String | knows no class
 			""")
-	void handlerGetsTheClassThatTheRulesChoose(String queue, String header, String builtIn, String preset,
-			String warning) {
-		assertThat(outcome(BUILT_IN, queue, header)).isEqualTo(builtIn);
-		assertThat(outcome(BUILT_IN, queue, header)).isEqualTo(builtIn);
+	void handlerGetsTheClassThatTheRulesChoose(String queue, String header, String expected, String warning) {
+		assertThat(outcome(queue, header)).isEqualTo(expected);
+		assertThat(outcome(queue, header)).isEqualTo(expected);
 
 		assertThat(this.log.texts(Level.WARN)).hasSize((warning != null) ? 1 : 0)
-			.allSatisfy((line) -> assertThat(line).contains(warning,
-					"kafka-queue.listeners." + queue + ".follow-type-header"));
-		assertThat(outcome(PRESET, queue, header)).isEqualTo(preset);
+			.allSatisfy((line) -> assertThat(line).contains(warning, "'" + queue + "'"));
 	}
 
-	private static String outcome(QueueSimulator queues, String queue, String header) {
+	private static String outcome(String queue, String header) {
 		RECEIVED.clear();
-		TestRecord sent = queues.send(record(queue, header, JSON));
+		TestRecord sent = QUEUES.send(record(queue, header, JSON));
 		if (RECEIVED.isEmpty()) {
 			assertThat(sent.awaitDeadLettered().reason()).isEqualTo("unprocessable");
 			return "refused";
@@ -177,7 +170,7 @@ class TypeHeaderTests {
 	@Test
 	void refusalNamesBothTypesAndTheLetterListenerGetsNoWrongOne() {
 		try (LogLines failures = LogLines.of("io.queuestarter.failures", Level.WARN)) {
-			TestRecord refund = PRESET.send(record("watched", "$Refund", JSON)).awaitDeadLettered();
+			TestRecord refund = QUEUES.send(record("watched", "$Refund", JSON)).awaitDeadLettered();
 
 			assertThat(refund.exceptionMessage()).contains("$Refund, but the handler takes " + OWN + "Trip",
 					"spring.json.use.type.headers=false");
@@ -191,66 +184,63 @@ class TypeHeaderTests {
 		ProducerRecord<byte[], byte[]> record = record("laned", "laned", JSON);
 		record.headers().add("lane", Broker.bytes("test"));
 
-		BUILT_IN.send(record).awaitProcessed();
+		QUEUES.send(record).awaitProcessed();
 
 		assertThat(RECEIVED).singleElement().isInstanceOf(Tip.class);
 	}
 
 	@Test
 	void subtypeKeepsTheTypeArgumentsOfTheParameter() {
-		for (QueueSimulator queues : List.of(BUILT_IN, PRESET)) {
-			queues.send("change", new Added<>(new Trip())).awaitProcessed();
-		}
+		QUEUES.send("change", new Added<>(new Trip())).awaitProcessed();
 
-		assertThat(RECEIVED).extracting("item").hasExactlyElementsOfTypes(Trip.class, Trip.class);
+		assertThat(RECEIVED).extracting("item").hasExactlyElementsOfTypes(Trip.class);
 		assertThat(this.log.texts(Level.WARN)).isEmpty();
 	}
 
 	@Test
-	void stringOfAJsonSerializerLosesItsQuotesWithThePreset() {
-		BUILT_IN.send(record("text", "java.lang.String", "\"a\""));
-		PRESET.send(record("text", "java.lang.String", "\"b\""));
-		PRESET.send(record("text", "java.lang.String", "\"c\" or d"));
-		PRESET.send(record("text", null, "\"e\""));
+	void stringOfAJsonSerializerLosesItsQuotes() {
+		QUEUES.send(record("text", "java.lang.String", "\"b\""));
+		QUEUES.send(record("text", "java.lang.String", "\"c\" or d"));
+		QUEUES.send(record("text", null, "\"e\""));
 
-		assertThat(RECEIVED).containsExactly("\"a\"", "b", "\"c\" or d", "\"e\"");
-		assertThat(this.log.texts(Level.WARN)).singleElement().asString().contains("with its quotes");
+		assertThat(RECEIVED).containsExactly("b", "\"c\" or d", "\"e\"");
+		assertThat(this.log.texts(Level.WARN)).isEmpty();
 	}
 
 	@Test
 	void letterListenerMayTakeItsOwnView() {
-		PRESET.send(record("rejecting", "ride", JSON)).awaitDeadLettered();
+		QUEUES.send(record("rejecting", "ride", JSON)).awaitDeadLettered();
 
 		assertThat(RECEIVED).singleElement().isInstanceOf(View.class).hasFieldOrPropertyWithValue("id", "t-1");
 	}
 
 	@Test
 	void aliasOfAPolymorphicSupertypeLeavesTheClassToTheJson() {
-		PRESET.send(record("card", "payment", "{\"kind\":\"card\"}"));
+		QUEUES.send(record("card", "payment", "{\"kind\":\"card\"}"));
 
 		assertThat(RECEIVED).singleElement().isInstanceOf(Card.class);
 	}
 
 	@Test
 	void numberIsNoDate() {
-		BUILT_IN.send("instant", "\"1798761600000\"").awaitDeadLettered();
-		BUILT_IN.send("day", "20261224").awaitDeadLettered();
-		BUILT_IN.send("day", "[2026,12,24]").awaitProcessed();
+		QUEUES.send("instant", "\"1798761600000\"").awaitDeadLettered();
+		QUEUES.send("day", "20261224").awaitDeadLettered();
+		QUEUES.send("day", "[2026,12,24]").awaitProcessed();
 
 		assertThat(RECEIVED).containsExactly(LocalDate.of(2026, 12, 24));
 	}
 
 	@Test
 	void tombstoneHasNoType() {
-		PRESET.send(record("trip-record", "back", null)).awaitProcessed();
-		PRESET.send(record("any-record", "back", null)).awaitProcessed();
+		QUEUES.send(record("trip-record", "back", null)).awaitProcessed();
+		QUEUES.send(record("any-record", "back", null)).awaitProcessed();
 
 		assertThat(RECEIVED).containsExactly(null, null);
 	}
 
 	@Test
 	void wrongEntriesOfAMappingAreNamedAndTheOthersApply() {
-		assertThat(outcome(BUILT_IN, "wrong-mapping", "ride")).isEqualTo("Trip");
+		assertThat(outcome("wrong-mapping", "ride")).isEqualTo("Trip");
 		assertThat(this.log.texts(Level.WARN)).satisfiesExactly(
 				(line) -> assertThat(line).contains("'old:com.gone.Trip'", "queue 'wrong-mapping'"),
 				(line) -> assertThat(line).contains("'alone'"));
@@ -259,7 +249,7 @@ class TypeHeaderTests {
 	@Test
 	void endlessNamesCauseFewWarnings() {
 		IntStream.range(0, 50)
-			.forEach((number) -> PRESET.send(record("any-message", number + "x".repeat(number * 100), JSON))
+			.forEach((number) -> QUEUES.send(record("any-message", number + "x".repeat(number * 100), JSON))
 				.awaitProcessed());
 
 		assertThat(this.log.texts(Level.WARN)).hasSizeBetween(1, 20).allMatch((line) -> line.length() < 1000);

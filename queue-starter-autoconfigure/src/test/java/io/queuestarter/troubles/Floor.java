@@ -1,8 +1,6 @@
 package io.queuestarter.troubles;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +19,7 @@ import io.queuestarter.testkit.QueueApp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Runs a row against a plain listener and against queues, each with servers of its own.
+ * Runs a row against a plain listener and against a queue, each with servers of its own.
  */
 final class Floor {
 
@@ -32,21 +30,14 @@ final class Floor {
 	static void check(Row row) throws Exception {
 		try (Scene all = new Scene()) {
 			Run plain = start(row, Contender.PLAIN_LISTENER, all);
-			List<Run> queues = new ArrayList<>(List.of(start(row, Contender.QUEUE_WITH_PRESET, all)));
-			if (!row.needsPreset()) {
-				queues.add(start(row, Contender.QUEUE, all));
-			}
+			Run queue = start(row, Contender.QUEUE, all);
 			int floor = plain.awaitEnd();
-			assertThat(queues).allSatisfy((queue) -> {
-				assertThat(queue.awaitEnd()).as("finished by %s", queue.contender)
-					.isGreaterThanOrEqualTo(floor)
-					.isEqualTo(row.records());
-				assertThat(queue.deadLetters()).isZero();
-			});
+			assertThat(queue.awaitEnd()).as("finished").isGreaterThanOrEqualTo(floor).isEqualTo(row.records());
+			assertThat(queue.deadLetters()).isZero();
 			// On a slow machine, the troubles of a start can be over before the first
 			// call ends.
-			if (!row.needsPreset()) {
-				assertThat(queues).as("met the trouble").allMatch((queue) -> queue.failures.get() > 0);
+			if (!row.isOfStart()) {
+				assertThat(queue.failures).as("met the trouble").hasPositiveValue();
 			}
 		}
 	}
@@ -64,13 +55,13 @@ final class Floor {
 				context.registerBean(Run.class, () -> run);
 				context.registerBean(ApplicationRunner.class, () -> run.scene.runner);
 			});
-		all.closing(((contender == Contender.QUEUE_WITH_PRESET) ? app.with("kafka-queue.preset", 2027) : app).start());
+		all.closing(app.start());
 		return run;
 	}
 
 	enum Contender {
 
-		PLAIN_LISTENER, QUEUE_WITH_PRESET, QUEUE
+		PLAIN_LISTENER, QUEUE
 
 	}
 

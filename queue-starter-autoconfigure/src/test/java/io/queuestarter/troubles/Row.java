@@ -8,11 +8,11 @@ import org.springframework.util.function.ThrowingFunction;
  *
  * @param name what happens
  * @param records size of the backlog
- * @param needsPreset whether its exception cannot be recognized
+ * @param isOfStart whether it passes soon after the application has started
  * @param handler sets the trouble up, and returns what a listener does with a record's
  * number
  */
-record Row(String name, int records, boolean needsPreset, ThrowingFunction<Scene, ThrowingConsumer<Integer>> handler) {
+record Row(String name, int records, boolean isOfStart, ThrowingFunction<Scene, ThrowingConsumer<Integer>> handler) {
 
 	@Override
 	public String toString() {

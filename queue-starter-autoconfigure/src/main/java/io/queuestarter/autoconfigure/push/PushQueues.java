@@ -62,8 +62,8 @@ public final class PushQueues implements KafkaListenerConfigurer {
 	/**
 	 * Adds, replaces and removes queues to match a new configuration. Unchanged queues
 	 * keep running. Waits until the old queues have drained.
-	 * @param environment the new configuration; only its queues, their defaults and the
-	 * preset are used
+	 * @param environment the new configuration; only its queues and their defaults are
+	 * used
 	 * @param checked runs when the queues are known to be valid, before anything changes
 	 * @return the ids of the queues that changed
 	 * @throws QueueConfigurationException if the configuration is wrong; nothing has

@@ -15,7 +15,8 @@ import io.queuestarter.setting.QueueProperties;
 /**
  * Derives the settings of an adopted listener, which is a {@code KafkaListener} method
  * that {@code kafka-queue.adopt} runs as a queue. They preserve what the listener did
- * before: its group, the order within a partition, its concurrency and its error handler.
+ * before: its group, the order within a partition, its concurrency, its immediate start
+ * and its error handler.
  * <p>
  * These values have the precedence of an annotation's attributes, so only keys under
  * {@code kafka-queue.listeners} override them.
@@ -78,6 +79,7 @@ final class AdoptedSettings {
 			case MAX_IN_FLIGHT -> Math.min(MAX_SLOTS, this.listener.concurrency() * recordsPerCall());
 			case "batch.size" -> Math.min(recordsPerCall(),
 					Math.max(1, this.lookup.get(MAX_IN_FLIGHT, Integer.class) / this.listener.concurrency()));
+			case "startup.ready-timeout" -> Duration.ZERO;
 			case "dispatch.mode" -> QueueProperties.Mode.PLATFORM;
 			case "dispatch.max-leaked" -> this.lookup.isUnderId(MAX_IN_FLIGHT) ? null : 0;
 			case "timeout" -> this.listener.maxPollInterval();

@@ -40,10 +40,25 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
 
+	private static final ConfigurationPropertyName PRESET = PREFIX.append("preset");
+
 	private final MissingUnits missingUnits;
 
 	public LenientValueBinding(Environment environment) {
 		this.missingUnits = new MissingUnits(environment);
+	}
+
+	/**
+	 * The values of {@code 2027b} are the built-in ones. An application that has chosen
+	 * others must not get these unawares.
+	 */
+	private static void refuseOtherDefaults(String preset, ConfigurationProperty property) {
+		if (!preset.isEmpty() && !preset.equalsIgnoreCase("2027b")) {
+			throw new QueueConfigurationException(
+					PRESET + " (" + property.getOrigin() + ") is '" + preset
+							+ "', but there is only one set of defaults.",
+					"Read in CHANGELOG.md what changes for your queues, and then remove the key.");
+		}
 	}
 
 	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
@@ -69,6 +84,9 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 						&& (result instanceof Duration || result instanceof DataSize)) {
 					LenientValueBinding.this.missingUnits.check(name + " (" + property.getOrigin() + ")",
 							text(name, context), result);
+				}
+				if (name.equals(PRESET) && property != null) {
+					refuseOtherDefaults(Quotes.strip(result.toString()), property);
 				}
 				if (PREFIX.isAncestorOf(name) && result instanceof List<?> list
 						&& list.stream().allMatch(String.class::isInstance)) {

@@ -26,8 +26,8 @@ import io.queuestarter.setting.QueueProperties;
 record LetterQueueSettings(Queue mainQueue) {
 
 	/**
-	 * The keys of {@code kafka-queue.defaults} and of the preset that apply. The other
-	 * defaults would delay, reorder or limit the letters.
+	 * The keys of {@code kafka-queue.defaults} that apply. The other defaults would
+	 * delay, reorder or limit the letters.
 	 */
 	private static final Pattern INHERITED_KEYS = Pattern.compile(
 			"(buffer|ledger|startup|shutdown)\\..*|takeover-time|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|jitter|outage-for|crash-search)");

@@ -37,9 +37,7 @@ public record MissingUnits(Environment environment) {
 	 * @return whether durations need a unit
 	 */
 	public boolean areRefused() {
-		Binder binder = Binder.get(this.environment);
-		return Preset.of(binder.bind("kafka-queue.preset", String.class).orElse(null), this.environment)
-			.flag("require-units", binder.bind("kafka-queue.require-units", Boolean.class).orElse(null));
+		return Binder.get(this.environment).bind("kafka-queue.require-units", Boolean.class).orElseGet(() -> true);
 	}
 
 	void check(String location, String text, Object value) {

@@ -13,7 +13,6 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,6 +64,8 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	private static final String TENANT_HEADER = "dispatch.tenant-header";
 
 	private static final String TENANT_LIMIT = "dispatch.tenant-max-in-flight";
+
+	private static final String TAKEOVER_TIME = "takeover-time";
 
 	private static final String DEFER_KEYS = "ledger.defer-keys";
 
@@ -129,27 +130,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		}));
 		checkTenantLimit(lookup, resolved);
 		checkDeferKeys(lookup, resolved);
-		warnOfGiveUpWithoutEffect(resolved);
 		return resolved;
-	}
-
-	/**
-	 * Warns an application that may rely on {@code give-up-after} for a tenant that is
-	 * down, as it could before tenants were paused alone. An application with a preset is
-	 * newer than that.
-	 */
-	private void warnOfGiveUpWithoutEffect(QueueSettings queue) {
-		boolean isAffected = Stream.concat(Stream.of(queue), queue.lanes().served().values().stream())
-			.map(QueueSettings::properties)
-			.anyMatch((lane) -> lane.dispatch().tenantHeader() != null && lane.circuitBreaker().keyHeader() == null
-					&& lane.dlq().enabled() && lane.retry().rule() == QueueProperties.RetryRule.QUEUE);
-		if (isAffected && !queue.isDefault("retry.give-up-after") && queue.isDefault("retry.give-up-on-tenants")
-				&& Preset.of(this.properties.preset(), this.environment).rows().isEmpty()) {
-			LOGGER
-				.warn("Queue '{}' sets retry.give-up-after, but the records of a tenant that an outage has paused wait until it is back. "
-						+ "To dead-letter them after that time, set retry.give-up-on-tenants to true. Set it to false to silence this warning",
-						queue.id());
-		}
 	}
 
 	/**
@@ -220,11 +201,11 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 			throw lookup.superfluous("max-age", "there is no dead-letter topic for older records",
 					"Set on-too-old to skip if they may be lost. Otherwise set max-age to 0s, or switch dead letters on.");
 		}
+		boolean pauses = values.retry().rule() == QueueProperties.RetryRule.QUEUE;
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
-				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(),
-						values.retry().rule() == QueueProperties.RetryRule.QUEUE, values.dlq().enabled(),
+				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), pauses, values.dlq().enabled(),
 						definition.lettersOf() != null,
-						values.isOrdered() && values.dlq().enabled() && values.retry().pauseForFailingKeys(),
+						pauses && values.isOrdered() && values.dlq().enabled() && values.retry().pauseForFailingKeys(),
 						values.circuitBreaker().reportAllSuccesses()),
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
 				definition.lettersOf() != null);
@@ -271,6 +252,10 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	/** Returns the keys and groups of keys that stay null in the effective settings. */
 	private static Set<String> omitted(SettingLookup lookup, QueueDefinition definition) {
 		Set<String> omitted = new HashSet<>(definition.takesBatch() ? Set.of("push") : Set.of("push", "batch"));
+		if (definition.adopted() != null && !lookup.isUnderId(TAKEOVER_TIME)) {
+			// It keeps Kafka's session and heartbeat.
+			omitted.add(TAKEOVER_TIME);
+		}
 		if ("".equals(lookup.find(TENANT_HEADER))) {
 			omitted.add(TENANT_HEADER);
 		}

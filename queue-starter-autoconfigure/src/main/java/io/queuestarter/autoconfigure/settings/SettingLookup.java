@@ -40,13 +40,13 @@ import io.queuestarter.setting.QueueProperties.Lane;
 /**
  * Looks up the settings of one queue or lane by key, and checks their limits. The first
  * value found applies: lane property, queue property, annotation, default property,
- * preset, built-in default. The value is then cached, and its origin is recorded for
- * error messages and the endpoint.
+ * built-in default. The value is then cached, and its origin is recorded for error
+ * messages and the endpoint.
  * <p>
  * Two kinds of queue have no {@code QueueListener} annotation: an adopted listener, which
  * is a {@code KafkaListener} method that runs as a queue, and the queue of a dead-letter
  * listener. For them, derived values replace the annotation, and only some default
- * properties apply. The preset does not apply to an adopted listener.
+ * properties apply.
  */
 final class SettingLookup {
 
@@ -73,8 +73,6 @@ final class SettingLookup {
 	private final String listenerKey;
 
 	private final KafkaQueueProperties properties;
-
-	private final Preset preset;
 
 	private final Environment environment;
 
@@ -103,7 +101,6 @@ final class SettingLookup {
 		this.definition = definition;
 		this.listenerKey = listenerKey;
 		this.properties = properties;
-		this.preset = Preset.of(properties.preset(), environment);
 		this.environment = environment;
 		this.expressionResolver = expressionResolver;
 	}
@@ -304,7 +301,6 @@ final class SettingLookup {
 						? setting.valueIn(this.definition.settings()) : annotated(setting);
 			case DEFAULTS -> (adopted == null || AdoptedSettings.inherits(setting.name()))
 					? setting.valueIn(this.properties.defaults()) : null;
-			case PRESET -> (adopted != null) ? null : this.preset.defaultOf(setting);
 		};
 	}
 
@@ -317,7 +313,6 @@ final class SettingLookup {
 							: (this.definition.settings() != null) ? this.definition.methodName()
 									: describeAttribute(setting.definition().attribute());
 			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
-			case PRESET -> Origin.PRESET + this.preset.name();
 		};
 	}
 
@@ -473,7 +468,7 @@ final class SettingLookup {
 	/** Where a value is set, in the order of precedence. */
 	private enum Level {
 
-		LANE, QUEUE, ANNOTATION, DEFAULTS, PRESET
+		LANE, QUEUE, ANNOTATION, DEFAULTS
 
 	}
 

@@ -15,14 +15,12 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
-import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.autoconfigure.settings.UnknownQueues;
 import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 
 /**
- * Rejects an unknown preset, settings of queues that do not exist, and queues that would
- * never start.
+ * Rejects settings of queues that do not exist, and queues that would never start.
  *
  * @since 0.1.0
  */
@@ -51,7 +49,6 @@ public final class QueuePropertiesCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		Preset.of(this.properties.preset(), this.environment);
 		requireListenerSupport();
 		this.beans.getBean(ListenerAdoption.class).refuseUnknownIds();
 		checkIds();

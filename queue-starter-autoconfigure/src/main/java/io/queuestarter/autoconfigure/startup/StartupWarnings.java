@@ -15,14 +15,12 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
-import org.springframework.util.StringUtils;
 
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.autoconfigure.condition.SwitchCondition;
 import io.queuestarter.autoconfigure.settings.InvisibleCharacters;
 import io.queuestarter.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.autoconfigure.settings.MisplacedKeys;
-import io.queuestarter.autoconfigure.settings.Preset;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.internal.spring.push.PushHandler;
@@ -54,7 +52,6 @@ public record StartupWarnings(QueueDefinitions definitions, KafkaQueueProperties
 			.filter((queue) -> queue.adopted() == null && queue.lettersOf() == null)
 			.toList();
 		if (!queues.isEmpty()) {
-			mentionPreset();
 			logPlainListenerSettings();
 			warnOfIgnoredAutoStartup(queues);
 			warnOfSendTransaction();
@@ -75,15 +72,6 @@ public record StartupWarnings(QueueDefinitions definitions, KafkaQueueProperties
 			LOGGER.warn(
 					"{} is set too late, because Spring has already chosen its beans. Set it in a configuration file or an environment variable",
 					KeyOrigins.of(key, this.environment));
-		}
-	}
-
-	private void mentionPreset() {
-		if (!StringUtils.hasText(this.properties.preset())) {
-			LOGGER.info(
-					"Set kafka-queue.preset to {} for better defaults, such as ten seconds of retries before a dead letter; "
-							+ "'none' keeps the built-in defaults and hides this line",
-					Preset.LATEST.name());
 		}
 	}
 

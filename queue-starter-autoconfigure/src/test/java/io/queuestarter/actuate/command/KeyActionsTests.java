@@ -151,7 +151,6 @@ class KeyActionsTests {
 	private QueueApp.Builder app() {
 		return Checkout.exposed(QueueApp.of(Ledger.class))
 			.with("topic", this.topic)
-			.with("kafka-queue.preset", "2027b")
 			.with("kafka-queue.defaults.retry.max-attempts", 1_000);
 	}
 

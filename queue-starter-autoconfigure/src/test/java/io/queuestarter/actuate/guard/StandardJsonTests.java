@@ -75,22 +75,13 @@ class StandardJsonTests {
 	}
 
 	@Test
-	void pageGetsTheDocumentedFormWhileScriptsKeepTheirs() {
-		try (QueueApp app = customized().start()) {
-			assertDocumented(client(app, PAGE));
-			assertThat(SCRIPTS).allSatisfy((accept) -> assertThat(client(app, accept).get("queues").body())
-				.contains("\"QueueList\"", "\"in_flight\""));
-		}
-	}
-
-	@Test
-	void presetGivesItToScriptsButNotToJmx() throws JMException {
-		try (QueueApp app = customized().with("kafka-queue.preset", "2027")
-			.with("management.server.port", 0)
+	void pageAndScriptsGetTheDocumentedFormButJmxDoesNot() throws JMException {
+		try (QueueApp app = customized().with("management.server.port", 0)
 			.with("spring.jmx.enabled", true)
 			.with("management.endpoints.jmx.domain", topic)
 			.with("management.endpoints.jmx.exposure.include", "queues")
 			.start()) {
+			assertDocumented(client(app, PAGE));
 			assertDocumented(client(app, JSON));
 			assertThat(SCRIPTS).allSatisfy((accept) -> assertThat(client(app, accept).get("queues").json())
 				.isEqualTo(documented.get(0).json()));
@@ -100,19 +91,6 @@ class StandardJsonTests {
 				.invoke(new ObjectName(topic + ":type=Endpoint,name=Queues"), "list", new Object[0], new String[0]))
 				.asString()
 				.contains("in_flight=");
-		}
-	}
-
-	@Test
-	@Variant(of = "pageGetsTheDocumentedFormWhileScriptsKeepTheirs")
-	void settingWinsOverThePreset() {
-		try (QueueApp app = app().with("kafka-queue.preset", "2027")
-			.with("kafka-queue.endpoints.standard-json", false)
-			.with("spring.jackson.property-naming-strategy", "UPPER_CAMEL_CASE")
-			.with("spring.jackson.default-property-inclusion", "non_default")
-			.start()) {
-			assertDocumented(client(app, PAGE));
-			assertThat(client(app, JSON).get("queues").body()).contains("\"Queues\"");
 		}
 	}
 

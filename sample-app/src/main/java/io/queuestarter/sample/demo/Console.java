@@ -127,7 +127,7 @@ final class Console {
 	}
 
 	void ledgerColumns() {
-		this.out.println("       |  ledger.defer-keys: false  |      with preset 2027b");
+		this.out.println("       |      @KafkaListener        |      @QueueListener");
 		this.out.println("  time | locked importing   others  | locked importing   others");
 	}
 

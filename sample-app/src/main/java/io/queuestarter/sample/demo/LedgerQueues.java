@@ -7,13 +7,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 import org.springframework.context.annotation.Profile;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.config.ContainerPostProcessor;
+import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.stereotype.Component;
+import org.springframework.util.backoff.FixedBackOff;
 
 import io.queuestarter.QueueListener;
 
 /**
- * Two queues that book the same entries with strict order. Only the second defers keys;
- * see application-demo.yml. <em>Thread-safe.</em>
+ * A plain listener and a queue that book the same entries with strict order. <em>Thread-safe.</em>
  */
 @Component
 @Profile("ledger")
@@ -35,7 +39,9 @@ class LedgerQueues {
 
 	private volatile boolean isRepaired;
 
-	@QueueListener(id = PLAIN, topics = TOPIC, groupId = PLAIN, ordering = "key", dlq = "none")
+	@KafkaListener(id = PLAIN, topics = TOPIC, containerPostProcessor = UntilSuccess.NAME,
+			properties = { PlainListeners.JSON, "spring.json.trusted.packages=io.queuestarter.sample.demo",
+					"auto.offset.reset=earliest" })
 	void bookPlain(Entry entry) throws InterruptedException {
 		book(of(PLAIN), entry);
 	}
@@ -74,7 +80,23 @@ class LedgerQueues {
 
 	}
 
-	/** What one queue has booked. */
+	/** A listener keeps the order only if it retries a failed entry without end. */
+	@Component(UntilSuccess.NAME)
+	@Profile("ledger")
+	static final class UntilSuccess
+			implements ContainerPostProcessor<Object, Object, AbstractMessageListenerContainer<Object, Object>> {
+
+		static final String NAME = "untilSuccess";
+
+		@Override
+		public void postProcess(AbstractMessageListenerContainer<Object, Object> container) {
+			container.setCommonErrorHandler(
+					new DefaultErrorHandler(new FixedBackOff(1_000, FixedBackOff.UNLIMITED_ATTEMPTS)));
+		}
+
+	}
+
+	/** What the listener or the queue has booked. */
 	static final class Book {
 
 		private final Map<String, Long> lastNumbers = new ConcurrentHashMap<>();

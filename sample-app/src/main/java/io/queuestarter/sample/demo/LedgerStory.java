@@ -17,7 +17,7 @@ import org.springframework.stereotype.Component;
 
 /**
  * Demo {@code --ledger}. One account always fails, and another imports more entries than
- * a window holds. The other accounts continue only in the queue that defers keys.
+ * a window holds. The other accounts continue in the queue, but not in the plain listener.
  */
 @Component
 @Profile("ledger")
@@ -64,7 +64,7 @@ final class LedgerStory {
 		this.console.title("A ledger with strict order");
 		this.console.say(
 				"%d entries a second go to one partition, for %d accounts. One account is locked, so its entries always fail. "
-						+ "Two queues book all entries, each account in order. The table counts the entries that wait.",
+						+ "A plain listener and a queue book all entries, each account in order. The table counts the entries that wait.",
 				this.demo.rate(), ACCOUNTS);
 		this.console.gap();
 		QUEUES.forEach((id) -> Objects.requireNonNull(this.listeners.getListenerContainer(id)).start());

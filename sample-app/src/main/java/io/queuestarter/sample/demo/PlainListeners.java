@@ -20,7 +20,7 @@ import io.queuestarter.sample.trips.Trip;
 @DemoComponent
 class PlainListeners implements DisposableBean {
 
-	private static final String JSON = "value.deserializer=org.springframework.kafka.support.serializer.JacksonJsonDeserializer";
+	static final String JSON = "value.deserializer=org.springframework.kafka.support.serializer.JacksonJsonDeserializer";
 
 	private static final String TRUSTED = "spring.json.trusted.packages=io.queuestarter.sample.trips";
 

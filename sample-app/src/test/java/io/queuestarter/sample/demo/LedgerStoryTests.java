@@ -1,5 +1,6 @@
 package io.queuestarter.sample.demo;
 
+import java.time.Duration;
 import java.util.Map;
 
 import org.junit.jupiter.api.Tag;
@@ -10,6 +11,7 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.ActiveProfiles;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /** Only counts are judged here; the story judges how many entries may wait. */
 @Tag("slow")
@@ -28,6 +30,9 @@ class LedgerStoryTests {
 		assertThat(book.waiting(Map.of(LedgerQueues.LOCKED, 5L, LedgerQueues.IMPORTING, 30_000L), (account) -> true))
 			.isZero();
 		assertThat(book.outOfOrder()).isZero();
+		await().atMost(Duration.ofSeconds(30))
+			.until(() -> queues.of(LedgerQueues.PLAIN).waiting(Map.of(LedgerQueues.LOCKED, 5L), (account) -> true) == 0);
+		assertThat(queues.of(LedgerQueues.PLAIN).outOfOrder()).isZero();
 	}
 
 }

@@ -15,8 +15,8 @@ import io.queuestarter.internal.engine.outage.Scope;
  * Decides whether a failed record is retried or dead-lettered, or starts an outage pause.
  * The aim is that no record is dead-lettered for a failure of its service.
  * <p>
- * With 3 attempts and a {@code giveUpAfter} of an hour, an ordinary exception
- * dead-letters the record at its third failure, and an outage exception only after the
+ * With 10 attempts and a {@code giveUpAfter} of an hour, an ordinary exception
+ * dead-letters the record at its tenth failure, and an outage exception only after the
  * hour. Failures do not count while the service is busy, overloaded or paused. The
  * guide's page "Failures in detail" shows the rule as a picture. <em>Immutable.</em>
  *

@@ -25,7 +25,7 @@ public record OutageSettings(String name, @Nullable String keyHeader, boolean pa
 	 * topic.
 	 */
 	public OutageSettings(String name, @Nullable String keyHeader) {
-		this(name, keyHeader, true, true, false, false, true);
+		this(name, keyHeader, true, true, false, false, false);
 	}
 
 	/** Returns a copy for a circuit breaker with another name. */

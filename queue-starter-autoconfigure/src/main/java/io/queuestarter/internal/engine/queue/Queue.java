@@ -241,7 +241,7 @@ public final class Queue {
 		this.events.topicsChanged();
 		this.lanes.start();
 		LOGGER.info(
-				"Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}; ordering: {}, preset: {}; Queue Starter {}",
+				"Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}{}{}; ordering: {}; Queue Starter {}",
 				id(), this.group, configuredLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
 				this.settings.lanes().summary(),
 				this.settings.isLoweredByPool("dispatch.max-in-flight")
@@ -249,8 +249,7 @@ public final class Queue {
 						: "",
 				(bytes().limit() < this.settings.limits().bytes())
 						? "; its share of the heap lowers buffer.max-size to " + bytes().limit() / 1024 + "KB" : "",
-				this.settings.properties().ordering().name().toLowerCase(Locale.ROOT), this.settings.preset(),
-				StarterRelease.NAME);
+				this.settings.properties().ordering().name().toLowerCase(Locale.ROOT), StarterRelease.NAME);
 	}
 
 	/**

@@ -98,7 +98,7 @@ class BusyResourcesTests {
 		assertThat(QUEUES.send("strict", "trip").awaitDeadLettered().attempts()).isOne();
 
 		HANDLER.work = () -> Assert.state(false, "The account has been closed already");
-		assertThat(QUEUES.send("patient", "trip").awaitDeadLettered().attempts()).isEqualTo(3);
+		assertThat(QUEUES.send("patient", "trip").awaitDeadLettered().attempts()).isEqualTo(10);
 	}
 
 	static class Handler {

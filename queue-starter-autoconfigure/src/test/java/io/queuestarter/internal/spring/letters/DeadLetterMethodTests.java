@@ -43,7 +43,7 @@ class DeadLetterMethodTests {
 			QueueDeadLetter first = failures.letters.get(0);
 			assertThat(List.of(first.key(), first.exception(), first.exceptionMessage(), first.attempts(),
 					first.mergeCount(), first.topic(), first.offset(), first.lane(), first.id()))
-				.isEqualTo(List.of("4711", "java.lang.IllegalStateException", "fails", 3, 0, "trips", 0L, "default",
+				.isEqualTo(List.of("4711", "java.lang.IllegalStateException", "fails", 10, 0, "trips", 0L, "default",
 						billing.lastId));
 
 			queues.send("billing", new Trip("rejected")).awaitDeadLettered();

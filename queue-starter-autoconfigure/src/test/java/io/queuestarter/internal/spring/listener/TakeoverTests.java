@@ -36,7 +36,7 @@ import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** The preset's short session, on real brokers. */
+/** The short session, on real brokers. */
 @Tag("slow")
 class TakeoverTests {
 
@@ -56,7 +56,7 @@ class TakeoverTests {
 				assertThat(app.log().textsFrom(Level.WARN)).filteredOn((line) -> line.contains("ession"))
 					.singleElement()
 					.asString()
-					.contains("8000 ms", "preset 2027", "45000 ms", "group.min.session.timeout.ms");
+					.contains("8000 ms", "built-in default", "45000 ms", "group.min.session.timeout.ms");
 				assertThat(app.queue(Charges.ID).figures().pollProblem()).isNull();
 			}
 		}
@@ -175,7 +175,6 @@ class TakeoverTests {
 
 		try (QueueApp app = QueueApp.of(Crowded.class)
 			.with("topic", topic)
-			.with("kafka-queue.preset", "2027")
 			.with("spring.kafka.consumer.properties.group.protocol", "classic")
 			.prepare((context) -> context.registerBean(ConsumerFactory.class, () -> factory))
 			.start()) {
@@ -218,9 +217,9 @@ class TakeoverTests {
 	}
 
 	private static ProcessTrial.WorkerProcess startTwo(ProcessTrial trial) {
-		ProcessTrial.WorkerProcess first = trial.start("kafka-queue.preset=2027");
+		ProcessTrial.WorkerProcess first = trial.start();
 		trial.awaitOwned(first, 2);
-		trial.awaitOwned(trial.startHere("kafka-queue.preset=2027"), 1);
+		trial.awaitOwned(trial.startHere(), 1);
 		trial.load(100);
 		return first.awaitEnd();
 	}
@@ -241,7 +240,6 @@ class TakeoverTests {
 	private static QueueApp.Builder app(String topic, String bootstrap, String protocol) {
 		return QueueApp.of(Charges.class)
 			.with("topic", topic)
-			.with("kafka-queue.preset", "2027")
 			.with("spring.kafka.bootstrap-servers", bootstrap)
 			.with("spring.kafka.consumer.properties.group.protocol", protocol);
 	}

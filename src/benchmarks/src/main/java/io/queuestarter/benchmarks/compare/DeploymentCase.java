@@ -19,11 +19,11 @@ record DeploymentCase(By by, int slowSeconds) {
 			new DeploymentCase(By.NEW_PROTOCOL, 0), new DeploymentCase(By.NEW_PROTOCOL, 8),
 			new DeploymentCase(By.NEW_PROTOCOL, 25), new DeploymentCase(By.NO_HANDOVER, 8),
 			new DeploymentCase(By.LISTENER, 8), new DeploymentCase(By.PARALLEL, 8), new DeploymentCase(By.SHARE, 8),
-			new DeploymentCase(By.PRESET, 8), new DeploymentCase(By.SHORT_GROUP, 8), new DeploymentCase(By.ORDERED, 8));
+			new DeploymentCase(By.SHORT_GROUP, 8), new DeploymentCase(By.ORDERED, 8));
 
 	/** The cases that run together. More would need more than two processors. */
 	static final List<List<DeploymentCase>> ROUNDS = List.of(ALL.subList(0, 4), ALL.subList(4, 7), ALL.subList(7, 11),
-			ALL.subList(11, 14));
+			ALL.subList(11, 13));
 
 	/** Also the name of its group. */
 	String topic() {
@@ -40,8 +40,7 @@ record DeploymentCase(By by, int slowSeconds) {
 
 		QUEUE("queue"), LONG_DRAIN("queue, drain timeout 28 s"), NEW_PROTOCOL("queue, new protocol"),
 		NO_HANDOVER("queue without reports"), LISTENER("plain listener"), PARALLEL("Parallel Consumer"),
-		SHARE("share group"), PRESET("queue, preset"), SHORT_GROUP("queue, preset, new protocol"),
-		ORDERED("queue, preset, key order");
+		SHARE("share group"), SHORT_GROUP("queue, new protocol, short session"), ORDERED("queue, key order");
 
 		final String label;
 

@@ -76,14 +76,10 @@ public final class DeploymentInstance {
 			case LISTENER -> prepare(ListenerArm.App.class, records, probe, Map.of("kafka-queue.enabled", false,
 					"spring.kafka.listener.concurrency", 4, "spring.kafka.listener.auto-startup", false));
 			case QUEUE -> prepare(App.class, records, probe, Map.of());
-			case PRESET -> prepare(App.class, records, probe, Map.of("kafka-queue.preset", "2027"));
-			case SHORT_GROUP -> prepare(App.class, records, probe, Map.of("kafka-queue.preset", "2027",
-					"spring.kafka.consumer.properties.group.protocol", "consumer"));
-			case ORDERED -> prepare(App.class, records, probe,
-					Map.of("kafka-queue.preset", "2027", "kafka-queue.defaults.ordering", "key"));
+			case ORDERED -> prepare(App.class, records, probe, Map.of("kafka-queue.defaults.ordering", "key"));
 			case LONG_DRAIN ->
 				prepare(App.class, records, probe, Map.of("kafka-queue.defaults.shutdown.drain-timeout", "28s"));
-			case NEW_PROTOCOL -> prepare(App.class, records, probe,
+			case NEW_PROTOCOL, SHORT_GROUP -> prepare(App.class, records, probe,
 					Map.of("spring.kafka.consumer.properties.group.protocol", "consumer"));
 			case NO_HANDOVER ->
 				prepare(App.class, records, probe, Map.of("kafka-queue.defaults.reports.topic", "none"));

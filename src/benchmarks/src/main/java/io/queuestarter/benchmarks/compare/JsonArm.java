@@ -18,7 +18,6 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.support.serializer.JacksonJsonDeserializer;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.settings.Preset;
 
 /**
  * What applications run: a kilobyte of JSON into a record class, with an observation of
@@ -46,8 +45,7 @@ final class JsonArm implements Arm {
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		Application application = (this.kind == Kind.QUEUE)
-				? Application.startPlain(QueueApp.class, records, probe,
-						Map.of("kafka-queue.preset", Preset.LATEST.name()))
+				? Application.startPlain(QueueApp.class, records, probe, Map.of())
 				: Application.startPlain(ListenerApp.class, records, probe, ListenerArm
 					.withConcurrency(this.concurrency, Map.of("kafka-queue.enabled", this.kind == Kind.ADOPTED,
 							"kafka-queue.adopt", "*", "spring.kafka.listener.observation-enabled", true,

@@ -63,8 +63,7 @@ public final class KeyTroubleLoad {
 		System.out.printf(
 				"| arm | healthy records started | median wait | p99 | longest | read again to catch up |%n|---|---|---|---|---|---|%n");
 		try (BrokerProcess broker = BrokerProcess.start(); Cluster cluster = new Cluster(broker.address())) {
-			for (String arm : System.getProperty("arms", "queue,queue-2027,parallel-key,parallel-key-large,listener")
-				.split(",")) {
+			for (String arm : System.getProperty("arms", "queue,parallel-key,parallel-key-large,listener").split(",")) {
 				KeyTroubleRun.Figures figures = run(cluster, arm);
 				print(arm, figures);
 				int perSecond = figures.waits().length / SECONDS;

@@ -88,8 +88,7 @@ public final class KeyTroubleRun {
 			.properties(Map.of("logging.config", "classpath:logback.xml", "spring.kafka.bootstrap-servers", address,
 					"compared.topic", topic, "spring.kafka.consumer.auto-offset-reset", "earliest",
 					"spring.kafka.consumer.value-deserializer", ByteArrayDeserializer.class.getName(),
-					"kafka-queue.enabled", !arm.equals("listener"), "kafka-queue.preset",
-					arm.equals("queue") ? "2027b" : "2027", "kafka-queue.defaults.retry.max-interval", "2s"))
+					"kafka-queue.enabled", !arm.equals("listener"), "kafka-queue.defaults.retry.max-interval", "2s"))
 			.initializers((context) -> context.getBeanFactory().registerSingleton("run", this))
 			.run();
 	}

@@ -5,11 +5,10 @@ import java.util.Map;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.settings.Preset;
 
 /**
- * The queue with the newest preset. Only the order, the number in flight and the number
- * of consumers are set, and the three attempts that the peers make.
+ * The queue. Only the order, the number in flight and the number of consumers are set,
+ * and the three attempts that the peers make.
  */
 final class QueueArm implements Arm {
 
@@ -26,9 +25,8 @@ final class QueueArm implements Arm {
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		return Application.start(App.class, records, probe,
 				ListenerArm.withConcurrency(this.concurrency,
-						Map.of("kafka-queue.preset", Preset.LATEST.name(), "kafka-queue.defaults.retry.max-attempts", 3,
-								"kafka-queue.defaults.ordering", this.ordering,
-								"kafka-queue.defaults.dispatch.max-in-flight", scenario.inFlight())));
+						Map.of("kafka-queue.defaults.retry.max-attempts", 3, "kafka-queue.defaults.ordering",
+								this.ordering, "kafka-queue.defaults.dispatch.max-in-flight", scenario.inFlight())));
 	}
 
 	@EnableAutoConfiguration

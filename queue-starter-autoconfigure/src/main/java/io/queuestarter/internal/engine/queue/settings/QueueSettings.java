@@ -145,22 +145,6 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 			.findFirst();
 	}
 
-	/** Name of the preset that gives the queue defaults, or {@code none}. */
-	public String preset() {
-		return this.origins.values()
-			.stream()
-			.map(Origin::source)
-			.filter((source) -> source.startsWith(Origin.PRESET))
-			.map((source) -> source.substring(Origin.PRESET.length()))
-			.findAny()
-			.orElse("none");
-	}
-
-	public boolean isFromPreset(String key) {
-		Origin origin = this.origins.get(key);
-		return origin != null && origin.source().startsWith(Origin.PRESET);
-	}
-
 	/** Whether the application has set a key for a lane, or for its whole queue. */
 	public boolean isSetFor(String lane, String key) {
 		Origin origin = this.origins.getOrDefault("lanes.named." + lane + "." + key, this.origins.get(key));
@@ -220,9 +204,6 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 
 		/** Source of a value that nobody has set. */
 		public static final String BUILT_IN = "built-in default";
-
-		/** Beginning of the source of a value from a preset; its name follows. */
-		public static final String PRESET = "preset ";
 
 		/** Source of a default that was lowered to fit the connection pool. */
 		public static final String POOL = "size of the connection pool";

@@ -72,7 +72,7 @@ final class BrokerSession implements SessionPolicy {
 		this.dueNanos = new AtomicLong(nanoTime.getAsLong());
 		Duration takeover = queue.properties().takeoverTime();
 		this.times = (takeover != null && takeover.compareTo(this.defaults.timeout()) < 0
-				&& !queue.isFromPreset(ClassicSession.SETTING)) ? SessionTimes.ofTakeover(takeover) : this.defaults;
+				&& !queue.isDefault(ClassicSession.SETTING)) ? SessionTimes.ofTakeover(takeover) : this.defaults;
 	}
 
 	@Override

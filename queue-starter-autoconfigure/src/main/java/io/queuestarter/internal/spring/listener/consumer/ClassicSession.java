@@ -63,7 +63,7 @@ final class ClassicSession implements SessionPolicy {
 		Duration heartbeat = (settings.get(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG) != null) ? given.heartbeat()
 				: min(given.heartbeat(), max(wanted.heartbeat(), HEARTBEAT_PER_CONSUMER.multipliedBy(consumers)));
 		if (settings.get(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG) != null
-				|| (needsLongSession(queue, settings) && queue.isFromPreset(SETTING))) {
+				|| (needsLongSession(queue, settings) && queue.isDefault(SETTING))) {
 			return new SessionTimes(given.timeout(), heartbeat);
 		}
 		return new SessionTimes(max(wanted.timeout(), min(given.timeout(), heartbeat.multipliedBy(MIN_HEARTBEATS))),
@@ -82,7 +82,7 @@ final class ClassicSession implements SessionPolicy {
 	/** Warns if the application has set a {@code takeover-time} that does not apply. */
 	void warnIfOverruled(ConsumerSettings settings) {
 		Duration takeover = this.queue.properties().takeoverTime();
-		if (takeover == null || this.queue.isFromPreset(SETTING) || takeover.equals(this.chosen.timeout())) {
+		if (takeover == null || this.queue.isDefault(SETTING) || takeover.equals(this.chosen.timeout())) {
 			return;
 		}
 		LOGGER.warn("Queue '{}' is taken over {} ms after a crash, although {} sets {} ms, because {}", this.queue.id(),

@@ -31,20 +31,19 @@ class SessionPolicyTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			preset=none                   |                             | 1   |       |      | 36600
-			preset=2027                   |                             | 1   | 8000  | 500  | 36600
-			preset=2027 takeover-time=20s |                             | 1   | 20000 | 1250 | 36600
+			                              |                             | 1   | 8000  | 500  | 36600
+			takeover-time=20s             |                             | 1   | 20000 | 1250 | 36600
 			takeover-time=2m              |                             | 1   | 120000 |     | 36600
-			preset=2027                   | session.timeout.ms=13000    | 1   |       | 500  | 11000
-			preset=2027                   | heartbeat.interval.ms=1000  | 1   | 8000  |      | 36200
-			preset=2027                   | heartbeat.interval.ms=10000 | 1   | 30000 |      | 38000
-			preset=2027                   | heartbeat.interval.ms=20000 | 1   |       |      | 40000
-			preset=2027 ordering=key      |                             | 1   |       | 500  | 36600
-			preset=2027                   | group.instance.id=pod-1     | 1   |       | 500  | 36600
+			                              | session.timeout.ms=13000    | 1   |       | 500  | 11000
+			                              | heartbeat.interval.ms=1000  | 1   | 8000  |      | 36200
+			                              | heartbeat.interval.ms=10000 | 1   | 30000 |      | 38000
+			                              | heartbeat.interval.ms=20000 | 1   |       |      | 40000
+			ordering=key                  |                             | 1   |       | 500  | 36600
+			                              | group.instance.id=pod-1     | 1   |       | 500  | 36600
 			takeover-time=8s ordering=key | group.instance.id=pod-1     | 1   | 8000  | 500  | 36600
-			preset=2027                   |                             | 50  | 8000  | 500  | 36600
-			preset=2027                   |                             | 200 | 8000  | 2000 | 36600
-			preset=2027                   |                             | 900 | 9000  |      | 36600
+			                              |                             | 50  | 8000  | 500  | 36600
+			                              |                             | 200 | 8000  | 2000 | 36600
+			                              |                             | 900 | 9000  |      | 36600
 			""")
 	void classicProtocolGetsTheTimersThatTheApplicationHasNotSet(String keys, String kafka, int consumers,
 			String session, String heartbeat, long patience) {
@@ -66,7 +65,7 @@ class SessionPolicyTests {
 			takeover-time=8s | session.timeout.ms=45000    | 45000 ms after a crash.*session.timeout.ms wins
 			takeover-time=8s | heartbeat.interval.ms=10000 | 30000 ms after a crash.*three heartbeats of 10000 ms
 			takeover-time=8s | heartbeat.interval.ms=1000  |
-			preset=2027      | session.timeout.ms=45000    |
+			                 | session.timeout.ms=45000    |
 			""")
 	void ownTakeoverTimeThatDoesNotApplyIsWarnedOf(String keys, String kafka, String warning) {
 		ConsumerSettings settings = new ConsumerSettings(parse(kafka), new Properties());
@@ -84,7 +83,7 @@ class SessionPolicyTests {
 	@CsvSource({ ",1", "group.instance.id=pod-1,0" })
 	void staticMemberIsNotAdvisedToShortenItsSession(String kafka, int advice) {
 		try (LogLines lines = LogLines.of(BrokerSession.class.getName(), Level.INFO)) {
-			ofBroker("preset=2027", kafka).longestSilence();
+			ofBroker(null, kafka).longestSilence();
 			this.requests.get(0)
 				.complete(Map.of("consumer.session.timeout.ms", "45000", "consumer.heartbeat.interval.ms", "5000"));
 
@@ -94,7 +93,7 @@ class SessionPolicyTests {
 
 	@Test
 	void consumerProtocolFollowsTheBroker() {
-		BrokerSession policy = ofBroker("preset=2027", null);
+		BrokerSession policy = ofBroker(null, null);
 		assertThat(policy.longestSilence()).hasMillis(36_600);
 
 		this.requests.get(0)
@@ -110,7 +109,7 @@ class SessionPolicyTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "preset=2027,36600", "takeover-time=8s,6500", "takeover-time=2m,36600" })
+	@CsvSource({ ",36600", "takeover-time=8s,6500", "takeover-time=2m,36600" })
 	void deniedConfigurationIsMentionedOnceAndRarelyRequested(String keys, long silence) {
 		BrokerSession policy = ofBroker(keys, null);
 		try (LogLines lines = LogLines.of(BrokerSession.class.getName(), Level.INFO)) {

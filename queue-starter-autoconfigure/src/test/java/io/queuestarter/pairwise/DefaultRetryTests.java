@@ -13,17 +13,18 @@ import io.queuestarter.testkit.Cases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * What the preset's retries do with exceptions that nobody can recognize.
+ * What the default retries do with exceptions that nobody can recognize.
  */
 @Tag("slow")
 @Tag("simulation")
-class PresetRetryTests {
+class DefaultRetryTests {
 
 	@ParameterizedTest
-	@ValueSource(strings = { "plain", "batches", "ordered with 2027", "lanes", "small window" })
+	@ValueSource(strings = { "plain", "batches", "ordered", "lanes", "small window" })
 	void attemptsSpanTenSeconds(String kind) {
 		World world = start(kind);
-		List<Trip> bad = world.send(20, (trip, number) -> {
+		// Ten failing keys would start a pause: see FailingKeysTests.
+		List<Trip> bad = world.send(kind.equals("ordered") ? 9 : 20, (trip, number) -> {
 			trip.isPoison = true;
 			trip.key = "bad" + number;
 			trip.lane = kind.equals("lanes") ? "test" : "default";
@@ -82,12 +83,10 @@ class PresetRetryTests {
 	}
 
 	private static World start(String kind) {
-		Setup setup = new Setup().withPreset();
+		Setup setup = new Setup();
 		Setup changed = switch (kind) {
 			case "batches" -> setup.withBatches(50);
 			case "ordered" -> setup.with("ordering", "key");
-			// With 2027b, twenty failing keys start a pause: see FailingKeysTests.
-			case "ordered with 2027" -> setup.with("ordering", "key").with("preset", "2027");
 			case "lanes" -> setup.withLanes();
 			case "small window" -> setup.with("ledger.capacity", 100);
 			case "tenants" -> setup.with("dispatch.tenant-header", "tenant");

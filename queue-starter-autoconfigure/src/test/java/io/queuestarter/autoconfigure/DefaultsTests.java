@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
-import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.mock.env.MockEnvironment;
 
@@ -24,43 +24,25 @@ import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.ConfigurationReload;
-import io.queuestarter.autoconfigure.settings.Preset;
-import io.queuestarter.autoconfigure.startup.StartupWarnings;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
 import io.queuestarter.setting.QueueProperties.Retry;
-import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * The rows of {@code kafka-queue.preset}, and what overrides them. No queue starts.
+ * The built-in defaults, and what overrides them. No queue starts.
  */
-class PresetTests {
+class DefaultsTests {
 
 	private final ApplicationContextRunner empty = SpringCaches.newRunner()
 		.withUserConfiguration(ExistingBeansTests.Application.class, StartupAdviceTests.Stopped.class);
 
-	private final ApplicationContextRunner billing = this.empty.withBean(Billing.class)
-		.withPropertyValues("kafka-queue.preset=2027b");
-
-	@Test
-	void releasedPresetNeverChanges() {
-		assertThat(Preset.of("2027", new MockEnvironment()).rows()).isEqualTo(Map.of("defaults.retry.max-attempts",
-				"10", "defaults.retry.initial-interval", "200ms", "defaults.retry.multiplier", "1.5",
-				"defaults.retry.jitter", "0.3", "defaults.startup.ready-timeout", "1m", "endpoints.standard-json",
-				"true", "defaults.follow-type-header", "true", "defaults.takeover-time", "8s", "send.type-mapping",
-				"true"));
-	}
-
-	@Test
-	void secondPresetHasAllRowsOfTheFirst() {
-		assertThat(Preset.of("2027b", new MockEnvironment()).rows())
-			.containsAllEntriesOf(Preset.of("2027", new MockEnvironment()).rows());
-	}
+	private final ApplicationContextRunner billing = this.empty.withBean(Billing.class);
 
 	@ParameterizedTest
 	@ValueSource(strings = { "kafka-queue.defaults.timeout", "kafka-queue.listeners.billing.retry.give-up-after",
@@ -72,8 +54,6 @@ class PresetTests {
 		bare.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
 			.isInstanceOf(QueueConfigurationException.class)
 			.hasMessageContainingAll(key, "is 3000 without a unit", "3000s"));
-		Stream.of("kafka-queue.preset=2027", "kafka-queue.require-units=false")
-			.forEach((other) -> bare.withPropertyValues(other).run((context) -> assertThat(context).hasNotFailed()));
 	}
 
 	@Test
@@ -86,21 +66,16 @@ class PresetTests {
 				.withMessageContainingAll("Queue 'coded'", "timeout", "is 30 without a unit"));
 	}
 
-	@Test
-	void eachRowAppliesAndNamesItsOrigin() {
-		this.billing.run((context) -> {
-			assertThat(fromPreset(settings(context, "billing"))).map((key) -> "defaults." + key)
-				.containsExactlyInAnyOrderElementsOf(rowsOfQueues());
-			assertThat(fromPreset(settings(context, "billing-letters"))).containsExactlyInAnyOrder(
-					"retry.initial-interval", "retry.multiplier", "retry.jitter", "ledger.defer-keys",
-					"startup.ready-timeout", "takeover-time");
-		});
+	@ParameterizedTest
+	@ValueSource(strings = { "billing", "billing-letters" })
+	void queueGetsTheSafeValuesWithoutAnySetting(String id) {
+		this.billing.run((context) -> assertHasTheSafeValues(settings(context, id)));
 	}
 
 	@ParameterizedTest
 	@CsvSource({ "0,10484", "1,14977" })
 	void delaysSpanTenSecondsWithAnyJitter(double random, long millis) {
-		Retry retry = Settings.of(Map.of("preset", 2027), false).properties().retry();
+		Retry retry = Settings.of(Map.of(), false).properties().retry();
 		Backoff backoff = new Backoff(retry.initialInterval(), retry.multiplier(), retry.maxInterval(), retry.jitter(),
 				() -> random);
 
@@ -113,7 +88,7 @@ class PresetTests {
 	@ParameterizedTest
 	@CsvSource({ "kafka-queue.defaults.retry.max-attempts,3", "kafka-queue.listeners.billing.retry.max-attempts,3",
 			"attempts,3", "kafka-queue.defaults.lanes.named.test.retry.max-attempts,10" })
-	void explicitValueWinsEvenIfItIsTheBuiltInOne(String key, int ofQueue) {
+	void explicitValueWins(String key, int ofQueue) {
 		this.billing
 			.withPropertyValues(key + "=3", "kafka-queue.defaults.lanes.header=lane",
 					"kafka-queue.defaults.lanes.named.test.values=test")
@@ -126,82 +101,87 @@ class PresetTests {
 			});
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "'','',false", "none,true,true", "2027,'',true", "2027,false,false" })
-	void globalFlagFollowsThePresetUnlessItIsSet(String preset, String value, boolean expected) {
-		MockEnvironment environment = new MockEnvironment().withProperty("kafka-queue.preset", preset)
-			.withProperty("kafka-queue.send.type-mapping", value);
-		KafkaQueueProperties properties = Binder.get(environment)
-			.bindOrCreate("kafka-queue", KafkaQueueProperties.class);
-
-		assertThat(properties.sendTypeMapping(environment)).isEqualTo(expected);
-	}
-
 	@Test
 	void smallMaxIntervalCapsEachDelay() {
-		Backoff backoff = Settings.of(Map.of("preset", 2027, "retry.max-interval", "100ms"), false).retry().backoff();
+		Backoff backoff = Settings.of(Map.of("retry.max-interval", "100ms"), false).retry().backoff();
 
 		assertThat(IntStream.range(1, 100))
 			.allSatisfy((failed) -> assertThat(backoff.after(failed).toMillis()).isBetween(69L, 100L));
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "queue", "error-handler" })
-	void adoptedListenerGetsNoRow(String rule) {
+	@CsvSource({ "queue,true", "error-handler,false" })
+	void adoptedListenerKeepsItsSessionItsStartAndItsErrorHandler(String rule, boolean pauses) {
 		this.billing.withBean(Plain.class)
-			.withPropertyValues("kafka-queue.adopt=plain", "kafka-queue.listeners.plain.retry.rule=" + rule)
-			.run((context) -> assertThat(fromPreset(settings(context, "plain"))).isEmpty());
+			.withPropertyValues("kafka-queue.adopt=plain", "kafka-queue.listeners.plain.retry.rule=" + rule,
+					"kafka-queue.defaults.takeover-time=6s", "kafka-queue.defaults.startup.ready-timeout=5m")
+			.run((context) -> {
+				QueueSettings plain = settings(context, "plain");
+				assertThat(plain.properties().takeoverTime()).isNull();
+				assertThat(plain.origins()).doesNotContainKey("takeover-time");
+				assertThat(plain.properties().startup().readyTimeout()).isZero();
+				assertThat(plain.outage().pausesForKeys()).isEqualTo(pauses);
+			});
 	}
 
 	@Test
-	void reloadedPushQueueGetsEachRow() {
+	void adoptedListenerCanAskForATakeoverTimeAndAWait() {
+		this.billing.withBean(Plain.class)
+			.withPropertyValues("kafka-queue.adopt=plain", "kafka-queue.listeners.plain.takeover-time=6s",
+					"kafka-queue.listeners.plain.startup.ready-timeout=5m")
+			.run((context) -> {
+				assertThat(settings(context, "plain").properties().takeoverTime()).hasSeconds(6);
+				assertThat(settings(context, "plain").properties().startup().readyTimeout()).hasMinutes(5);
+			});
+	}
+
+	@Test
+	void reloadedPushQueueGetsTheSafeValues() {
 		ConfigurationReload reload = new ConfigurationReload(
 				new MockEnvironment().withProperty("kafka-queue.preset", "2027b")
 					.withProperty("kafka-queue.listeners.pushed.push.topics", "trips")
 					.withProperty("kafka-queue.listeners.pushed.push.url", "http://localhost/trips"));
 
-		assertThat(fromPreset(reload.settings(List.of("pushed"), null)
-			.settingsOf(reload.configuration().definitions().get("pushed")))).hasSameSizeAs(rowsOfQueues());
-	}
-
-	@Test
-	void unknownPresetFailsStartupEvenWithoutQueues() {
-		this.empty.withPropertyValues("kafka-queue.preset=2028")
-			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("kafka-queue.preset (", "is '2028'", "Set it to 2027b, 2027 or none"));
+		assertHasTheSafeValues(reload.settings(List.of("pushed"), null)
+			.settingsOf(reload.configuration().definitions().get("pushed")));
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "'',1,3", "none,0,3", "\"2027\",0,10" })
-	void oneLineMentionsThePresetUntilOneIsChosen(String value, int count, int attempts) {
-		try (LogLines lines = LogLines.of(StartupWarnings.class.getName(), Level.INFO)) {
-			this.billing.withPropertyValues("kafka-queue.preset=" + value)
-				.run((context) -> assertThat(settings(context, "billing").retry().rule().maxAttempts())
-					.isEqualTo(attempts));
-
-			assertThat(lines.texts(Level.INFO)).filteredOn((line) -> line.contains("kafka-queue.preset"))
-				.hasSize(count);
-		}
+	@CsvSource({ "kafka-queue.preset,2027b", "kafka-queue.preset,'\"2027B\" '", "kafka-queue.preset,''",
+			"kafkaQueue.preset,${none:2027b}", "KAFKA_QUEUE_PRESET,2027b", "KAFKAQUEUE_PRESET,2027b" })
+	void presetWithTheBuiltInValuesStartsFromAnySource(String key, String value) {
+		with(this.billing, key, value).run((context) -> assertHasTheSafeValues(settings(context, "billing")));
 	}
 
-	private static List<String> rowsOfQueues() {
-		return Preset.LATEST.rows()
-			.keySet()
-			.stream()
-			.filter((key) -> key.startsWith("defaults.") && !key.startsWith("defaults.batch."))
-			.toList();
+	@ParameterizedTest
+	@CsvSource({ "kafka-queue.preset,2027", "kafka-queue.preset,none", "kafka-queue.preset,false",
+			"KAFKA_QUEUE_PRESET,2027", "KAFKAQUEUE_PRESET,none" })
+	void anyOtherPresetFailsStartupEvenWithoutQueues(String key, String value) {
+		with(this.empty, key, value)
+			.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
+				.isInstanceOf(QueueConfigurationException.class)
+				.hasMessageContainingAll("kafka-queue.preset (", key, "is '" + value + "'", "remove the key"));
+	}
+
+	/** A key in upper case is an environment variable. */
+	private static ApplicationContextRunner with(ApplicationContextRunner runner, String key, String value) {
+		String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
+		return runner.withInitializer((context) -> context.getEnvironment()
+			.getPropertySources()
+			.addFirst(key.startsWith("KAFKA") ? new SystemEnvironmentPropertySource(name, Map.of(key, value))
+					: new MapPropertySource("file", Map.of(key, value))));
+	}
+
+	private static void assertHasTheSafeValues(QueueSettings queue) {
+		Map.of("retry.max-attempts", "10", "retry.initial-interval", "PT0.2S", "retry.multiplier", "1.5",
+				"retry.jitter", "0.3", "startup.ready-timeout", "PT1M", "takeover-time", "PT8S",
+				"reports.exception-messages", "true", "circuit-breaker.report-all-successes", "false")
+			.forEach(
+					(key, value) -> assertThat(queue.origins()).containsEntry(key, new Origin(value, Origin.BUILT_IN)));
 	}
 
 	private static QueueSettings settings(ApplicationContext context, String id) {
 		return context.getBean(Queues.class).find(id).orElseThrow().settings();
-	}
-
-	private static List<String> fromPreset(QueueSettings settings) {
-		return settings.origins()
-			.keySet()
-			.stream()
-			.filter((key) -> settings.origins().get(key).source().equals("preset 2027b"))
-			.toList();
 	}
 
 	static class Billing {

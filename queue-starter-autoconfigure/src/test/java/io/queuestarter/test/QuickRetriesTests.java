@@ -18,13 +18,12 @@ import io.queuestarter.testkit.KafkaBasics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A {@link QueueTest} stays quick with the preset.
+ * A {@link QueueTest} stays quick with the default retries.
  */
 @Tag("broker")
 @DirtiesContext
-@QueueTest(classes = PresetTestKitTests.Billing.class,
-		properties = { "kafka-queue.preset=2027", "spring.main.web-application-type=none" })
-class PresetTestKitTests {
+@QueueTest(classes = QuickRetriesTests.Billing.class, properties = "spring.main.web-application-type=none")
+class QuickRetriesTests {
 
 	/** Otherwise later tests in this JVM would connect to this broker. */
 	@AfterAll
