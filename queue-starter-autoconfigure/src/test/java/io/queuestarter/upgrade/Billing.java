@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.springframework.core.env.Environment;
-import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
@@ -26,14 +25,14 @@ import io.queuestarter.testkit.RigService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A queue that runs on every release. The beginning of a value says how it fails until it
- * is repaired.
+ * A queue for recording and opening stored data. The beginning of a value says how it
+ * fails until it is repaired.
  */
 class Billing {
 
 	static final String ID = "billing";
 
-	/** Processed values, each with the id of its record if the release has ids. */
+	/** Processed values, each with the id of its record. */
 	final Collection<Map.Entry<String, String>> processed = new ConcurrentLinkedQueue<>();
 
 	final Hold hold = new Hold(Duration.ofMinutes(10));
@@ -50,8 +49,7 @@ class Billing {
 			case "bad" -> throw new QueueRejectException("Declined");
 			case "failing" -> throw new IllegalStateException("Not now");
 			case "stuck" -> this.hold.await();
-			default -> this.processed
-				.add(Map.entry(value, ClassUtils.hasMethod(QueueContext.class, "id") ? context.id() : ""));
+			default -> this.processed.add(Map.entry(value, context.id()));
 		}
 	}
 

@@ -39,6 +39,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("slow")
 class DeferredKeysUpgradeTests {
 
+	private static final String CURRENT = System.getProperty("java.class.path");
+
+	private static final String PRESET = "kafka-queue.preset=2027b";
+
 	private final String topic = Broker.newTopic("deferred", 1);
 
 	private final List<ChildJvm> workers = new ArrayList<>();
@@ -63,12 +67,14 @@ class DeferredKeysUpgradeTests {
 
 	@Test
 	void backlogsSurviveAKillAndADeployment() throws IOException {
-		ChildJvm first = deferFailingAccounts(Effort.of(300, 16_000, 16_000));
+		send(Effort.of(300, 16_000, 16_000));
+		ChildJvm first = start(CURRENT);
+		awaitDeferred();
 		Http.Answer found = http(first).get("queuesearch/ledger?key=7");
 		assertThat(found.at("/records/3/waitsFor")).as(found.toString()).isEqualTo("KEY");
 
 		first.kill();
-		ChildJvm second = start(System.getProperty("java.class.path"), "2027b");
+		ChildJvm second = start(CURRENT);
 		send(10);
 		awaitBooked(LedgerWorker.FAILING);
 		long calls = calls();
@@ -76,7 +82,7 @@ class DeferredKeysUpgradeTests {
 		RigService.patiently().pollInterval(Duration.ofMillis(5)).until(() -> this.booked.get(0) > 0);
 		second.terminate();
 		second.awaitEnd();
-		start(System.getProperty("java.class.path"), "2027b");
+		start(CURRENT);
 
 		awaitBooked(0);
 		assertThat(calls() - calls).as("no repeat without a kill")
@@ -84,33 +90,70 @@ class DeferredKeysUpgradeTests {
 		assertThat(this.workers).noneMatch((worker) -> worker.output().contains("WRONG "));
 	}
 
+	/**
+	 * The service has the preset that the latest release recommends. Each version
+	 * continues the deferred keys of the other, and lists them for the other's operators.
+	 */
 	@Test
-	@Variant(of = "DeferredKeysTests#backlogSurvives")
-	void rollbackLosesNothing() throws Exception {
-		String released = Release.SIXTH.build(this.folder);
-		ChildJvm current = deferFailingAccounts(300);
-		current.terminate();
-		current.awaitEnd();
-		Files.createFile(this.folder.resolve("repaired"));
+	void backlogsSurviveAnUpgradeAndItsRollback() throws Exception {
+		send(300);
+		ChildJvm old = start(Release.latestClassPath(), PRESET);
+		awaitDeferred();
 
-		ChildJvm old = start(released, "2027");
+		ChildJvm upgraded = start(CURRENT, PRESET);
+		replace(old, upgraded);
+		replace(upgraded, start(Release.latestClassPath(), PRESET));
 
-		RigService.patiently()
-			.until(() -> Broker.lag(Broker.admin(), this.topic).values().stream().allMatch((lag) -> lag == 0));
-		awaitBooked(0);
-		assertThat(old.output()).contains("was not written by a queue of this version").doesNotContain("WRONG ");
+		repairAndRequireEachEntryOnce();
 	}
 
-	private ChildJvm deferFailingAccounts(int entriesPerAccount) {
-		send(entriesPerAccount);
-		ChildJvm worker = start(System.getProperty("java.class.path"), "2027b");
+	/**
+	 * Without the preset, the failing accounts stop the partition until the upgrade.
+	 * After a rollback, the release still finishes the keys that are deferred.
+	 */
+	@Test
+	@Variant(of = "backlogsSurviveAnUpgradeAndItsRollback")
+	void upgradeWithoutThePresetFreesTheHealthyAccounts() throws Exception {
+		send(300);
+		ChildJvm old = start(Release.latestClassPath());
+		RigService.patiently().until(() -> this.booked.get(LedgerWorker.FAILING) > 0);
+
+		ChildJvm upgraded = start(CURRENT);
+		replace(old, upgraded);
+		replace(upgraded, start(Release.latestClassPath()));
+
+		repairAndRequireEachEntryOnce();
+	}
+
+	private void replace(ChildJvm leaving, ChildJvm staying) {
+		for (ChildJvm worker : List.of(leaving, staying)) {
+			RigService.patiently().untilAsserted(() -> {
+				assertThat(http(worker).get("queues/ledger").at("/summary/all/instances")).isEqualTo("2");
+				assertThat(http(worker).get("queues/ledger/keys").at("/failing")).isEqualTo("" + LedgerWorker.FAILING);
+			});
+		}
+		leaving.terminate();
+		leaving.awaitEnd();
+		send(10);
+		awaitDeferred();
+	}
+
+	private void repairAndRequireEachEntryOnce() throws IOException {
+		Files.createFile(this.folder.resolve("repaired"));
+		awaitBooked(0);
+		assertThat(calls()).isEqualTo((long) LedgerWorker.ACCOUNTS * this.entries);
+		assertThat(this.workers.stream().flatMap((worker) -> worker.output().lines()))
+			.noneMatch(Pattern.compile("WRONG |Commit metadata of|STATE_UNREADABLE").asPredicate());
+	}
+
+	/** Waits until only the failing accounts have unfinished entries, all deferred. */
+	private void awaitDeferred() {
 		awaitBooked(LedgerWorker.FAILING);
 		RigService.patiently().untilAsserted(() -> {
 			OffsetAndMetadata commit = Broker.committed(this.topic, this.topic, 0);
 			assertThat(AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow().deferredRecords())
 				.isEqualTo((long) LedgerWorker.FAILING * this.entries);
 		});
-		return worker;
 	}
 
 	private void send(int entriesPerAccount) {
@@ -149,15 +192,16 @@ class DeferredKeysUpgradeTests {
 	}
 
 	/** The short session and retry delays only shorten the test. */
-	private ChildJvm start(String classPath, String preset) {
+	private ChildJvm start(String classPath, String... settings) {
+		List<String> properties = new ArrayList<>(List.of("topic=" + this.topic, "folder=" + this.folder,
+				"spring.kafka.bootstrap-servers=" + Broker.bootstrap(),
+				"spring.kafka.consumer.isolation-level=read_committed", "kafka-queue.defaults.takeover-time=3s",
+				"kafka-queue.defaults.retry.max-interval=2s",
+				"management.endpoints.web.exposure.include=queues,queuesearch", "kafka-queue.dlq.show-payloads=always",
+				"management.endpoints.access.default=unrestricted"));
+		properties.addAll(List.of(settings));
 		ChildJvm worker = ChildJvm.start(classPath, LedgerWorker.class,
-				this.folder.resolve(this.workers.size() + ".log"),
-				List.of("topic=" + this.topic, "folder=" + this.folder,
-						"spring.kafka.bootstrap-servers=" + Broker.bootstrap(),
-						"spring.kafka.consumer.isolation-level=read_committed", "kafka-queue.preset=" + preset,
-						"kafka-queue.defaults.takeover-time=3s", "kafka-queue.defaults.retry.max-interval=2s",
-						"management.endpoints.web.exposure.include=queuesearch", "kafka-queue.dlq.show-payloads=always",
-						"management.endpoints.access.default=unrestricted"));
+				this.folder.resolve(this.workers.size() + ".log"), properties);
 		this.workers.add(worker);
 		RigService.duringStartup().until(() -> worker.output().contains("PORT "));
 		return worker;

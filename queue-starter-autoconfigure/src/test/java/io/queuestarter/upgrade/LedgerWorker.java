@@ -18,8 +18,9 @@ import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.QueueApp;
 
 /**
- * A process that runs on every release, and books numbered entries with strict order. It
- * keeps the last number of each account in a mapped file, which survives a kill.
+ * A process that also runs on the latest release, and books numbered entries with strict
+ * order. It keeps the last number of each account in a mapped file, which survives a
+ * kill.
  */
 public final class LedgerWorker {
 

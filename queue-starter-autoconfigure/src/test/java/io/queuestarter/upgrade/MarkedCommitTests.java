@@ -4,16 +4,13 @@ import java.io.File;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -25,21 +22,21 @@ import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** The code of each release reads a commit with a {@link CopyMark} as one without. */
+/**
+ * The code of the latest release reads a commit with a {@link CopyMark} as one without.
+ */
 @Tag("slow")
 class MarkedCommitTests {
 
-	@ParameterizedTest
+	@Test
 	@Variant(of = "CopyMarkTests#markChangesNothingElseInAnyEncoding")
-	@MethodSource("io.queuestarter.upgrade.Release#all")
-	void releaseReadsTheSameProgress(Release release, @TempDir Path folder) throws Exception {
-		release.build(folder);
-		Path classes = folder.resolve("resources");
-		try (URLClassLoader loader = new URLClassLoader(new URL[] { classes.toUri().toURL() }, null);
-				Stream<Path> files = Files.walk(classes)) {
-			Path file = classes
-				.relativize(files.filter((each) -> each.endsWith("AckedSetCodec.class")).findAny().orElseThrow());
-			Method decode = loader.loadClass(file.toString().replace(".class", "").replace(File.separatorChar, '.'))
+	void releaseReadsTheSameProgress() throws Exception {
+		List<URL> places = new ArrayList<>();
+		for (String place : Release.latestClassPath().split(File.pathSeparator)) {
+			places.add(Path.of(place).toUri().toURL());
+		}
+		try (URLClassLoader loader = new URLClassLoader(places.toArray(URL[]::new), null)) {
+			Method decode = loader.loadClass("io.queuestarter.internal.engine.ledger.AckedSetCodec")
 				.getMethod("decode", long.class, String.class);
 			for (long last : new long[] { 0, 3, 8, 128, 100_000 }) {
 				for (CopyMark mark : List.of(new CopyMark(true, false), new CopyMark(false, true),

@@ -44,6 +44,8 @@ record Release(String name) {
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
 
+	private static String latestClassPath;
+
 	static List<Release> all() {
 		List<Release> all = Stream.of(FOLDER.toFile().listFiles(File::isDirectory))
 			.map(File::getName)
@@ -93,10 +95,17 @@ record Release(String name) {
 	}
 
 	/**
-	 * Compiles it from the git history, and returns the class path of the tests with it
-	 * instead of this version.
+	 * The class path of the tests with the latest release instead of this version. Each
+	 * JVM compiles it once from the git history.
 	 */
-	String build(Path folder) throws IOException, InterruptedException, URISyntaxException {
+	static synchronized String latestClassPath() throws IOException, InterruptedException, URISyntaxException {
+		if (latestClassPath == null) {
+			latestClassPath = LATEST.build(Files.createTempDirectory(Path.of("target").toAbsolutePath(), "release-"));
+		}
+		return latestClassPath;
+	}
+
+	private String build(Path folder) throws IOException, InterruptedException, URISyntaxException {
 		String archive = folder.resolve("main.tar").toString();
 		boolean isInHistory = run("git", "cat-file", "-e", this.name) == 0;
 		String lack = "The git history lacks " + this.name + "; run git fetch --unshallow";

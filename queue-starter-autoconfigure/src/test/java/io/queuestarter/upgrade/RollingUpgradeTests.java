@@ -1,15 +1,11 @@
 package io.queuestarter.upgrade;
 
-import java.io.File;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,7 +27,6 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.DeadLetter;
@@ -42,13 +37,14 @@ import io.queuestarter.testkit.RigService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * An instance of a release and one of this version share a group under traffic.
+ * An instance of the latest release and one of this version share a group under traffic.
+ * Both have the same settings: with the preset that the release recommends, or without.
  * <p>
  * One record of each partition fails until the end, so every handover depends on the
  * commit metadata. Each version ends a pause and continues a job of the other. The
- * upgrade is then rolled back. From 3520198 on, a push queue has an open gap meanwhile.
- * The earlier releases and a second upgrade with a kill are variants, and the long run
- * adds the consumer protocol.
+ * upgrade is then rolled back. A push queue has an open gap meanwhile. A second upgrade
+ * with a kill is a variant, and the long run adds the consumer protocol.
+ * {@link DeferredKeysUpgradeTests} has the upgrade with key order.
  */
 @Tag("slow")
 class RollingUpgradeTests {
@@ -70,7 +66,7 @@ class RollingUpgradeTests {
 
 	private final PushedBacklog backlog = new PushedBacklog();
 
-	private List<String> pushQueue = List.of();
+	private final List<String> settings = new ArrayList<>();
 
 	@TempDir
 	private Path folder;
@@ -88,33 +84,27 @@ class RollingUpgradeTests {
 
 	@ParameterizedTest
 	@MethodSource("cases")
-	void nothingIsLostOrEarly(Release release, String protocol) throws Exception {
-		String released = release.build(this.folder);
+	void nothingIsLostOrEarly(boolean hasPreset, String protocol) throws Exception {
+		String released = Release.latestClassPath();
 		String current = System.getProperty("java.class.path");
-		boolean hasGaps = !release.equals(Release.SECOND);
-		Optional<PushedBacklog> pushed = Optional.of(this.backlog).filter((any) -> hasGaps);
-		pushed.ifPresent((queue) -> this.pushQueue = queue.create());
-		if (!hasGaps) {
-			requireGapsAreRead(released);
+		this.settings.addAll(this.backlog.create());
+		if (hasPreset) {
+			this.settings.add("kafka-queue.preset=2027b");
 		}
 		send("down", PARTITIONS);
 		ChildJvm old = start(released, protocol);
 		Future<?> sending = this.traffic.scheduleWithFixedDelay(this::sendSome, 0, Effort.of(500, 50),
 				TimeUnit.MILLISECONDS);
 		awaitWork(old);
-		pushed.ifPresent(PushedBacklog::requireOpenGap);
+		this.backlog.requireOpenGap();
 		ChildJvm upgraded = start(current, protocol);
 		awaitWork(upgraded);
-		if (hasGaps) {
-			Stream.of(old, upgraded).forEach(RollingUpgradeTests::awaitReportsOfAll);
-		}
+		Stream.of(old, upgraded).forEach(RollingUpgradeTests::awaitReportsOfAll);
 
-		if (Release.fromFourth().contains(release)) {
-			requireOutcomeKnown(old, upgraded);
-			requireOutcomeKnown(upgraded, old);
-		}
+		requireOutcomeKnown(old, upgraded);
+		requireOutcomeKnown(upgraded, old);
 		assertThat(http(upgraded).post("queues/billing/max-in-flight", Map.of("value", 77, "reason", "INC-7"))
-			.at("/command/carriedOut")).as("3c26c42 does not report").isEqualTo(Boolean.toString(hasGaps));
+			.at("/command/carriedOut")).isEqualTo("true");
 		assertThat(
 				http(upgraded).post("queues/billing", Map.of("action", "end-search", "reason", "GC pauses")).status())
 			.isEqualTo(200);
@@ -132,13 +122,13 @@ class RollingUpgradeTests {
 		awaitWork(old);
 		ChildJvm last = Effort.HAS_VARIANTS ? start(current, protocol) : old;
 		awaitWork(last);
-		pushed.ifPresent(PushedBacklog::requireOpenGap);
+		this.backlog.requireOpenGap();
 		assertThat(runs().map(Map.Entry::getKey)).as("without a kill").doesNotHaveDuplicates();
 		if (last != old) {
 			old.kill();
 		}
-		pushed.ifPresent(PushedBacklog::requireOpenGap);
-		pushed.ifPresent((queue) -> queue.finish(http(last)));
+		this.backlog.requireOpenGap();
+		this.backlog.finish(http(last));
 		assertThat(sending).isNotDone();
 		this.traffic.shutdown();
 		assertThat(this.traffic.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
@@ -158,29 +148,10 @@ class RollingUpgradeTests {
 		System.out.println(this.sent.size() + " records, " + runs().count() + " runs");
 	}
 
-	/** The release must know what is finished beyond a gap of fresh-first. */
-	private static void requireGapsAreRead(String released) throws Exception {
-		String text = new AckedSetCodec().encode(10, ReleasedFormatsTests.withGap()).text();
-		List<URL> places = new ArrayList<>();
-		for (String place : released.split(File.pathSeparator)) {
-			places.add(Path.of(place).toUri().toURL());
-		}
-		try (URLClassLoader loader = new URLClassLoader(places.toArray(URL[]::new),
-				ClassLoader.getPlatformClassLoader())) {
-			assertThat(loader.loadClass("io.queuestarter.ledger.AckedSetCodec")
-				.getMethod("decode", long.class, String.class)
-				.invoke(null, 10, text)).hasToString("Optional[AckedSet[settled=[12-14, 1000000-1000500], begun=16]]");
-		}
-	}
-
 	static Stream<Arguments> cases() {
-		List<Release> newestFirst = List.of(Release.SIXTH, Release.FIFTH, Release.FOURTH, Release.THIRD,
-				Release.SECOND);
 		return Stream.of("classic", "consumer")
 			.limit(Effort.of(1, 2))
-			.flatMap((protocol) -> newestFirst.stream()
-				.limit(Effort.HAS_VARIANTS ? newestFirst.size() : 1)
-				.map((release) -> Arguments.of(release, protocol)));
+			.flatMap((protocol) -> Stream.of(Arguments.of(true, protocol), Arguments.of(false, protocol)));
 	}
 
 	/** Each version must find in the other's journal what became of a record. */
@@ -209,7 +180,7 @@ class RollingUpgradeTests {
 				"kafka-queue.defaults.retry.max-interval=2s",
 				"management.endpoints.web.exposure.include=queues,queuedlq,queuejobs,queuesearch",
 				"kafka-queue.dlq.show-payloads=always", "management.endpoints.access.default=unrestricted"));
-		properties.addAll(this.pushQueue);
+		properties.addAll(this.settings);
 		if (protocol.equals("classic")) {
 			properties.add("spring.kafka.consumer.properties.session.timeout.ms=20000");
 		}

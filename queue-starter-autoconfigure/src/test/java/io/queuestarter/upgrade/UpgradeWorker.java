@@ -17,7 +17,8 @@ import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.QueueApp;
 
 /**
- * A process that runs on every release, and prints each record that it has processed.
+ * A process that also runs on the latest release, and prints each record that it has
+ * processed.
  */
 public final class UpgradeWorker {
 
