@@ -17,8 +17,6 @@ export default defineConfig({
   srcDir: '../docs',
   outDir: 'target/site',
   cacheDir: 'target/cache',
-  // These pages only keep the addresses alive that earlier releases print, which lead to the repository.
-  srcExclude: ['guide/**'],
   rewrites: (path) => path.replace('README.md', 'index.md'),
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   markdown: {

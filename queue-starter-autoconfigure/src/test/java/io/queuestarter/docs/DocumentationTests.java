@@ -14,8 +14,6 @@ import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -92,7 +90,7 @@ class DocumentationTests {
 				.stream()
 				.filter((page) -> page.startsWith(DOCS))
 				.map((page) -> DOCS.relativize(page).toString().replace(File.separatorChar, '/'))
-				.filter((page) -> !page.startsWith("guide/") && !page.equals("README.md"))
+				.filter((page) -> !page.equals("README.md"))
 				.map((page) -> "(" + page + ")")
 				.toList());
 	}
@@ -109,19 +107,6 @@ class DocumentationTests {
 				.filter((name) -> !testedElsewhere.contains(name))
 				.map((name) -> "(\"" + name + "\"")
 				.toList());
-	}
-
-	/**
-	 * Operators keep the alert rules that they have loaded, and old instances keep their
-	 * findings.
-	 */
-	@ParameterizedTest
-	@ValueSource(strings = { "guide/operations.md#alerts", "guide/operations.md#overloaded-brokers",
-			"guide/monitoring.md#alerts", "guide/broker-load.md", "guide/proxy.md#change-queues",
-			"guide/outbox.md#operate-it", "guide/outbox.md#rename-the-application",
-			"guide/ordering-and-batches.md#one-queue-for-each-provider" })
-	void addressThatAReleasePrintsStillExists(String address) throws IOException {
-		assertThat(exists(address)).isTrue();
 	}
 
 	@Test

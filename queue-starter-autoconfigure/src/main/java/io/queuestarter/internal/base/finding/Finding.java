@@ -167,8 +167,7 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * No record waits any more in a <a href="operate/offsets.md#rename-a-queue">topic
 		 * of an earlier version or id</a>.
 		 * <p>
-		 * Delete the topic. For nested topics, read
-		 * <a href="maintainers/older-upgrades.md#from-release-3">their conditions</a>.
+		 * Delete the topic.
 		 */
 		TOPIC_DRAINED,
 

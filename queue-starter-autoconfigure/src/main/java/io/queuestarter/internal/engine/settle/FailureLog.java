@@ -20,7 +20,7 @@ final class FailureLog {
 
 	/**
 	 * Name of the logger of the other classes in this package. It must not change,
-	 * because a released guide names it.
+	 * because the manual names it.
 	 */
 	static final String SETTLE_LOGGER = "io.queuestarter.settle";
 
