@@ -213,23 +213,11 @@ tests:
     interval: 1m
     input_series:
       - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
-      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0+600x10 6000x70 }
-      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="unprocessable"}', values: 0x10 600+600x70 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="failed"}', values: 0x10 600x70 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="processed"}', values: 600x10 0x70 }
     promql_expr_test:
       - expr: *pages
         eval_time: 11m
-        exp_samples:
-          - { labels: '{alertname="QueueRecordsFail"}', value: 1 }
-
-  - name: a recoverer takes all records
-    interval: 1m
-    input_series:
-      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
-      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0x80 }
-      - { series: 'kafka_queue_recovered_total{queue="billing"}', values: 0+60x80 }
-    promql_expr_test:
-      - expr: *pages
-        eval_time: 80m
         exp_samples:
           - { labels: '{alertname="QueueRecordsFail"}', value: 1 }
 
@@ -274,8 +262,8 @@ tests:
     interval: 1m
     input_series:
       - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
-      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0x80 }
-      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="nack"}', values: 0x10 5x70 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="failed"}', values: 0x10 5x70 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="processed"}', values: 0x80 }
     promql_expr_test:
       - expr: *pages
         eval_time: 80m
@@ -285,8 +273,8 @@ tests:
     interval: 1m
     input_series:
       - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
-      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0+900x80 }
-      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="nack"}', values: 0+100x80 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="failed"}', values: 100x80 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="processed"}', values: 900x80 }
     promql_expr_test:
       - expr: *pages
         eval_time: 80m

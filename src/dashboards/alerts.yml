@@ -36,11 +36,6 @@ groups:
         expr: max by (cluster, namespace, job, app, application, queue) (kafka_queue_stuck_seconds) > 60
         labels:
           cause: stuck
-      - record: queue:failed_records:increase2m
-        expr: |
-          sum by (cluster, namespace, job, app, application, queue) (
-            increase(kafka_queue_records_total{outcome="dlq", reason!~"operator|foreign_lane|too_old"}[2m])
-            or increase(kafka_queue_recovered_total[2m]))
       # increase() misses what a process counts before its first scrape. So each counter takes the first of these that applies:
       # all of it in a new process, its increase over a reset, the difference to its earlier value, or all of it in a new series.
       # If an old process is scraped for the first time, only its increase counts.
@@ -111,15 +106,12 @@ groups:
         annotations:
           summary: "Dead letters of {{ $labels.queue }} cannot be written"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
-      # As the verdict: the finding covers one instance, and the gauge adds up all. Earlier versions have only the counters.
+      # As the verdict: the finding covers one instance, and the gauge adds up all.
       - alert: QueueRecordsFail
         expr: |
           sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="records_failing"}) > 0
           or sum by (cluster, namespace, job, app, application, queue) (kafka_queue_latest_records{outcome="failed"}) >= 10.5
             >= sum by (cluster, namespace, job, app, application, queue) (kafka_queue_latest_records) / 4
-          or queue:failed_records:increase2m > 10
-            unless on (cluster, namespace, job, app, application, queue) kafka_queue_latest_records
-            unless sum by (cluster, namespace, job, app, application, queue) (increase(kafka_queue_records_total{outcome="acked"}[2m])) > 3 * queue:failed_records:increase2m
         for: 0m
         labels:
           severity: page

@@ -292,7 +292,7 @@ class DeferredKeysTests {
 		assertThat(view.head().offset()).isZero();
 		assertThat(Ledgers.findings(this.world, Finding.Kind.WATERMARK_STUCK)).singleElement()
 			.matches((finding) -> finding.text()
-				.endsWith("the other keys continue. A rollback or a reset would repeat about 28,500 finished records"));
+				.endsWith("the other keys continue. A failover or a reset would repeat about 28,500 finished records"));
 	}
 
 	/**

@@ -22,7 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  *
  * @param name its commit or tag
  */
-record Release(String name) {
+public record Release(String name) {
 
 	static final Release FIRST = new Release("0358cce");
 
@@ -39,7 +39,7 @@ record Release(String name) {
 	static final Release SEVENTH = new Release("ddd62e43");
 
 	/** Its instances may share a group with this version, and its API is checked. */
-	static final Release LATEST = SEVENTH;
+	public static final Release LATEST = SEVENTH;
 
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
@@ -76,11 +76,15 @@ record Release(String name) {
 		return fromFifth().stream().filter((release) -> !List.of(FIFTH, SIXTH).contains(release)).toList();
 	}
 
+	static Stream<List<String>> reportConstants() {
+		return fromThird().stream().map((release) -> release.lines("report-constants.txt"));
+	}
+
 	Path file(String file) {
 		return FOLDER.resolve(this.name).resolve(file);
 	}
 
-	List<String> lines(String file) {
+	public List<String> lines(String file) {
 		try {
 			return Files.readAllLines(file(file));
 		}

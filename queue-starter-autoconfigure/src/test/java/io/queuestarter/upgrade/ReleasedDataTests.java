@@ -57,7 +57,7 @@ class ReleasedDataTests {
 		try (QueueApp app = Billing.web(release.topic()).with("repaired", true).start()) {
 			Http http = Http.actuator(app);
 			if (isFirst) {
-				assertThat(http.get("queuedlq/billing?reason=hol_cancel").at("/matched")).isEqualTo("1");
+				assertThat(http.get("queuedlq/billing?reason=blocking").at("/matched")).isEqualTo("1");
 			}
 			else {
 				QueueApp.eventually().until(() -> app.queue(Billing.ID).figures().buffered() > 0);

@@ -138,9 +138,14 @@ class ReleasedFormatsTests {
 			.toList();
 	}
 
+	/** An exact name replaces its substitute. */
 	private static Properties properties(byte[] report) throws IOException {
 		Properties properties = new Properties();
 		properties.load(new ByteArrayInputStream(report));
+		properties.stringPropertyNames()
+			.stream()
+			.filter((name) -> name.endsWith(".exact"))
+			.forEach((name) -> properties.put(name.replace(".exact", ""), properties.remove(name)));
 		return properties;
 	}
 

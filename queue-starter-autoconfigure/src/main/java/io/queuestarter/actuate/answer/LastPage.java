@@ -20,9 +20,7 @@ import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 
 /**
  * The empty page that ends a search which could not compare some records. It travels in
- * the cursor, so that any instance can answer with it. It is appended to the cursor of
- * the finished search, where earlier releases ignore it, because they stop reading at the
- * end of the compressed data.
+ * the cursor, so that any instance can answer with it.
  *
  * @param scanned offsets that a search for records has read
  * @param gaps the gaps of the page before it
@@ -35,8 +33,6 @@ public record LastPage(long scanned, List<String> gaps) {
 	private static final int MAX_GAPS = 50;
 
 	private static final int MAX_GAP_LENGTH = 1_000;
-
-	private static final int MAX_FINISHED_LENGTH = 2_000;
 
 	/** Returns null for any other cursor. One with a slash has the name of a topic. */
 	public static @Nullable LastPage in(@Nullable String cursor) {
@@ -60,7 +56,8 @@ public record LastPage(long scanned, List<String> gaps) {
 		}
 	}
 
-	String appendTo(String finishedCursor) {
+	/** The text that ends a cursor. */
+	String text() {
 		List<String> kept = this.gaps.subList(Math.max(0, this.gaps.size() - MAX_GAPS), this.gaps.size());
 		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 		try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
@@ -74,8 +71,7 @@ public record LastPage(long scanned, List<String> gaps) {
 			throw new UncheckedIOException(ex);
 		}
 		// Whole groups of four characters keep the cursor valid Base64.
-		return ((finishedCursor.length() <= MAX_FINISHED_LENGTH) ? finishedCursor : "") + SEPARATOR
-				+ Base64.getUrlEncoder().encodeToString(bytes.toByteArray()).replace('=', 'A');
+		return SEPARATOR + Base64.getUrlEncoder().encodeToString(bytes.toByteArray()).replace('=', 'A');
 	}
 
 }

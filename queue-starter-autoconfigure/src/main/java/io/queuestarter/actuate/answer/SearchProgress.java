@@ -36,7 +36,7 @@ public record SearchProgress(@Nullable String nextCursor, List<String> gaps, boo
 
 	/** Sums up a step of a search for records. */
 	public static SearchProgress of(@Nullable String given, RecordSearch.Step step, ContentSearch content) {
-		return of(given, step.cursor(), step.gaps(), content).withLastPage(step.position(), step.scanned());
+		return of(given, step.cursor(), step.gaps(), content).withLastPage("", step.scanned());
 	}
 
 	private static SearchProgress of(@Nullable String given, @Nullable String next, List<String> unsearched,
@@ -51,9 +51,13 @@ public record SearchProgress(@Nullable String nextCursor, List<String> gaps, boo
 		return new SearchProgress((next != null && isMarked) ? MARK + next : next, gaps, isMarked);
 	}
 
+	/**
+	 * The search for dead letters also runs for its last page, so that cursor begins with
+	 * one after which no letter follows.
+	 */
 	private SearchProgress withLastPage(String finishedCursor, long scanned) {
 		return (this.nextCursor == null && this.hasUnreadable)
-				? new SearchProgress(MARK + new LastPage(scanned, this.gaps).appendTo(finishedCursor), this.gaps, true)
+				? new SearchProgress(MARK + finishedCursor + new LastPage(scanned, this.gaps).text(), this.gaps, true)
 				: this;
 	}
 

@@ -262,7 +262,7 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 				? "The owner of the partition has begun, and continues."
 				: (results.isEmpty() && !isInForce(queue, stored)) ? "It was cancelled before it had finished."
 						: results.isEmpty()
-								? "It is stored for a day, for the owner of the partition. If that has an earlier version, it ignores the command. "
+								? "It is stored for a day, for the owner of the partition. "
 										+ GroupCommands.explainMissingAnswer(group)
 								: "Nothing is done, because the last record of the plan is no longer in the topic.";
 		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail, plan)), isDone ? 200 : 202);

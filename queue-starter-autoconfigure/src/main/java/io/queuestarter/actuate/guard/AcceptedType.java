@@ -18,8 +18,7 @@ enum AcceptedType implements Producible<AcceptedType> {
 	ANY, ACTUATOR_V2, JSON,
 
 	/**
-	 * The page names this type beside JSON. Unlike a parameter, it is ignored by an
-	 * instance of an earlier release behind the same balancer.
+	 * The page names this type beside JSON.
 	 */
 	PAGE,
 

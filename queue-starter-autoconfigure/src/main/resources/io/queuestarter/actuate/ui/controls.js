@@ -106,8 +106,7 @@ function understood(id, limit, input, confirm) {
     await new Promise((resolve) => setTimeout(resolve, TYPING));
     const answer = typed === input.value && await get(['queues', id, limit.setting, 'preview'], { value: typed })
       .then(({ value }) => ({ text: `Understood as ${valueOf(limit, value)}. Now: ${valueOf(limit, limit.value)}.`, isValid: true }),
-        // During an upgrade, the instance that answers may have no preview. It still checks the value.
-        (error) => error.code === 404 ? { text: 'This instance cannot show how it understands the value.', isValid: true } : { text: explain(error), isValid: false });
+        (error) => ({ text: explain(error), isValid: false }));
     if (answer && typed === input.value) {
       Object.assign(line, { textContent: answer.text, className: answer.isValid ? '' : 'bad' });
       confirm.disabled = !answer.isValid;

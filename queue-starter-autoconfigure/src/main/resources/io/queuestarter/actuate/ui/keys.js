@@ -46,11 +46,10 @@ const actionsOf = (id, { actions }) => actions.filter(({ done }) => !done).map((
   h('p', {}, `The records of one key in ${target} are being ${skips ? 'skipped' : 'dead-lettered'}, by ${by}: ${reason}`), cancelKey(id, target)));
 
 /**
- * During an upgrade, an instance without this route may answer.
  * @param {string} id
  * @returns {Promise<KeyList | null>}
  */
-export const keysOf = async (id) => may(id).hasKeys ? get(['queues', id, 'keys']).catch((error) => error.code === 404 ? null : Promise.reject(error)) : null;
+export const keysOf = async (id) => may(id).hasKeys ? get(['queues', id, 'keys']) : null;
 
 /**
  * The keys that the overview of a queue puts first.
@@ -77,7 +76,7 @@ export function keys(id) {
   return { content: [head(id, 'keys'), body], update: async () => {
     const found = await keysOf(id);
     if (!found) {
-      show(body, quiet(may(id).hasKeys ? 'The instance that has answered has an earlier version, and lists no keys.' : 'This queue has no order by key.'));
+      show(body, quiet('This queue has no order by key.'));
       return;
     }
     show(body, !found.complete && h('p', { className: 'bad' }, 'No instance reports on some partitions, so keys may be missing.'), actionsOf(id, found),

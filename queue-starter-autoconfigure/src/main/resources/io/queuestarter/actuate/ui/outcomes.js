@@ -52,10 +52,10 @@ function labelOf(found) {
 }
 
 /**
- * @param {Maybe<Outcome>} found an instance of an earlier version has none
+ * @param {Maybe<Outcome>} found a letter in a list has none
  * @param {boolean} isOnLetter whether the view shows the record's dead letter
  */
 export function outcome(found, isOnLetter = false) {
-  const text = reworded(found?.text ?? 'An instance of an earlier version has answered.');
+  const text = reworded(found?.text ?? '');
   return labelled(labelOf(found), isOnLetter ? text.replace(/^Its dead letter/, 'This dead letter') : text, found?.events);
 }

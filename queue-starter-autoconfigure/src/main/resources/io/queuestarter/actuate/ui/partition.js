@@ -28,7 +28,7 @@ function offsets({ cells, committed, next, end, records }) {
  */
 export function partition(id, name) {
   const body = h('div');
-  /** An instance may fail to read a record in time, or have an earlier version. */
+  /** An instance may fail to read a record in time. */
   let contents = new Map();
   return { content: [head(id, 'partition'), h('h2', {}, 'Partition ', name), body], update: async () => {
     /** @type {[QueueDetail, PartitionRecords]} */
@@ -41,7 +41,7 @@ export function partition(id, name) {
     h('ul', { className: 'problems', ariaLabel: 'Problems' }, pauses.filter((each) => ['', name].includes(each.target)).map((each) => h('li', {},
       `${each.target || 'The queue'} is paused by ${each.by}${each.until ? ' until ' + time(each.until) : ''}: ${each.reason}`))),
     found.deferredKeys > 0 && h('p', { id: 'deferred-keys' }, `${some(found.deferredKeys, 'deferred key')}: the records of such a key wait in Kafka, and the other keys continue. `,
-      `A rollback to a version without deferred keys would repeat about ${some(found.finished, 'finished record')}.`),
+      `A failover to a mirror would repeat about ${some(found.finished, 'finished record')}.`),
     offsets(found), h('h2', {}, 'Unfinished records'),
     table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail, message, actions = ['retry', 'dead-letter', 'skip'] }) =>
       [describe(detail, name, messageOf(id, detail, message, found.instance)), contents.get(detail.offset), recordControls(id, `${name}@${detail.offset}`, actions)]),

@@ -60,12 +60,9 @@ function problems({ summary, all }) {
     quiet([problem.since && 'Since ' + time(problem.since), problem.instances.length < summary.all.instances && 'On ' + problem.instances.join(', ')].filter(Boolean).join('. ')))));
 }
 
-/**
- * An instance of an earlier release sends no stuck calls.
- * @param {QueueDetail} detail
- */
+/** @param {QueueDetail} detail */
 function stuckCalls({ all }) {
-  const calls = all.instances.filter(({ silent }) => !silent).flatMap(({ name, stuckCalls: stuck }) => (stuck?.oldest ?? []).map((call, index) =>
+  const calls = all.instances.filter(({ silent }) => !silent).flatMap(({ name, stuckCalls: stuck }) => stuck.oldest.map((call, index) =>
     [h('span', { className: 'name' }, call.position), name, duration(call.running), stack(call.stack, `stuck-${name}-${index}`)]));
   return calls.length > 0 && [h('h2', {}, 'Stuck calls'), quiet('These calls were cancelled, but still run. Give them a timeout; restarting their instance ends them.'),
     table('Stuck calls', ['Record', 'Instance', '#Running', 'Stack'], calls)];
@@ -181,7 +178,7 @@ export function queue(id) {
       missing(all.problem), problems(detail), stuckCalls(detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
       detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), troubled, figures(detail, history, keys), freshFirst(all.load.freshFirst));
-    plots.draw(history.samples, history.starts ?? []);
+    plots.draw(history.samples, history.starts);
     show(bottom, await tenants(detail), tables(id, detail, committed));
   } };
 }

@@ -23,9 +23,8 @@ export async function tenants({ summary, settings, all: { lanes } }) {
   if (!Object.keys(settings).some((key) => /(tenant|key)-header$/.test(key))) {
     return null;
   }
-  // During an upgrade, an instance without this route may answer.
   /** @type {Tenant[] | null} */
-  const largest = await get(['queues', summary.id, 'tenants']).then((answer) => answer.tenants ?? [], () => null);
+  const largest = await get(['queues', summary.id, 'tenants']).then((answer) => answer.tenants, () => null);
   if (!largest) {
     return quiet('The tenants could not be read.');
   }

@@ -122,16 +122,11 @@ final class CommandCommits {
 				&& (last.commit().offset() > 0 || !this.commandPartitions.isOnSource(partition, last.metadata()))));
 	}
 
-	/**
-	 * Whether a commit shows that a topic has had records: by an offset above 0 or, in
-	 * earlier versions, by empty metadata.
-	 */
+	/** Whether a commit shows that a topic has had records, by an offset above 0. */
 	boolean showsRecords(String topic) {
 		return this.stored.entrySet()
 			.stream()
-			.filter((entry) -> entry.getKey().topic().equals(topic))
-			.map((entry) -> entry.getValue().commit())
-			.anyMatch((commit) -> commit.offset() > 0 || commit.metadata().isEmpty());
+			.anyMatch((entry) -> entry.getKey().topic().equals(topic) && entry.getValue().commit().offset() > 0);
 	}
 
 	/** Reads the ends of those partitions whose leader answers. */
@@ -184,8 +179,8 @@ final class CommandCommits {
 
 	/**
 	 * Raises committed offsets to the ends of their partitions. An offset beyond the end
-	 * is lowered only by {@link #renew}, because an instance of format version 9 would
-	 * restore it at once.
+	 * is lowered only by {@link #renew}, because another instance may have read a later
+	 * end.
 	 */
 	void advance(Map<TopicPartition, Long> ends) {
 		recommit(ends, (last, end) -> last.commit().offset() < end);

@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
 /*
  * Each line has six URL-encoded fields: action, target, start, end, author and reason.
  * The first line is a heading, with the format version as its target, the queue as its
- * author and the writers as its reason. It looks like a command that ended in 1970, so
- * readers of version 2 skip it and apply the other lines. The second line looks alike,
- * with the source topic as its author and that topic's identity as its reason.
+ * author and the writers as its reason. It looks like a pause that ended in 1970. The
+ * second line looks alike, with the source topic as its author and that topic's identity
+ * as its reason.
  *
- * Version 2 erases lines with an action that it does not know. So newer actions are
- * "wrapped": they are written as a RETRY whose target names no record, but holds the real
- * action, value and target.
+ * Actions other than a pause and those for one record are "wrapped": they are written as
+ * a RETRY whose target names no record, but holds the real action, value and target. An
+ * instance reports an unknown action as unreadable, so the format keeps these disguises.
  */
 record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<String, Long> writers,
 		List<Command> commands, List<String> unreadable) {
@@ -80,8 +80,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 	private static final String ELLIPSIS = "...";
 
 	/**
-	 * Actions that format version 9 does not know, by their target. They are stored as
-	 * {@code CANCEL_JOB}, which that version ignores for an unknown job.
+	 * Actions that are stored as {@code CANCEL_JOB}, by their target. An instance that
+	 * does not know such a target takes it for an unknown job, and ignores it.
 	 */
 	private static final Map<String, Command.Action> STORED_AS_CANCEL_JOB = Map.of(Command.SEARCH,
 			Command.Action.END_SEARCH, Command.RETRY_DELAYS, Command.Action.RETRY_ALL);
@@ -198,8 +198,6 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 
 	private static String write(Command command) {
 		if (isWrapped(command)) {
-			// Version 9 reports an unknown action, but ignores a command for an unknown
-			// job.
 			Command.Action action = !STORED_AS_CANCEL_JOB.containsValue(command.action()) ? command.action()
 					: Command.Action.CANCEL_JOB;
 			String target = action + " " + Objects.toString(command.value(), "") + " " + command.target();

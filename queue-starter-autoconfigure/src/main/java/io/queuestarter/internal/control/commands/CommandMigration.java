@@ -26,7 +26,7 @@ import io.queuestarter.internal.base.cluster.ClusterException;
  * There are three steps: copy the command, remove the original, and delete the empty
  * commit. Each step waits until the result of the previous step has been unchanged for a
  * while, because another instance may overwrite it. So any instance can continue, and a
- * crash loses nothing. All versions read the commits on both topics.
+ * crash loses nothing. Every instance reads the commits on both topics.
  */
 final class CommandMigration {
 
@@ -120,8 +120,9 @@ final class CommandMigration {
 	}
 
 	/**
-	 * Removes a new copy again if the original is gone. An instance of an earlier version
-	 * may have ended the command meanwhile, without knowing of the copy.
+	 * Removes a new copy again if the original is gone. Another instance may have ended
+	 * the command meanwhile. That instance removes only a copy on the first candidate
+	 * partition, and only if it still runs.
 	 */
 	private void undoIfEnded(TopicPartition from, TopicPartition to, Command command) {
 		this.store.read();

@@ -55,8 +55,8 @@ import io.queuestarter.internal.base.repeatable.Randomness;
  * and B overwrites that with "rate 100". At its next read, A misses its revision, and
  * writes both commands.
  *
- * Instances of format version 2 sign nothing, so what they overwrite is not repaired.
- * Their metadata is recognized by having no queue id.
+ * Metadata without a queue id has no signatures, so it never counts as an overwrite. It
+ * is missing, unreadable, or was stored in format version 2.
  */
 public final class CommandStore {
 
@@ -305,27 +305,6 @@ public final class CommandStore {
 			require(put(candidates, this.commandPartitions.source(candidates.get(0).topic()), command.target(),
 					List.of(command))
 				.isPresent());
-		}
-	}
-
-	/**
-	 * Throws if an instance of format version 2 has overwritten a change. Nothing repairs
-	 * that, because it may have been on purpose. Call it after a read.
-	 * <p>
-	 * A removal is lost if unsigned metadata has a command for the target. A new command
-	 * is lost if the target has no command, and the read has dropped the remembered
-	 * change, as it does when it finds the commit unsigned.
-	 */
-	void requireKept(String target, List<Command> added) {
-		boolean isLost = added.isEmpty()
-				? !partitionsWhere(
-						(metadata) -> metadata.queue() == null && metadata.has(target, this.time.brokerNow()))
-					.isEmpty()
-				: this.recentChanges.stream().noneMatch((change) -> change.added().equals(added))
-						&& partitionsWhere((metadata) -> metadata.has(target, this.time.brokerNow())).isEmpty();
-		if (isLost) {
-			throw new QueueException("An older instance changed the commands of queue '"
-					+ this.commandPartitions.queue() + "' at the same time; this command is not in force", null);
 		}
 	}
 

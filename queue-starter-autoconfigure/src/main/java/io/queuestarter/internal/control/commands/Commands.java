@@ -196,7 +196,7 @@ public final class Commands {
 			applyStored();
 		}
 		for (int round = 0; round < MAX_CONFIRMATIONS; round++) {
-			if (isConfirmed(target, added)) {
+			if (isConfirmed()) {
 				return;
 			}
 		}
@@ -209,7 +209,7 @@ public final class Commands {
 	 * overwritten and had to be written again, because that write needs a confirmation
 	 * too.
 	 */
-	private boolean isConfirmed(String target, List<Command> added) {
+	private boolean isConfirmed() {
 		// The wait is random, so that two instances do not repair at the same time.
 		this.time.sleep(this.queue.randomness().millisBetween(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS));
 		if (Thread.currentThread().isInterrupted()) {
@@ -220,7 +220,6 @@ public final class Commands {
 			synchronized (this.store) {
 				this.store.read();
 				applyStored();
-				this.store.requireKept(target, added);
 				return !this.store.repair();
 			}
 		}

@@ -17,7 +17,7 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
  * each instance reads key and lane. The sample is the last record that the plan has
  * found, so retention and compaction delete it no earlier than the others.
  * <p>
- * It is stored like a command for an unknown job, which earlier versions keep and ignore.
+ * It is stored as a command to cancel a job, with a target that no job has.
  *
  * @param skips whether the records are skipped, and not dead-lettered
  * @param sampleTimestamp tells the sample from a later record with the same offset

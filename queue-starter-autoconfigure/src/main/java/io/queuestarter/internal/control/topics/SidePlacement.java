@@ -39,8 +39,8 @@ public final class SidePlacement {
 	private static final Duration INTERVAL = Duration.ofSeconds(15);
 
 	/**
-	 * The interval after a failure, while the group rebalances, or while an instance of
-	 * an earlier version is in it.
+	 * The interval after a failure, while the group rebalances, or while it has assigned
+	 * a side partition to a member.
 	 */
 	private static final Duration SHORT_INTERVAL = Duration.ofSeconds(1);
 
@@ -190,7 +190,8 @@ public final class SidePlacement {
 
 	/**
 	 * The partitions that the group has assigned to its members. They may include side
-	 * and schedule partitions, because instances of earlier versions subscribe to them.
+	 * and schedule partitions, because a member may still take their topic for an orphan,
+	 * or be a plain listener whose pattern matches it.
 	 * @return the partitions, or {@code null} during a rebalance, when Kafka lists none
 	 */
 	private @Nullable Set<TopicPartition> assigned() {

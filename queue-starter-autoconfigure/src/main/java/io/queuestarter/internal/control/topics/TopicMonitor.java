@@ -44,8 +44,6 @@ public final class TopicMonitor {
 
 	private final FormerTopics formerTopics;
 
-	private final NestedTopics nestedTopics;
-
 	private final TakeoverCheck takeover;
 
 	private final StrandedCopies strandedCopies;
@@ -72,7 +70,6 @@ public final class TopicMonitor {
 	public TopicMonitor(Queue queue, TopicCatalog catalog, Commands commands, Runnable onPrepared) {
 		this.queue = queue;
 		this.formerTopics = new FormerTopics(queue, queue.topics(), catalog);
-		this.nestedTopics = new NestedTopics(queue, catalog);
 		this.takeover = new TakeoverCheck(queue);
 		this.strandedCopies = new StrandedCopies(queue, catalog);
 		this.missingCopies = new MissingCopies(queue, commands);
@@ -132,7 +129,6 @@ public final class TopicMonitor {
 		this.takeover.checkIfDue();
 		this.hasFailed = false;
 		List<Finding> found = new ArrayList<>(survey.findings());
-		this.nestedTopics.findDeletable().ifPresent(found::add);
 		String missing = survey.grants().text(cluster.scripts());
 		if (survey.grants().isSerious()) {
 			found.add(Finding.of(Finding.Kind.PERMISSION_MISSING, null, this.queue.time().now(), missing));

@@ -10,7 +10,7 @@ public enum EndMark implements OwnerMark {
 	/** No record has started beyond those that the commit names. */
 	ORDERLY;
 
-	/** It is stored as this crash mark, which earlier versions read as "no crash". */
+	/** It is stored as this crash mark, which means "no crash". */
 	static final CrashMark STORED = new CrashMark(CrashMark.Step.NONE, 1);
 
 	@Override

@@ -14,9 +14,7 @@ import java.util.zip.CRC32C;
 /*
  * The metadata stores how many offsets lie from the watermark through the highest started
  * record. The stamp shares a long with that count: bit 61 says that there is one, bits 30
- * to 60 hold it, and the bits below hold the count. Readers of versions 1 and 2 use that
- * number only for a meter. So they keep the settled offsets during a rolling upgrade or
- * after a rollback, whereas they could not read metadata with a new format prefix.
+ * to 60 hold it, and the bits below hold the count.
  */
 public record PartitionStamp(int value) {
 

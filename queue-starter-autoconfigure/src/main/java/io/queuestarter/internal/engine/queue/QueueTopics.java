@@ -222,7 +222,7 @@ public final class QueueTopics {
 	 * for each other's topics without end. A name that contains another source is
 	 * suspicious, because the name of a side topic always contains that of its source.
 	 */
-	public boolean mayBeOfNeighbour(String source) {
+	private boolean mayBeOfNeighbour(String source) {
 		return isUnproven(source) && (isLikelyOfNeighbour(source) || this.seenSources.stream()
 			.anyMatch((other) -> other.length() < source.length() && source.contains(other)));
 	}

@@ -236,8 +236,7 @@ public final class SideTopics {
 	 * schedule partitions. So source partition 1 goes with side partition 1 and schedule
 	 * partitions 8 to 15.
 	 * @param partitionsOf number of partitions of these topics and their sources
-	 * @param taken partitions that the group has assigned to a member, such as an
-	 * instance of an earlier version
+	 * @param taken partitions that the group has assigned to a member
 	 */
 	public synchronized void assignToSourcePartitions(ToIntFunction<String> partitionsOf, Set<TopicPartition> taken) {
 		Map<TopicPartition, TopicPartition> found = new HashMap<>();

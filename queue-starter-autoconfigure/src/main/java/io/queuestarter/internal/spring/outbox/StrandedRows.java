@@ -20,8 +20,9 @@ import io.queuestarter.internal.spring.jdbc.Tables;
  */
 /*
  * Services may share the table, and an idle one does not take its lease. So each instance
- * writes a heartbeat: the time, in the column bytes of the lease's row. A service of an
- * earlier release has none. It counts as stopped only if it leaves a due row alone.
+ * writes a heartbeat: the time, in the column bytes of the lease's row. There is none
+ * before a service's first check, and in a tenant's copy of the table. Then a service
+ * counts as stopped only if it leaves a due row alone.
  */
 final class StrandedRows {
 

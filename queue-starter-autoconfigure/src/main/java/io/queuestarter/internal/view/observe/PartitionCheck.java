@@ -97,7 +97,7 @@ final class PartitionCheck {
 	private static String consequence(PartitionView view, boolean isOrdered) {
 		if (view.deferred().keys() > 0 && view.deferred().refusal() == null && view.fill() < NEARLY_FULL) {
 			return String.format(Locale.ROOT,
-					". Its key is deferred, so the other keys continue. A rollback or a reset would repeat about %,d finished records",
+					". Its key is deferred, so the other keys continue. A failover or a reset would repeat about %,d finished records",
 					view.finished());
 		}
 		return (isOrdered && isStoppedByFailure(view)) ? ORDERED_STOP : "";

@@ -24,7 +24,7 @@ public record RecentOutcomes(OutcomeCounts counts, OutcomeCounts lastMinute, lon
 		@Nullable String unacknowledged, boolean lacksLetterCount, @Nullable String outageCause,
 		Standstill standstill) {
 
-	/** The value before the first figures exist, and for reports of earlier versions. */
+	/** The value before the first figures exist. */
 	public static final RecentOutcomes NONE = new RecentOutcomes(OutcomeCounts.NONE, OutcomeCounts.NONE, 0, 0, null,
 			false, null, Standstill.NONE);
 

@@ -165,7 +165,7 @@ public final class RecordSearch {
 			this.gaps.add("Records behind an open transaction are not searched. The queue has not read them either.");
 		}
 		return new Step(this.hits.values().stream().sorted(this.order).toList(), this.matched, this.cursor.scanned,
-				this.cursor.scanned + left, this.cursor.text(), this.gaps);
+				this.cursor.scanned + left, (left > 0) ? this.cursor.text() : null, this.gaps);
 	}
 
 	private List<TopicPartition> partitions() {
@@ -384,16 +384,11 @@ public final class RecordSearch {
 	 * @param matched number of all records that this step has found
 	 * @param scanned offsets searched since the start
 	 * @param toScan offsets to search in total
-	 * @param position the cursor at which this step has ended
+	 * @param cursor continues the search; {@code null} if nothing is left
 	 * @param gaps what cannot be searched, and why
 	 */
-	public record Step(List<Hit> hits, long matched, long scanned, long toScan, String position, List<String> gaps) {
-
-		/** Continues the search; {@code null} if nothing is left. */
-		public @Nullable String cursor() {
-			return (this.scanned < this.toScan) ? this.position : null;
-		}
-
+	public record Step(List<Hit> hits, long matched, long scanned, long toScan, @Nullable String cursor,
+			List<String> gaps) {
 	}
 
 }

@@ -90,7 +90,7 @@ final class SearchCursor {
 				Assert.isTrue(topic.length() <= TopicState.MAX_NAME_LENGTH, "No topic");
 				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
 			}
-			// Without dangerous records the text ends here, as earlier versions expect.
+			// A text that ends here has no dangerous records.
 			for (int left = (cursor.positions.size() < MAX_PARTITIONS) ? Math.min(in.read(), MAX_DANGEROUS)
 					: 0; left > 0; left--) {
 				cursor.dangerous.add(in.readInt());
@@ -134,9 +134,7 @@ final class SearchCursor {
 				out.writeInt(partition.partition());
 				out.writeLong(this.positions.getOrDefault(partition, 0L));
 			}
-			if (!this.dangerous.isEmpty()) {
-				out.write(this.dangerous.size());
-			}
+			out.write(this.dangerous.size());
 			for (int position : this.dangerous) {
 				out.writeInt(position);
 			}

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.base.repeatable.Randomness;
@@ -121,18 +120,6 @@ class CommandStoreTests {
 		this.store.read();
 
 		assertThat(this.store.commands()).containsExactly(later);
-	}
-
-	@Test
-	void commandThatAnOlderInstanceOverwroteIsAnErrorButNotOneThatWasReplaced() {
-		this.store.change("", List.of(PAUSE));
-		this.store.change("", List.of());
-		this.store.requireKept("", List.of(PAUSE));
-
-		commit(new OffsetAndMetadata(0, ""));
-		this.store.read();
-
-		assertThatExceptionOfType(QueueException.class).isThrownBy(() -> this.store.requireKept("", List.of(PAUSE)));
 	}
 
 	@Test

@@ -7,9 +7,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,9 +17,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.actuate.QueuesEndpoint;
-import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
-import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
@@ -112,32 +108,16 @@ class NeighbourTests {
 	}
 
 	@Test
-	void nestedTopicsAreDrainedAndListedOnceNoGroupNeedsThem() {
+	void recordRunsThatWaitsInASideTopicForANeighboursTopic() {
 		String neighbours = this.topic + "-b-retry";
 		String nested = neighbours + "-a-retry";
-		String orphan = this.topic + "-gone-retry-a-retry";
-		Broker.createTopic(nested + "-scheduled", 8, Map.of());
-		Stream.of(neighbours, nested, orphan, neighbours + "-dlq")
-			.forEach((name) -> Broker.createTopic(name, 1, Map.of()));
+		Stream.of(neighbours, nested).forEach((name) -> Broker.createTopic(name, 1, Map.of()));
 		send(nested, "waiting", Map.of(KafkaHeaders.DLT_ORIGINAL_TOPIC, neighbours,
 				KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, this.prefix + "a"));
-		send(neighbours + "-dlq", "unresolved", Map.of());
-		commit("b", nested, 0);
 
 		try (QueueApp app = service("a").start()) {
 			awaitRead("a", nested);
 			assertThat(app.bean(Orders.class).handled).containsExactly("waiting");
-			NestedTopics search = new NestedTopics(app.queue("a"), new TopicCatalog());
-			assertThat(search.findDeletable().orElseThrow().text()).contains(orphan).doesNotContain(neighbours);
-		}
-		commit("b", nested, 1);
-		try (QueueApp app = service("a").start()) {
-			RigService.patiently()
-				.untilAsserted(() -> assertThat(app.bean(Doctor.class).findings(app.queue("a")))
-					.filteredOn((finding) -> finding.kind() == Finding.Kind.TOPIC_DRAINED)
-					.singleElement()
-					.asString()
-					.contains(": " + nested + ", " + nested + "-scheduled, " + orphan + ". Delete"));
 		}
 	}
 
@@ -175,13 +155,6 @@ class NeighbourTests {
 		RigService.patiently()
 			.alias(id + " reads " + name)
 			.until(() -> Broker.committedSum(this.prefix + id, name) > 0);
-	}
-
-	private void commit(String id, String name, long offset) {
-		Broker.await(Broker.admin()
-			.alterConsumerGroupOffsets(this.prefix + id,
-					Map.of(new TopicPartition(name, 0), new OffsetAndMetadata(offset)))
-			.all());
 	}
 
 	private List<String> topics() {

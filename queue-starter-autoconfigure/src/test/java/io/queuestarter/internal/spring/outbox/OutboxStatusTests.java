@@ -136,7 +136,7 @@ class OutboxStatusTests {
 	}
 
 	@Test
-	void scheduledRefusedAndHeldRowsOfAnEarlierReleaseAreNotStranded() {
+	void scheduledRefusedAndHeldRowsWithoutAHeartbeatAreNotStranded() {
 		this.rows.add("a1", "a2");
 		this.rows.schedule(86_400_000, "b1");
 		this.rows.change("a1", "attempts = 9, held_key = 7, send_at = due_at + 310000");

@@ -97,7 +97,7 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 
 	/**
 	 * Number of settled records above the watermark. With deferred keys, it is estimated
-	 * from the offsets, and is what a release without them would repeat.
+	 * from the offsets, and is what runs again if the commit's metadata is ignored.
 	 */
 	public int finished() {
 		return (this.deferred.keys() == 0) ? this.settled : (int) Math.min(Integer.MAX_VALUE, Math.max(0,

@@ -5,8 +5,7 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 
 /**
- * Marks a merged dead letter that runs before the waiting records of its key. Releases
- * before format version 18 ignore the mark.
+ * Marks a merged dead letter that runs before the waiting records of its key.
  */
 public final class BeforeWaiting {
 

@@ -24,9 +24,9 @@ import io.queuestarter.QueueSchedule;
  * @param dueMillis time of the next attempt
  */
 /*
- * The due time is stored as an additional QueueSchedule.HEADER, because instances with
- * format version 2 obey that header, too. The producer may also have set one. If a record
- * has RetryState.HEADER, its last schedule header is the one that the queue added.
+ * The due time is stored as an additional QueueSchedule.HEADER. The producer may also
+ * have set one. If a record has RetryState.HEADER, its last schedule header is the one
+ * that the queue added.
  */
 public record RetryState(int faults, int outages, int retries, long sinceMillis, long dueMillis) {
 

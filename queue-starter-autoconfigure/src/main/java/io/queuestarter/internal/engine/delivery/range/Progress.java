@@ -88,10 +88,11 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, OwnerMar
 	}
 
 	/**
-	 * Restores the gaps of a commit that an earlier version has rewritten without marking
-	 * them. A run of unsettled offsets counts as a gap if it is longer than a bitmap in
-	 * the commit metadata, which holds six offsets for each character. An unordered queue
-	 * has no other run of that length.
+	 * Restores the gaps of a commit that does not mark them, because it was stored before
+	 * format version 9, or by an owner whose settings allow no gaps. A run of unsettled
+	 * offsets counts as a gap if it is longer than a bitmap in the commit metadata, which
+	 * holds six offsets for each character. An unordered queue has no other run of that
+	 * length.
 	 */
 	public Progress withLongGaps() {
 		Set<Long> ends = new TreeSet<>(this.above.gapEnds());

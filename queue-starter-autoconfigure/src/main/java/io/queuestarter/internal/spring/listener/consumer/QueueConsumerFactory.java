@@ -250,7 +250,7 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 
 	/**
 	 * Sets the assignors. Kafka's assignor is always listed, because a group uses the
-	 * first assignor that all members have, including members of earlier versions.
+	 * first assignor that all members have, and another member may not spread its queues.
 	 */
 	private void setAssignors(Properties properties) {
 		String assignors = CooperativeStickyAssignor.class.getName();

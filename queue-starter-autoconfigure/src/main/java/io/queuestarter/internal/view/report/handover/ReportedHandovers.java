@@ -24,7 +24,6 @@ import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.report.exchange.ReportChannel;
 import io.queuestarter.internal.view.report.exchange.Reporter;
 import io.queuestarter.internal.view.report.status.Report;
-import io.queuestarter.internal.view.report.status.Status;
 import io.queuestarter.internal.view.report.transport.ReportKey;
 import io.queuestarter.internal.view.report.transport.ReportText;
 
@@ -48,8 +47,7 @@ public record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChan
 			QueueState.PAUSED);
 
 	/**
-	 * A handover needs a working report topic, and all other consuming instances must
-	 * have a version that waits for the calls. An instance that leaves the group also
+	 * A handover needs a working report topic. An instance that leaves the group also
 	 * needs another instance to take over.
 	 */
 	@Override
@@ -59,14 +57,11 @@ public record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChan
 				|| this.channel.get().problem(own) != null) {
 			return false;
 		}
-		List<Status> others = own.receivedReports()
+		return !isLeaving || own.receivedReports()
 			.reports()
 			.stream()
 			.filter(Report::isFresh)
-			.map(Report::status)
-			.filter((status) -> CONSUMING.contains(status.state()))
-			.toList();
-		return others.stream().allMatch(Status::awaitsCalls) && !(isLeaving && others.isEmpty());
+			.anyMatch((report) -> CONSUMING.contains(report.status().state()));
 	}
 
 	@Override

@@ -5,7 +5,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application that an instance runs. Instances of earlier releases report no value.
+ * The application that an instance runs. A report that was stored before format version
+ * 20 may lack its values.
  *
  * @param version its version, or {@code null} if Spring Boot does not know it
  * @param started when it was started

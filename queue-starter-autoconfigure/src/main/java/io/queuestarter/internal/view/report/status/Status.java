@@ -36,8 +36,8 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * @param deadLettersAge age of that count
  * @param tenants the tenants that use most of its slots
  * @param recent how its latest records have ended
- * @param awaitsCalls whether, when it gets a partition, it waits for calls that still run
- * on the former owner; false before format version 14
+ * @param awaitsCalls always true since format version 14; release 7 hands over running
+ * calls only if all other instances report that
  * @param stuckCalls its calls that ignore their cancellation
  * @param application its version and start
  * @param keys the keys that wait

@@ -113,7 +113,7 @@ public final class ReportText {
 			put(path, list.isEmpty() ? null : list.size());
 		}
 		else if (value instanceof Enum<?> constant) {
-			ReportedConstants.write(this.properties, path, constant);
+			this.properties.setProperty(path, constant.name());
 		}
 		else if (value != null) {
 			this.properties.setProperty(path, value.toString());

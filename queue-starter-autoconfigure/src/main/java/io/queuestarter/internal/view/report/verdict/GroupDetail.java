@@ -93,7 +93,8 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 	 * @param limitReason why no more records may be in flight there
 	 * @param version version of its application, or {@code null} if unknown
 	 * @param started when its application was started, or {@code null} if unknown
-	 * @param starter release and commit of this library, or {@code null} up to release 5
+	 * @param starter release and commit of this library, or {@code null} if its report
+	 * has none
 	 * @param stuckCalls its calls that still run, although they were cancelled
 	 */
 	public record Instance(String name, String age, boolean silent, QueueState state, long partitions, Status.Load load,

@@ -215,10 +215,9 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 						: "No instance that reports has a partition.", null));
 		}
 		String part = missing + " of " + group.sources().size() + " partitions";
-		return Stream.of(new Verdict(Level.UNKNOWN,
-				(group.problem() != null) ? "This instance knows nothing of " + part + "."
-						: "No instance reports on " + part + ": one has died, is starting, or has an older version.",
-				null));
+		return Stream
+			.of(new Verdict(Level.UNKNOWN, (group.problem() != null) ? "This instance knows nothing of " + part + "."
+					: "No instance reports on " + part + ": one has died or is starting.", null));
 	}
 
 	private static Stream<Verdict> backlog(List<Status> all, Status.Load load) {

@@ -49,7 +49,7 @@ class GapProgressTests {
 	}
 
 	@Test
-	void gapIsFoundAgainAfterAnEarlierVersionHasCommitted() {
+	void gapIsFoundAgainInACommitWithoutMarks() {
 		OffsetRanges.Builder settled = new OffsetRanges.Builder();
 		settled.add(12, 14);
 		settled.add(20_000, 20_010);

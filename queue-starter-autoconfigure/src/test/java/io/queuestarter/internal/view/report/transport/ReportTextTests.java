@@ -1,9 +1,6 @@
 package io.queuestarter.internal.view.report.transport;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -12,6 +9,7 @@ import java.util.Properties;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.Finding;
@@ -36,9 +34,11 @@ import io.queuestarter.internal.view.report.status.StuckCalls;
 import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Fuzz;
+import io.queuestarter.upgrade.Release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.entry;
 
 /**
@@ -158,24 +158,20 @@ class ReportTextTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "3520198", "a2dba991", "19f5915b", "21b38cbd" })
-	void everyConstantIsWrittenUnderANameThatEachReleaseKnows(String release) throws IOException {
-		List<String> released = Files
-			.readAllLines(Path.of("../queue-starter-autoconfigure/src/test/releases", release, "report-constants.txt"));
+	@MethodSource("io.queuestarter.upgrade.Release#reportConstants")
+	void eachConstantThatAReleaseHasStoredIsKnown(List<String> released) {
+		assertThat(ReportSamples.constantNames()).containsAll(released);
+	}
+
+	/** A release skips a whole report if it has an unknown state of a queue or job. */
+	@Test
+	void latestReleaseKnowsEachConstantOrHasAFallback() {
+		List<String> released = Release.LATEST.lines("report-constants.txt");
 
 		assertThat(ReportSamples.constants()).contains(WaitReason.UNKNOWN, Finding.Kind.BROKER)
-			.allSatisfy((constant) -> {
-				Class<?> type = constant.getDeclaringClass();
-				Properties report = new Properties();
-				ReportedConstants.write(report, "it", constant);
-				assertThat(ReportedConstants.read(report, "it", type)).isEqualTo(constant);
-				// A release ignores components that it lacks, and so their types.
-				if (released.stream().anyMatch((line) -> line.startsWith(type.getSimpleName() + " "))) {
-					assertThat(released).as("%s needs a substitute in ReportedConstants", constant)
-						.contains(type.getSimpleName() + " " + report.getProperty("it"));
-				}
-			});
-		assertThat(ReportSamples.constantNames()).containsAll(released);
+			.filteredOn((constant) -> !released.contains(constant.getDeclaringClass().getSimpleName() + " " + constant))
+			.allSatisfy((constant) -> assertThatNoException()
+				.isThrownBy(() -> ReportedConstants.read(new Properties(), "it", constant.getDeclaringClass())));
 	}
 
 }
