@@ -24,11 +24,14 @@ final class AttemptJournal implements AttemptObserver {
 
 	private volatile @Nullable Attempt entered;
 
+	private volatile String latest = "a batch";
+
 	@Override
 	public Observed begin(String queue, String group, Attempt attempt) {
 		// A scheduled or moved record runs as a copy in another topic.
 		ConsumerRecord<?, ?> record = attempt.delivery().range().role().original(attempt.record());
 		String key = key(new TopicPartition(record.topic(), record.partition()), record.offset());
+		this.latest = key + " in queue '" + queue + "'";
 		return new Observed() {
 
 			@Override
@@ -53,6 +56,11 @@ final class AttemptJournal implements AttemptObserver {
 
 	synchronized List<AttemptOutcome> of(TopicPartition partition, long offset) {
 		return List.copyOf(this.outcomes.getOrDefault(key(partition, offset), List.of()));
+	}
+
+	/** Names the record of the latest attempt. Batches are not observed. */
+	String latest() {
+		return this.latest;
 	}
 
 	private static String key(TopicPartition partition, long offset) {

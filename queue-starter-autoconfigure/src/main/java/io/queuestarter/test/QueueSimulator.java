@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -64,6 +66,15 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private static final Duration STEP = Duration.ofMillis(100);
 
+	/** Longest time between two polls while a record is waited for. */
+	private static final Duration MAX_POLL_PAUSE = Duration.ofSeconds(10);
+
+	/** Most rounds of handlers that may follow each other while no time passes. */
+	private static final int MAX_ROUNDS = 100_000;
+
+	/** Longest real time for which a busy common pool holds the simulator up. */
+	private static final int MAX_POOL_SECONDS = 30;
+
 	private final ManualClock clock = new ManualClock(TimeSource.SYSTEM.now().truncatedTo(ChronoUnit.MILLIS));
 
 	private final ManualTimer timer = new ManualTimer(this.clock);
@@ -98,6 +109,9 @@ public final class QueueSimulator implements AutoCloseable {
 	 * Number of dead letters that have already been passed to the dead-letter listeners.
 	 */
 	private int forwarded;
+
+	/** For how long the simulator has waited since the common pool was last idle. */
+	private int poolSeconds;
 
 	private QueueSimulator(Object... beans) {
 		this.outbox = Stream.of(beans)
@@ -251,21 +265,75 @@ public final class QueueSimulator implements AutoCloseable {
 
 	/**
 	 * Polls, and runs timers and workers, until nothing is left to do at the current
-	 * simulated time.
+	 * simulated time. Returns whether there was any work.
 	 */
-	private void runUntilIdle() {
-		boolean hasMoreWork = true;
-		while (hasMoreWork) {
+	private boolean runUntilIdle() {
+		for (int round = 0; round < MAX_ROUNDS; round++) {
 			this.consumers.values().forEach(SimulatedConsumer::poll);
-			this.timer.runDue();
-			hasMoreWork = !this.workers.isEmpty();
-			while (!this.workers.isEmpty()) {
-				this.workers.remove().run();
+			if (!runDueWork()) {
+				return round > 0;
 			}
-			// Observers of attempts that timed out run in this pool.
-			ForkJoinPool.commonPool().awaitQuiescence(1, TimeUnit.SECONDS);
-			hasMoreWork |= forward();
 		}
+		throw new AssertionError("The queues are not idle after " + MAX_ROUNDS
+				+ " rounds without any simulated time, so their handlers seem to send records in a circle. The last call was for "
+				+ this.journal.latest());
+	}
+
+	/** Runs timers and workers once, and returns whether more work may follow. */
+	private boolean runDueWork() {
+		this.timer.runDue();
+		boolean hasWorked = !this.workers.isEmpty();
+		while (!this.workers.isEmpty()) {
+			this.workers.remove().run();
+		}
+		awaitCommonPool();
+		return forward() || hasWorked;
+	}
+
+	/**
+	 * Observers of attempts that timed out run in this pool. The test may also have tasks
+	 * there that never end.
+	 */
+	private void awaitCommonPool() {
+		boolean isIdle = ForkJoinPool.commonPool()
+			.awaitQuiescence((this.poolSeconds < MAX_POOL_SECONDS) ? 1 : 0, TimeUnit.SECONDS);
+		this.poolSeconds = isIdle ? 0 : Math.min(MAX_POOL_SECONDS, this.poolSeconds + 1);
+	}
+
+	/**
+	 * Moves the clock until a condition holds, for at most a day. Polls take most of the
+	 * real time, so they become rare while nothing happens: after a minute without work,
+	 * there is one every six seconds. Timers and the outbox still run in each step.
+	 */
+	private void advanceUntil(BooleanSupplier condition) {
+		if (!condition.getAsBoolean()) {
+			runUntilIdle();
+		}
+		Instant end = now().plus(MAX_WAIT);
+		Instant idleSince = now();
+		Instant nextPoll = now();
+		Instant nextDue = end;
+		while (!condition.getAsBoolean() && now().isBefore(end)) {
+			this.clock.advance(STEP);
+			boolean isDue = !now().isBefore(nextDue);
+			boolean isIdlePoll = !isDue && !now().isBefore(nextPoll);
+			if (isDue || isIdlePoll || runDueWork()) {
+				idleSince = (runUntilIdle() || !isIdlePoll) ? now() : idleSince;
+				Duration pause = Duration.between(idleSince, now()).dividedBy(10);
+				nextPoll = now().plus((pause.compareTo(MAX_POLL_PAUSE) < 0) ? pause : MAX_POLL_PAUSE);
+				nextDue = endOfNextDelay().orElse(end);
+			}
+		}
+	}
+
+	/** A queue with a delay notices only in a poll that a record is due. */
+	private Optional<Instant> endOfNextDelay() {
+		return this.context.getBean(Queues.class)
+			.all()
+			.stream()
+			.flatMap((queue) -> queue.partitions().stream())
+			.flatMap((partition) -> Stream.ofNullable(partition.delayedUntil()))
+			.min(Comparator.naturalOrder());
 	}
 
 	/**
@@ -304,17 +372,23 @@ public final class QueueSimulator implements AutoCloseable {
 		}
 
 		@Override
+		public Queues queues() {
+			return QueueSimulator.this.context.getBean(Queues.class);
+		}
+
+		@Override
+		public String limit() {
+			return "a simulated day";
+		}
+
+		@Override
 		public List<Headers> deadLetters() {
 			return QueueSimulator.this.deadLetters.history().stream().map(ProducerRecord::headers).toList();
 		}
 
 		@Override
 		public void await(BooleanSupplier condition) {
-			Duration waited = Duration.ZERO;
-			while (!condition.getAsBoolean() && waited.compareTo(MAX_WAIT) < 0) {
-				advance(STEP);
-				waited = waited.plus(STEP);
-			}
+			advanceUntil(condition);
 		}
 
 	}

@@ -206,6 +206,16 @@ public final class QueueTester implements AutoCloseable {
 			return this.journal;
 		}
 
+		@Override
+		public Queues queues() {
+			return QueueTester.this.queues;
+		}
+
+		@Override
+		public String limit() {
+			return MAX_WAIT.toSeconds() + " seconds";
+		}
+
 		/**
 		 * Polls the dead-letter topics once, and returns all letters that were read so
 		 * far.

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -37,7 +36,8 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 		List<String> work = new ArrayList<>();
 		running().forEach((queue) -> ends.forEach((partition, end) -> {
 			if (end > 0 && reads(queue, partition.topic()) && !hasFinished(queue, partition, end)) {
-				work.add("queue '" + queue.id() + "' has not finished " + partition + errorIn(queue, partition));
+				work.add("queue '" + queue.id() + "' has not finished " + partition + ", where "
+						+ RecordWaits.describeFirst(queue, partition));
 			}
 		}));
 		long due = this.dueRows.getAsLong();
@@ -81,16 +81,6 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 			.stream()
 			.anyMatch((view) -> view.partition().equals(partition) && view.isPolled(end - 1)
 					&& view.outstanding() == view.scheduledInMemory());
-	}
-
-	private static String errorIn(Queue queue, TopicPartition partition) {
-		return queue.partitions()
-			.stream()
-			.filter((view) -> view.partition().equals(partition))
-			.flatMap((view) -> Stream.ofNullable(view.head()))
-			.flatMap((head) -> Stream.ofNullable(head.error()))
-			.map((error) -> ", where a record fails with " + error)
-			.collect(Collectors.joining());
 	}
 
 }

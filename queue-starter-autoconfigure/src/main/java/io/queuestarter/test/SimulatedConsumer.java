@@ -2,41 +2,36 @@ package io.queuestarter.test;
 
 import java.time.Duration;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.MockConsumer;
-import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.TimestampType;
-import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEvents;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
  * Replaces the broker and the listener container for one queue of a
- * {@link QueueSimulator}. It feeds the queue from a {@link MockConsumer} with one
- * partition for each topic. <em>Not thread-safe.</em>
+ * {@link QueueSimulator}. It feeds the queue from a {@link SimulatedLog}. <em>Not
+ * thread-safe.</em>
  */
 final class SimulatedConsumer {
 
-	/** The next offset of each partition, in the order of the subscription. */
-	private final Map<TopicPartition, Long> endOffsets = new LinkedHashMap<>();
+	/** In the order of the subscription. */
+	private final List<TopicPartition> partitions;
 
-	/** Uses the deprecated constructor, because its replacement requires Kafka 4. */
-	@SuppressWarnings("deprecation")
-	private final MockConsumer<byte[], byte[]> mockConsumer = new MockConsumer<>(OffsetResetStrategy.EARLIEST);
+	private final SimulatedLog log;
 
 	private final Consumer<byte[], byte[]> consumer;
 
@@ -51,9 +46,12 @@ final class SimulatedConsumer {
 	SimulatedConsumer(Queue queue, TimeSource clock, Map<TopicPartition, Long> firstOffsets) {
 		this.clock = clock;
 		this.keepsTimestamps = queue.hasMaxAge();
-		queue.topics().subscription().forEach((topic) -> this.endOffsets.put(new TopicPartition(topic, 0), 0L));
-		this.endOffsets.replaceAll(firstOffsets::getOrDefault);
-		this.consumer = queue.createConsumer(() -> this.mockConsumer, Readers.NONE, OffsetReset.BY_CLIENT);
+		this.partitions = queue.topics().subscription().stream().map((topic) -> new TopicPartition(topic, 0)).toList();
+		this.log = new SimulatedLog(this.partitions, firstOffsets);
+		MockConsumer<byte[], byte[]> member = this.log.newConsumer();
+		Readers readers = (purpose) -> this.log.newConsumer();
+		this.consumer = new ConsumerProxyHandler(() -> queue.add(member, readers, new NoWait(), OffsetReset.BY_CLIENT))
+			.proxy();
 		this.consumer.subscribe(queue.topics().subscription(), new ConsumerRebalanceListener() {
 
 			@Override
@@ -68,30 +66,37 @@ final class SimulatedConsumer {
 			}
 
 		});
-		this.mockConsumer.rebalance(List.copyOf(this.endOffsets.keySet()));
-		this.mockConsumer.updateBeginningOffsets(Map.copyOf(this.endOffsets));
+		assign(queue, member);
+	}
+
+	/**
+	 * The queue's control must not hear of the assignment. It would look for merged
+	 * copies on the broker, and hold all records back until it has read the operators'
+	 * commands there.
+	 */
+	private void assign(Queue queue, MockConsumer<byte[], byte[]> member) {
+		QueueEvents control = queue.events();
+		queue.setEvents(new QueueEvents() {
+		});
+		try {
+			member.rebalance(this.partitions);
+		}
+		finally {
+			queue.setEvents(control);
+		}
 	}
 
 	Map<TopicPartition, Long> endOffsets() {
-		return Map.copyOf(this.endOffsets);
+		return this.log.endsOf(this.partitions);
 	}
 
 	TopicPartition firstPartition() {
-		return this.endOffsets.keySet().iterator().next();
+		return this.partitions.get(0);
 	}
 
 	long send(ProducerRecord<byte[], byte[]> record) {
-		long offset = this.endOffsets.merge(new TopicPartition(record.topic(), 0), 1L, Long::sum) - 1;
-		long timestamp = (this.keepsTimestamps && record.timestamp() != null) ? record.timestamp()
-				: this.clock.now().toEpochMilli();
-		this.mockConsumer.addRecord(new ConsumerRecord<>(record.topic(), 0, offset, timestamp,
-				TimestampType.CREATE_TIME, sizeOf(record.key()), sizeOf(record.value()), record.key(), record.value(),
-				record.headers(), Optional.empty()));
-		return offset;
-	}
-
-	private static int sizeOf(byte @Nullable [] bytes) {
-		return (bytes != null) ? bytes.length : -1;
+		return this.log.append(record, (this.keepsTimestamps && record.timestamp() != null) ? record.timestamp()
+				: this.clock.now().toEpochMilli());
 	}
 
 	void poll() {
@@ -103,6 +108,19 @@ final class SimulatedConsumer {
 			poll();
 			poll();
 		}
+	}
+
+	/**
+	 * The test's thread is also the only worker, so nothing could make room while it
+	 * waits.
+	 */
+	private static final class NoWait extends ConsumerSignal {
+
+		@Override
+		public void await(long nanos) {
+			// Only the simulator moves the time.
+		}
+
 	}
 
 }

@@ -16,11 +16,16 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 
 /**
  * A record that a test sent. Each {@code await} method fails with an
- * {@link AssertionError} if something else happens to the record.
+ * {@link AssertionError} if something else happens to the record, or if it still waits
+ * after 30 seconds; in a {@link QueueSimulator}, after a simulated day. The message then
+ * says what it waits for.
  *
  * @since 0.1.0
  */
 public final class TestRecord {
+
+	/** A day of retries can have thousands of attempts. */
+	private static final int LISTED_ATTEMPTS = 10;
 
 	private final TestBed testBed;
 
@@ -65,15 +70,27 @@ public final class TestRecord {
 	}
 
 	private void await(String what, BooleanSupplier condition) {
-		this.testBed
-			.await(() -> condition.getAsBoolean() || outcomes().contains(AttemptOutcome.ACKED) || isDeadLettered());
-		if (!condition.getAsBoolean()) {
-			throw new AssertionError(this + " was not " + what + "; attempts: " + outcomes()
-					+ ((outcomes().isEmpty() && !isDeadLettered())
-							? " (it still waits, was skipped, or its method takes a List)" : "")
-					+ (isDeadLettered()
-							? "; dead-lettered: " + reason() + ", " + exception() + ": " + exceptionMessage() : ""));
+		this.testBed.await(() -> condition.getAsBoolean() || hasEnded());
+		if (condition.getAsBoolean()) {
+			return;
 		}
+		String failure = this + " was not " + what;
+		if (!hasEnded()) {
+			failure += " within " + this.testBed.limit() + ": "
+					+ RecordWaits.describe(this.testBed.queues(), this.partition, this.offset);
+		}
+		throw new AssertionError(failure + "; attempts: " + describeAttempts() + (isDeadLettered()
+				? "; dead-lettered: " + reason() + ", " + exception() + ": " + exceptionMessage() : ""));
+	}
+
+	private boolean hasEnded() {
+		return outcomes().contains(AttemptOutcome.ACKED) || isDeadLettered();
+	}
+
+	private String describeAttempts() {
+		List<AttemptOutcome> all = outcomes();
+		return (all.size() <= LISTED_ATTEMPTS) ? all.toString()
+				: all.size() + ", the last " + all.subList(all.size() - LISTED_ATTEMPTS, all.size());
 	}
 
 	private boolean isDeadLettered() {

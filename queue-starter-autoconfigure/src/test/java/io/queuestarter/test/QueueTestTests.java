@@ -73,6 +73,16 @@ class QueueTestTests {
 		assertThat(this.queues.send("billing", new Trip("stolen")).awaitDeadLettered().reason()).isEqualTo("nack");
 	}
 
+	@Test
+	void recordOfAnOrderedQueueRunsAfterTheDeadLetterOfItsKey() {
+		TestRecord broken = this.queues.send("ledger", "account", new Trip("broken"));
+
+		this.queues.send("ledger", "account", new Trip("visa")).awaitProcessed();
+
+		assertThat(broken.awaitDeadLettered().reason()).isEqualTo("retries_exhausted");
+		this.queues.awaitIdle();
+	}
+
 	record Trip(String card) {
 
 	}
@@ -83,6 +93,11 @@ class QueueTestTests {
 		@QueueListener(id = "codes", topics = "codes", groupId = "codes")
 		void text(String code) {
 			throw new QueueRejectException("The code is too old to send");
+		}
+
+		@QueueListener(id = "ledger", topics = "entries", groupId = "ledger", ordering = "key")
+		void book(Trip trip) {
+			charge(trip);
 		}
 
 		@QueueListener(id = "billing", topics = "trips", groupId = "billing")
