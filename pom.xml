@@ -103,7 +103,6 @@
 		<error-prone.warnings />
 		<nullaway.version>0.14.3</nullaway.version>
 		<nullaway.jspecify.args />
-		<concurrency-limits.version>0.5.4</concurrency-limits.version>
 		<resilience4j.version>2.4.0</resilience4j.version>
 		<spring-javaformat.version>0.0.47</spring-javaformat.version>
 
@@ -183,11 +182,6 @@
 				<groupId>org.webjars.npm</groupId>
 				<artifactId>uplot</artifactId>
 				<version>${uplot.version}</version>
-			</dependency>
-			<dependency>
-				<groupId>com.netflix.concurrency-limits</groupId>
-				<artifactId>concurrency-limits-core</artifactId>
-				<version>${concurrency-limits.version}</version>
 			</dependency>
 			<dependency>
 				<groupId>io.github.resilience4j</groupId>

@@ -20,6 +20,7 @@
 		<!-- Lives on starters, as applications do -->
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<exec.skip>false</exec.skip>
+		<concurrency-limits.version>0.5.4</concurrency-limits.version>
 		<!-- What runs: JMH, jcstress, or a load program of this module -->
 		<benchmark>org.openjdk.jmh.Main</benchmark>
 		<!-- Its arguments, for example -Darguments="LedgerBenchmark -f 1" -->
@@ -32,9 +33,11 @@
 			<groupId>com.h2database</groupId>
 			<artifactId>h2</artifactId>
 		</dependency>
+		<!-- Only a peer with which the adaptive limit is compared -->
 		<dependency>
 			<groupId>com.netflix.concurrency-limits</groupId>
 			<artifactId>concurrency-limits-core</artifactId>
+			<version>${concurrency-limits.version}</version>
 		</dependency>
 		<dependency>
 			<groupId>io.confluent.parallelconsumer</groupId>

@@ -103,7 +103,7 @@ class ClockTests {
 		instance.clock.set(hostHoursAhead * HOUR);
 		BrokerClock estimate = new BrokerClock(instance.clock);
 		estimate.observe(World.REPORTS, world.nanoTime(), world.now().toEpochMilli() + estimateHoursAhead * HOUR);
-		TopicMover mover = new TopicMover(instance.queue.cluster().newJobProducers(), JobTarget.SOURCE, null, 10,
+		TopicMover mover = new TopicMover(instance.queue.cluster().newJobProducers(), JobTarget.SOURCE, null,
 				new TimeWithSkew(instance.clock, () -> estimate));
 		List<MoveResult> results = new ArrayList<>();
 

@@ -41,7 +41,7 @@ final class SoakSystem implements AutoCloseable {
 	/** The libraries of a web service with a database, among those of the tests. */
 	private static final Pattern LIBRARY = Pattern
 		.compile("(?!.*(test|security|webflux|reactor|-orm|loader|validation))"
-				+ "(spring|kafka-clients|jackson|micrometer|prometheus|HdrHistogram|LatencyUtils|resilience4j|concurrency-limits|tomcat|jakarta.annotation|jspecify|logback|slf4j|commons-logging|snakeyaml|lz4|zstd|snappy|uplot|HikariCP|postgresql).*");
+				+ "(spring|kafka-clients|jackson|micrometer|prometheus|HdrHistogram|LatencyUtils|resilience4j|tomcat|jakarta.annotation|jspecify|logback|slf4j|commons-logging|snakeyaml|lz4|zstd|snappy|uplot|HikariCP|postgresql).*");
 
 	/** Restores Kafka's default sessions, which other tests shorten. */
 	private final Cluster cluster = Cluster.of(0,

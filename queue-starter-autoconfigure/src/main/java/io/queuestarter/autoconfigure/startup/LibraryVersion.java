@@ -36,9 +36,6 @@ public enum LibraryVersion {
 	/** Resilience4j's rate limiter. */
 	RATE_LIMITER("resilience4j-ratelimiter", 2, 2, "io.github.resilience4j.ratelimiter.RateLimiter"),
 
-	/** Netflix's adaptive limits. */
-	CONCURRENCY_LIMITS("concurrency-limits-core", 0, 5, "com.netflix.concurrency.limits.Limit"),
-
 	/** Micrometer's meters. */
 	MICROMETER("micrometer-core", 1, 14, "io.micrometer.core.instrument.MeterRegistry"),
 

@@ -9,7 +9,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-import com.netflix.concurrency.limits.limit.Gradient2Limit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -36,19 +35,10 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
  * its delivery timeout. This class only repeats writes that need compression or another
  * timestamp, or failed for a transient reason before they were written.
  * <p>
- * When the write latency rises, the job reduces the number of writes in flight. This uses
- * the gradient limit of Netflix's concurrency-limits. <em>Job thread only.</em>
+ * If the brokers are slow, the {@link WriteWindow} lowers the bytes in flight. The job's
+ * batch limits the number of writes. <em>Job thread only.</em>
  */
 public final class TopicMover implements Mover {
-
-	/**
-	 * The lowest value of the limit for writes in flight, and the step by which that
-	 * limit grows.
-	 */
-	private static final int MIN_LIMIT = 100;
-
-	/** Factor by which latency may exceed its average before the limit shrinks. */
-	private static final double TOLERANCE = 4;
 
 	/**
 	 * Maximum number of writes of one record after transient errors or refused
@@ -56,9 +46,6 @@ public final class TopicMover implements Mover {
 	 */
 	private static final int MAX_ATTEMPTS = 5;
 
-	/**
-	 * Limits the bytes in flight, whereas {@link #limit} limits the number of writes.
-	 */
 	private final WriteWindow window;
 
 	private final CopyProducers producers;
@@ -66,8 +53,6 @@ public final class TopicMover implements Mover {
 	private final JobTarget target;
 
 	private final @Nullable Edit edit;
-
-	private final Gradient2Limit limit;
 
 	/** Filled by the producer's thread, emptied by the job's thread. */
 	private final ConcurrentLinkedQueue<CompletedWrite> completedWrites = new ConcurrentLinkedQueue<>();
@@ -89,20 +74,12 @@ public final class TopicMover implements Mover {
 
 	private final TimeSource time;
 
-	public TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, int maxInFlight,
-			TimeSource time) {
+	public TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, TimeSource time) {
 		this.time = time;
 		this.window = new WriteWindow(this.time::nanoTime);
 		this.producers = producers;
 		this.target = target;
 		this.edit = edit;
-		this.limit = Gradient2Limit.newBuilder()
-			.initialLimit(maxInFlight)
-			.minLimit(Math.min(MIN_LIMIT, maxInFlight))
-			.queueSize(Math.min(MIN_LIMIT, maxInFlight))
-			.rttTolerance(TOLERANCE)
-			.maxConcurrency(maxInFlight)
-			.build();
 	}
 
 	@Override
@@ -113,8 +90,7 @@ public final class TopicMover implements Mover {
 	@Override
 	public boolean hasCapacity() {
 		// Repeated records need their own batch, or they might be refused again.
-		return this.repeats == 0 && this.failures.get() == 0 && this.window.maySend()
-				&& this.inFlight < this.limit.getLimit();
+		return this.repeats == 0 && this.failures.get() == 0 && this.window.maySend();
 	}
 
 	@Override
@@ -134,17 +110,15 @@ public final class TopicMover implements Mover {
 	}
 
 	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int attempt) {
-		int inFlightBefore = this.inFlight++;
+		this.inFlight++;
 		this.window.sent(RangeMemory.sizeOf(letter.record()));
 		this.repeats += (attempt > 1) ? 1 : 0;
-		long start = this.time.nanoTime();
 		// The producer may accept the record, throw, and still run the callback later.
 		AtomicBoolean isEnded = new AtomicBoolean();
 		Consumer<@Nullable Exception> end = (error) -> {
 			if (!isEnded.getAndSet(true)) {
 				this.failures.addAndGet((error != null) ? 1 : 0);
-				this.completedWrites.add(new CompletedWrite(letter, copy, compression, attempt, start,
-						this.time.nanoTime() - start, inFlightBefore, error));
+				this.completedWrites.add(new CompletedWrite(letter, copy, compression, attempt, error));
 			}
 		};
 		try {
@@ -184,8 +158,6 @@ public final class TopicMover implements Mover {
 			this.failures.addAndGet((next.error() != null) ? -1 : 0);
 			this.window.answered(RangeMemory.sizeOf(next.letter().record()), next.error() == null);
 			this.repeats -= (next.attempt() > 1) ? 1 : 0;
-			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.inFlightBefore() + 1,
-					next.error() != null);
 			Compression smaller = (next.error() != null) ? next.compression().after(next.error()) : null;
 			if (smaller != null) {
 				send(next.letter(), next.copy(), smaller, next.attempt() + 1);
@@ -227,7 +199,7 @@ public final class TopicMover implements Mover {
 	}
 
 	private record CompletedWrite(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression,
-			int attempt, long startNanos, long latencyNanos, int inFlightBefore, @Nullable Exception error) {
+			int attempt, @Nullable Exception error) {
 
 	}
 

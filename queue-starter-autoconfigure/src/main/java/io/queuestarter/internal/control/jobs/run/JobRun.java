@@ -263,8 +263,7 @@ public final class JobRun implements Runnable {
 		return (request.target().kind() == JobTarget.Kind.HANDLER)
 				? new HandlerMover(new Redelivery(this.queue, request.options().beforeWaiting()), request.edit(),
 						this.job.time())
-				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), batch(),
-						this.queue.time());
+				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), this.queue.time());
 	}
 
 	/**
