@@ -3,6 +3,7 @@ package io.queuestarter.test;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -93,11 +94,11 @@ class OrderedSimulatorTests {
 	}
 
 	private void delayPasses(QueueSimulator queues) {
-		TestRecord reminder = queues.send("reminders", "a", "renew");
-		queues.advance(Duration.ofSeconds(59));
-		assertThat(reminder.attempts()).isZero();
+		Instant due = queues.now().plusSeconds(60);
 
-		reminder.awaitProcessed();
+		queues.send("reminders", "a", "renew").awaitProcessed();
+
+		assertThat(queues.now()).isBetween(due, due.plusMillis(200));
 		assertThat(this.ledger.takeBooked()).containsExactly("renew");
 	}
 
@@ -175,7 +176,6 @@ class OrderedSimulatorTests {
 
 	private QueueSimulator simulator(String ordering, Map<String, Object> settings) {
 		Map<String, Object> properties = new HashMap<>(settings);
-		properties.put("kafka-queue.preset", "2027b");
 		properties.put("kafka-queue.defaults.ordering", ordering);
 		return QueueSimulator.of(new SimulatorProperties(properties), this.ledger);
 	}

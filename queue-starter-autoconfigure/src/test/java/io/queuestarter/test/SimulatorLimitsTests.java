@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueOutbox;
 import io.queuestarter.QueueRetryException;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -37,6 +38,7 @@ class SimulatorLimitsTests {
 	}
 
 	@Test
+	@Variant(of = "failureNamesTheRecordThatHoldsTheKey")
 	void failureNamesTheDelayAndTheNextWaitEndsOnTime() {
 		try (QueueSimulator queues = QueueSimulator.of(this.outbox, this.handlers)) {
 			Instant due = queues.now().plus(Duration.ofHours(25));
