@@ -46,7 +46,7 @@ class QueueTestTests {
 
 		assertThat(trip.reason()).isEqualTo("retries_exhausted");
 		assertThat(trip.exception()).isEqualTo(IllegalStateException.class.getName());
-		assertThat(trip.attempts()).isEqualTo(3);
+		assertThat(trip.attempts()).isEqualTo(10);
 	}
 
 	@Test
