@@ -91,7 +91,7 @@ class ArchitectureTests {
 			"setting.PushFormat", "setting.QueueProperties", "setting.Setting", "setting.TooLarge");
 
 	private static final String[] OUTER_PACKAGES = { "..push..", "..observe..", "..actuate..", "..autoconfigure..",
-			"..compat..", ROOT + ".test.." };
+			ROOT + ".test.." };
 
 	@ArchTest
 	static final ArchRule partsUseOnlyThoseBelow = classes().should(useOnlyEarlier(PARTS));

@@ -46,11 +46,9 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.plan.Planner;
-import io.queuestarter.internal.spring.compat.HealthDetails;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
-import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.search.JournalMergeResults;
 import io.queuestarter.internal.view.search.RecordOutcomes;
@@ -159,12 +157,6 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnWebApplication
 	StandardJson queueStarterStandardJson(KafkaQueueProperties properties, ObjectProvider<AnswerWriter> writer) {
 		return new StandardJson(properties.endpoints().standardJson(), writer.getIfAvailable());
-	}
-
-	@Bean
-	@ConditionalOnMissingBean
-	HealthDetails queueStarterHealthDetails(ObjectProvider<QueuesHealth> health) {
-		return new HealthDetails(() -> health.getObject().components());
 	}
 
 	// The last advisor, so that it sees a request first.
