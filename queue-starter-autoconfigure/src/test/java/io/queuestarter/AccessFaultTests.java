@@ -238,7 +238,7 @@ class AccessFaultTests {
 			QueueDetail detail = Objects.requireNonNull(new QueuesEndpoint(app.bean(Queues.class),
 					app.bean(Doctor.class), app.bean(DeadLetterWatch.class), new QueueAudit((event) -> {
 					}), new PayloadAccess(Show.NEVER, Set.of(), List.of(), Show.NEVER, Set.of()),
-					app.bean(Reports.class), app.bean(DeadLetterBrowser.class), null, false)
+					app.bean(Reports.class), app.bean(DeadLetterBrowser.class), null)
 				.detail(queue, null));
 			assertThat(detail.pollProblem()).contains(problem);
 		});

@@ -181,14 +181,13 @@ class ListenerParityTests {
 	}
 
 	@Test
-	void compatibilitySettingsLetSendsStandAndInterceptorsSeeBytes() {
+	void withoutTheSendTransactionSendsStandAndAByteInterceptorUnwraps() {
 		String topic = Broker.newTopic("earlier", 1);
 		Broker.createTopic(topic + "-out", 1, Map.of());
 		Stream.of("[slow]", "[rejected]").forEach((value) -> Broker.send(topic, null, value));
 		try (QueueApp app = app(topic, Earlier.class).with("spring.kafka.producer.transaction-id-prefix", topic + "-")
 			.with("spring.kafka.consumer.isolation-level", "read_committed")
 			.with("kafka-queue.compatibility.send-transaction", false)
-			.with("kafka-queue.compatibility.interceptors-see-bytes", true)
 			.start()) {
 			awaitCommits(topic, 2, "-queue");
 
@@ -230,13 +229,12 @@ class ListenerParityTests {
 
 	}
 
-	public static class Unwrapping extends Rebuilding<Object, Object> {
+	public static class Unwrapping extends Rebuilding<byte[], byte[]> {
 
 		@Override
-		Stream<ConsumerRecord<Object, Object>> change(ConsumerRecord<Object, Object> record) {
-			return Stream
-				.of((record.value() instanceof byte[] bytes) ? new ConsumerRecord<>(record.topic(), record.partition(),
-						record.offset(), record.key(), Arrays.copyOfRange(bytes, 1, bytes.length - 1)) : record);
+		Stream<ConsumerRecord<byte[], byte[]>> change(ConsumerRecord<byte[], byte[]> record) {
+			return Stream.of(new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.key(),
+					Arrays.copyOfRange(record.value(), 1, record.value().length - 1)));
 		}
 
 	}

@@ -89,17 +89,15 @@ public class QueuesEndpoint {
 	 * @param reports the reports of all instances
 	 * @param browser reads the records of other instances
 	 * @param outbox has the state of the outbox, or {@code null} without one
-	 * @param requiresUnits whether the duration of a command must have a unit
 	 */
 	public QueuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports, DeadLetterBrowser browser, @Nullable OutboxWatch outbox,
-			boolean requiresUnits) {
+			PayloadAccess access, Reports reports, DeadLetterBrowser browser, @Nullable OutboxWatch outbox) {
 		this.outbox = outbox;
 		this.reports = reports;
 		this.queues = queues;
 		this.doctor = doctor;
 		this.deadLetters = deadLetters;
-		this.commands = new QueueCommands(audit, new GroupCommands(reports), requiresUnits);
+		this.commands = new QueueCommands(audit, new GroupCommands(reports));
 		this.access = access;
 		this.keyActions = new KeyActions(audit, reports, browser);
 		this.lookup = browser.records();

@@ -117,8 +117,8 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static LenientValueBinding queueStarterTypedValues(Environment environment) {
-		return new LenientValueBinding(environment);
+	static LenientValueBinding queueStarterTypedValues() {
+		return new LenientValueBinding();
 	}
 
 	@Bean
@@ -194,8 +194,8 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	QueueRegistry queueStarterQueueRegistry(RuntimeQueues queues, Environment environment) {
-		return new CodeQueues(queues, environment);
+	QueueRegistry queueStarterQueueRegistry(RuntimeQueues queues) {
+		return new CodeQueues(queues);
 	}
 
 	@Bean
@@ -313,9 +313,9 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean
-	StartupWarnings queueStarterStartupWarnings(QueueDefinitions definitions, KafkaQueueProperties properties,
-			ConfigurableEnvironment environment, ListableBeanFactory beans) {
-		return new StartupWarnings(definitions, properties, environment, beans);
+	StartupWarnings queueStarterStartupWarnings(QueueDefinitions definitions, ConfigurableEnvironment environment,
+			ListableBeanFactory beans) {
+		return new StartupWarnings(definitions, environment, beans);
 	}
 
 }

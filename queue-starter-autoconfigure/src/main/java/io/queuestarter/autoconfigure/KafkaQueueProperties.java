@@ -15,7 +15,6 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.control.browse.search.SearchSettings;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.view.observe.DoctorSettings;
-import io.queuestarter.setting.Compatibility;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -25,8 +24,6 @@ import io.queuestarter.setting.QueueProperties;
  * such method remains.
  * @param preset Has no effect. Only '2027b' is accepted, whose values are the built-in
  * ones.
- * @param requireUnits Whether a duration without a unit is refused. Otherwise it is read
- * as milliseconds, with a warning.
  * @param adopt Ids of the KafkaListener methods that run as queues, or "*" for all that
  * can.
  * @param defaults Default settings of all queues. The annotation and
@@ -41,18 +38,16 @@ import io.queuestarter.setting.QueueProperties;
  * @param metrics Sampling of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
- * @param endpoints Answers of the queue endpoints.
  * @param security Roles that may use the endpoints and the page.
- * @param compatibility Choices where releases behave differently.
+ * @param compatibility Behaviour of plain listeners that queues can give up.
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
 public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nullable String preset,
-		@DefaultValue("true") boolean requireUnits, @DefaultValue List<String> adopt,
-		@NestedConfigurationProperty @Nullable QueueProperties defaults,
+		@DefaultValue List<String> adopt, @NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
-		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Endpoints endpoints,
-		@DefaultValue Security security, @NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
+		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,
+		@DefaultValue Compatibility compatibility) {
 
 	public @Nullable QueueProperties listener(String id) {
 		return (this.listeners != null) ? this.listeners.get(id) : null;
@@ -228,12 +223,8 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * @param applicationSerializers Whether QueueTemplate and QueueOutbox write keys and
 	 * payloads with the serializers of the application's ProducerFactory, such as those
 	 * for Avro.
-	 * @param typeMapping Whether QueueTemplate and QueueOutbox name a payload's type by
-	 * its alias in the producer's 'spring.json.type.mapping', and also name the type of a
-	 * value such as a UUID.
 	 */
-	public record Send(@DefaultValue("false") boolean applicationSerializers,
-			@DefaultValue("true") boolean typeMapping) {
+	public record Send(@DefaultValue("false") boolean applicationSerializers) {
 	}
 
 	/**
@@ -268,16 +259,6 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	}
 
 	/**
-	 * Answers of the queue endpoints.
-	 *
-	 * @param standardJson Whether the queue endpoints answer all HTTP clients with the
-	 * documented JSON, whatever the application's mapper is. The page always gets that
-	 * form.
-	 */
-	public record Endpoints(@DefaultValue("true") boolean standardJson) {
-	}
-
-	/**
 	 * Roles that may use the endpoints and the page. Without any, the application's own
 	 * rules apply.
 	 *
@@ -296,6 +277,16 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * lane and zone while a handler runs.
 	 */
 	public record Mdc(@DefaultValue("true") boolean enabled) {
+
+	}
+
+	/**
+	 * Behaviour of plain listeners that queues can give up.
+	 *
+	 * @param sendTransaction Whether all sends of a handler are one Kafka transaction, if
+	 * the application has a transaction manager for Kafka.
+	 */
+	public record Compatibility(@DefaultValue("true") boolean sendTransaction) {
 
 	}
 

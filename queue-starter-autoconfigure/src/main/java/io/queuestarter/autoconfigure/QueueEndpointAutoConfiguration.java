@@ -21,7 +21,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.actuate.JobFilterMask;
@@ -41,7 +40,6 @@ import io.queuestarter.autoconfigure.security.EndpointRoles;
 import io.queuestarter.autoconfigure.security.IgnoredRolesGuard;
 import io.queuestarter.autoconfigure.security.PageAddress;
 import io.queuestarter.autoconfigure.security.RoleNames;
-import io.queuestarter.autoconfigure.settings.MissingUnits;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
@@ -71,11 +69,10 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueuesEndpoint queueStarterEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports, DeadLetterBrowser browser, ObjectProvider<OutboxWatch> outboxes,
-			Environment environment) {
+			PayloadAccess access, Reports reports, DeadLetterBrowser browser, ObjectProvider<OutboxWatch> outboxes) {
 
 		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports, browser,
-				outboxes.getIfAvailable(), new MissingUnits(environment).areRefused());
+				outboxes.getIfAvailable());
 	}
 
 	@Bean
@@ -155,8 +152,8 @@ public final class QueueEndpointAutoConfiguration {
 	// Applied after the guard and the mask, because it writes their results.
 	@Bean
 	@ConditionalOnWebApplication
-	StandardJson queueStarterStandardJson(KafkaQueueProperties properties, ObjectProvider<AnswerWriter> writer) {
-		return new StandardJson(properties.endpoints().standardJson(), writer.getIfAvailable());
+	StandardJson queueStarterStandardJson(ObjectProvider<AnswerWriter> writer) {
+		return new StandardJson(writer.getIfAvailable());
 	}
 
 	// The last advisor, so that it sees a request first.

@@ -143,9 +143,9 @@ public final class QueueOutboxAutoConfiguration {
 
 		@Bean
 		RecordSerializers queueStarterOutboxSerializers(ObjectProvider<ProducerFactory<?, ?>> factories,
-				ObjectProvider<JsonPayloads> json, Environment environment) {
+				ObjectProvider<JsonPayloads> json) {
 			return RecordSerializers.of(ApplicationLookup.required(factories, PRODUCERS), json.getIfUnique(),
-					this.properties.send().applicationSerializers(), this.properties.send().typeMapping());
+					this.properties.send().applicationSerializers());
 		}
 
 		@Bean

@@ -43,8 +43,7 @@ public final class QueueTemplateAutoConfiguration {
 		QueueProperties defaults = properties.defaults();
 		JsonPayloads mapper = json.getIfUnique();
 		return new Sender(() -> ApplicationLookup.required(factories, "QueueTemplate needs a ProducerFactory bean"),
-				(factory) -> RecordSerializers.of(factory, mapper, properties.send().applicationSerializers(),
-						properties.send().typeMapping()),
+				(factory) -> RecordSerializers.of(factory, mapper, properties.send().applicationSerializers()),
 				new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
 				(template) -> observe(template, context), new QueueThreads(context.getClassLoader()));
 	}

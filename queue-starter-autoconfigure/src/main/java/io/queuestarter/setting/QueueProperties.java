@@ -27,9 +27,6 @@ import io.queuestarter.context.Foreign;
  * 'none', duplicates run again.
  * @param ordering Processing order of records. By default, records are processed
  * concurrently, in no particular order.
- * @param followTypeHeader Whether the class in the header '__TypeId__' counts. A known
- * subtype of the handler's parameter is then created, and a known other type is
- * dead-lettered.
  * @param dispatch Threads and concurrency of handlers.
  * @param batch Batches for handlers that take a list.
  * @param buffer Memory limits for polled records.
@@ -58,8 +55,8 @@ import io.queuestarter.context.Foreign;
  * method.
  */
 public record QueueProperties(@Nullable String group, @Setting(builtIn = "none", attribute = "inbox") String inbox,
-		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering,
-		@Setting(builtIn = "true") Boolean followTypeHeader, Dispatch dispatch, @Nullable Batch batch, Buffer buffer,
+		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering, Dispatch dispatch,
+		@Nullable Batch batch, Buffer buffer,
 		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay,
 		@Setting(builtIn = "0s", min = "0ms", max = "3650d") Duration maxAge,
 		@Setting(builtIn = "dead_letter") TooOld onTooOld, Priority priority, FreshFirst freshFirst,
@@ -195,13 +192,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param size Maximum number of records per batch, up to 'max-in-flight'. Defaults to
 	 * 100, or to 'max-in-flight' if that is lower.
 	 * @param linger Maximum time that an incomplete batch waits for more records.
-	 * @param keepOrder Whether the later records of a key run again after one of them has
-	 * failed in their batch. Otherwise they count as processed, unless the exception
-	 * names them. Applies with ordering.
 	 */
 	public record Batch(@Setting(min = "1", attribute = "batchSize") Integer size,
-			@Setting(builtIn = "10ms", min = "0ms", max = "1m") Duration linger,
-			@Setting(builtIn = "true") Boolean keepOrder) {
+			@Setting(builtIn = "10ms", min = "0ms", max = "1m") Duration linger) {
 
 	}
 
@@ -308,9 +301,6 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * like an outage. Pauses of the queue do not count.
 	 * @param giveUpOnTenants Whether 'give-up-after' also applies while a tenant is
 	 * paused alone. Otherwise its records wait until it is back.
-	 * @param pauseForFailingKeys Whether an ordered queue pauses instead of
-	 * dead-lettering a record if ten keys have failed in a row. Their records are then
-	 * dead-lettered after 'give-up-after'.
 	 * @param outageFor Exception classes that indicate an outage, in addition to the
 	 * built-in ones.
 	 * @param dlqFor Exception classes after which a record is dead-lettered without a
@@ -330,7 +320,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 			@Setting(builtIn = "5m", min = "0ms", max = "1d") Duration maxInterval,
 			@Setting(builtIn = "0.3", min = "0", max = "1") Double jitter,
 			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
-			@Setting(builtIn = "false") Boolean giveUpOnTenants, @Setting(builtIn = "true") Boolean pauseForFailingKeys,
+			@Setting(builtIn = "false") Boolean giveUpOnTenants,
 			@Setting(attribute = "outageFor") List<String> outageFor,
 			@Setting(attribute = "dlqFor") List<String> dlqFor,
 			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic, @Setting(builtIn = "true") Boolean crashSearch,
@@ -353,15 +343,12 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * Tracking and committing of settled records.
 	 *
 	 * @param capacity Maximum number of records tracked per partition, from the lowest
-	 * unsettled one on. By default, only the size of the commit metadata limits it.
+	 * unsettled one on. By default, only the size of the commit metadata limits it. With
+	 * a capacity, no key is deferred.
 	 * @param commitInterval Time between two commits.
-	 * @param deferKeys Whether the records of a failing or busy key wait in their topic
-	 * when they would stop the other keys of their partition. Needs 'ordering: key'.
-	 * Upgrade all instances first.
 	 */
 	public record Ledger(@Setting(min = "1") Integer capacity,
-			@Setting(builtIn = "500ms", min = "10ms", max = "1m") Duration commitInterval,
-			@Setting(builtIn = "true") Boolean deferKeys) {
+			@Setting(builtIn = "500ms", min = "10ms", max = "1m") Duration commitInterval) {
 
 	}
 

@@ -106,14 +106,11 @@ public final class QueueTester implements AutoCloseable {
 	static RecordSerializers serializersOf(BeanFactory beans) {
 		KafkaQueueProperties properties = beans.getBean(KafkaQueueProperties.class);
 		if (properties.send().applicationSerializers()) {
-			return RecordSerializers.of(beans.getBean(ProducerFactory.class), null, true, false);
+			return RecordSerializers.of(beans.getBean(ProducerFactory.class), null, true);
 		}
-		TypeMapping mapping = null;
-		if (properties.send().typeMapping()) {
-			ProducerFactory<?, ?> producers = beans.getBeanProvider(ProducerFactory.class).getIfUnique();
-			mapping = TypeMapping.of((producers != null) ? producers.getConfigurationProperties() : Map.of(),
-					"the producer");
-		}
+		ProducerFactory<?, ?> producers = beans.getBeanProvider(ProducerFactory.class).getIfUnique();
+		TypeMapping mapping = TypeMapping.of((producers != null) ? producers.getConfigurationProperties() : Map.of(),
+				"the producer");
 		return RecordSerializers
 			.builtIn(new PayloadSerializer(beans.getBeanProvider(JsonPayloads.class).getIfUnique(), true, mapping));
 	}

@@ -46,7 +46,8 @@ class DefaultsTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "kafka-queue.defaults.timeout", "kafka-queue.listeners.billing.retry.give-up-after",
-			"kafka-queue.defaults.lanes.named.test.timeout", "kafka-queue.doctor.interval", "delay" })
+			"kafka-queue.defaults.lanes.named.test.timeout", "kafka-queue.doctor.interval",
+			"kafka-queue.inbox.retention", "delay" })
 	void durationWithoutAUnitIsRefused(String key) {
 		ApplicationContextRunner bare = this.billing.withPropertyValues(key + "=3000",
 				"kafka-queue.defaults.lanes.header=lane");

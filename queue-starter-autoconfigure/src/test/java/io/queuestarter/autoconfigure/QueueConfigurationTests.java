@@ -555,13 +555,13 @@ class QueueConfigurationTests {
 			.run((context) -> assertThat(
 					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
 				.extracting(QueueProperties::batch)
-				.isEqualTo(new QueueProperties.Batch(100, Duration.ofMillis(10), true)));
+				.isEqualTo(new QueueProperties.Batch(100, Duration.ofMillis(10))));
 		this.runner.withBean(Batch.class)
 			.withPropertyValues("kafka-queue.defaults.batch.size=7", "kafka-queue.listeners.batch.batch.linger=1s")
 			.run((context) -> assertThat(
 					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
 				.extracting(QueueProperties::batch)
-				.isEqualTo(new QueueProperties.Batch(7, Duration.ofSeconds(1), true)));
+				.isEqualTo(new QueueProperties.Batch(7, Duration.ofSeconds(1))));
 	}
 
 	@Test
@@ -571,7 +571,7 @@ class QueueConfigurationTests {
 			.run((context) -> assertThat(
 					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
 				.extracting(QueueProperties::batch)
-				.isEqualTo(new QueueProperties.Batch(8, Duration.ofMillis(10), true)));
+				.isEqualTo(new QueueProperties.Batch(8, Duration.ofMillis(10))));
 		this.runner.withBean(Batch.class)
 			.withPropertyValues("kafka-queue.listeners.batch.batch.size=251")
 			.run((context) -> refused(context.getStartupFailure())
@@ -588,8 +588,8 @@ class QueueConfigurationTests {
 			.run((context) -> {
 				QueueSettings settings = context.getBean(Queues.class).find("batch").orElseThrow().settings();
 				assertThat(settings.lanes().served().values()).extracting((lane) -> lane.properties().batch())
-					.containsExactly(new QueueProperties.Batch(50, Duration.ofMillis(10), true),
-							new QueueProperties.Batch(4, Duration.ofMillis(10), true));
+					.containsExactly(new QueueProperties.Batch(50, Duration.ofMillis(10)),
+							new QueueProperties.Batch(4, Duration.ofMillis(10)));
 			});
 	}
 

@@ -38,9 +38,12 @@ class RemovedKeysTests {
 			"retry.retry-for", "retry.retry-for[0]", "dlq.budget.window", "dlq.budget.free", "dlq.budget.patience",
 			"circuit-breaker.enabled", "circuit-breaker.instance", "blocking.enabled", "blocking.action",
 			"blocking.park-topic", "blocking.load-threshold", "blocking.acked-threshold", "blocking.max-holders",
-			"blocking.max-head-age", "blocking.max-victims");
+			"blocking.max-head-age", "blocking.max-victims", "follow-type-header", "batch.keep-order",
+			"ledger.defer-keys", "retry.pause-for-failing-keys");
 
-	private static final List<String> OF_APPLICATION = List.of("metrics.legacy-names");
+	private static final List<String> OF_APPLICATION = List.of("metrics.legacy-names", "require-units",
+			"send.type-mapping", "endpoints.standard-json", "compatibility.interceptors-see-bytes",
+			"compatibility.spaces-in-group");
 
 	static Stream<String> ofQueue() {
 		return OF_QUEUE.stream();
@@ -74,7 +77,7 @@ class RemovedKeysTests {
 	@MethodSource("ofQueue")
 	void keyIsRefusedFromCode(String key) {
 		assertThatExceptionOfType(QueueConfigurationException.class)
-			.isThrownBy(() -> ConfigurationReload.bindQueue("billing", Map.of(key, "1s"), new StandardEnvironment()))
+			.isThrownBy(() -> ConfigurationReload.bindQueue("billing", Map.of(key, "1s")))
 			.withMessageContainingAll(key, "there is no such setting");
 	}
 
@@ -139,8 +142,8 @@ class RemovedKeysTests {
 		}
 
 		@Bean
-		static LenientValueBinding values(ConfigurableEnvironment environment) {
-			return KafkaQueueAutoConfiguration.queueStarterTypedValues(environment);
+		static LenientValueBinding values() {
+			return KafkaQueueAutoConfiguration.queueStarterTypedValues();
 		}
 
 	}

@@ -21,9 +21,7 @@ import reactor.core.publisher.Mono;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.SuspendHandler;
-import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
-import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;
@@ -41,19 +39,6 @@ class StartupAdviceTests {
 	private final ApplicationContextRunner runner = SpringCaches.newRunner()
 		.withUserConfiguration(ExistingBeansTests.Application.class, Stopped.class);
 
-	@ParameterizedTest
-	@CsvSource(delimiter = '|',
-			textBlock = """
-					spring.kafka.producer.transaction-id-prefix=tx- | kafka-queue.compatibility.send-transaction | true
-					spring.kafka.consumer.properties.interceptor.classes=io.queuestarter.ListenerParityTests$OddValues | kafka-queue.compatibility.interceptors-see-bytes | false
-					""")
-	void warningNamesTheSettingThatEndsIt(String cause, String key, String value) {
-		ApplicationContextRunner surprised = this.runner.withBean(Billing.class).withPropertyValues(cause);
-
-		assertThat(warnings(surprised)).contains(key);
-		assertThat(warnings(surprised.withPropertyValues(key + "=" + value))).doesNotContain(key);
-	}
-
 	@Test
 	void asyncExecutorAndAutoStartupOfPlainListenersAreNamed() {
 		ApplicationContextRunner async = this.runner.withBean(Single.class);
@@ -68,19 +53,6 @@ class StartupAdviceTests {
 	void parametersThatDoNotDoWhatTheySayAreNamed() {
 		assertThat(warnings(this.runner.withBean(Doubtful.class))).contains("Doubtful.key takes its payload twice",
 				"Doubtful.batch has @Valid on a List");
-	}
-
-	@Test
-	void groupWithASpaceIsRefusedUnlessItIsMeant() {
-		String key = "kafka-queue.listeners.billing.group";
-
-		withFile(key, "billing ").run((context) -> assertThat(context).getFailure()
-			.hasMessageContainingAll("'billing '", key, "U+0020", "spaces-in-group"));
-		withFile("group", NO_BREAK + "billing")
-			.run((context) -> assertThat(context).getFailure().hasMessageContainingAll("'groupId'", "U+00A0"));
-		withFile(key, "billing ").withPropertyValues("kafka-queue.compatibility.spaces-in-group=true")
-			.run((context) -> assertThat(context.getBean(Queues.class).all()).extracting(Queue::group)
-				.containsExactly("billing "));
 	}
 
 	@Test

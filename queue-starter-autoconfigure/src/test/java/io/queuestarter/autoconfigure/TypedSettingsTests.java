@@ -41,20 +41,14 @@ class TypedSettingsTests {
 		.withBean(Billing.class);
 
 	@Test
-	void numberWithoutAUnitKeepsItsMeaningAndIsReportedOnce() {
+	void sizeWithoutAUnitMeansBytesAndIsReportedOnce() {
 		List<String> warnings = warnings(
-				this.runner.withPropertyValues("timeout=60", OWN + "delay=${wait}", "wait=300",
-						"kafka-queue.inbox.retention=14", "kafka-queue.defaults.buffer.max-size=50",
-						OWN + "dispatch.grace=0", OWN + "max-timeout=5m", OWN + "retry.max-attempts=5",
-						OWN + "lanes.header=lane", OWN + "lanes.named.test.max-timeout=9"),
-				(queue) -> assertThat(queue.settings().properties().timeout()).hasMillis(60));
+				this.runner.withPropertyValues("kafka-queue.defaults.buffer.max-size=50", OWN + "dispatch.grace=0",
+						OWN + "max-timeout=5m", OWN + "retry.max-attempts=5", OWN + "lanes.header=lane",
+						OWN + "lanes.named.test.max-timeout=9s"),
+				(queue) -> assertThat(queue.settings().limits().bytes()).isEqualTo(50));
 
-		assertThat(warnings).hasSize(5)
-			.anyMatch((line) -> line.startsWith(
-					"'timeout' of @QueueListener on Billing.charge is 60 without a unit, and is read as 60 milliseconds"))
-			.anyMatch((line) -> line.startsWith(OWN + "delay") && line.contains("300 milliseconds"))
-			.anyMatch((line) -> line.startsWith("kafka-queue.inbox.retention") && line.contains("14 milliseconds"))
-			.anyMatch((line) -> line.contains("buffer.max-size") && line.contains("50 bytes"));
+		assertThat(warnings).singleElement().asString().contains("buffer.max-size", "50 bytes");
 	}
 
 	@ParameterizedTest

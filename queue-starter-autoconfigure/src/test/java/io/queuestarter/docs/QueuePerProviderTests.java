@@ -57,7 +57,7 @@ class QueuePerProviderTests {
 			return null;
 		});
 		// One key that cannot be deferred stands for the thousands that are too many.
-		recipe.with("kafka-queue.defaults.ledger.defer-keys", false);
+		recipe.with("kafka-queue.defaults.ledger.capacity", 1_000_000);
 		this.topic = recipe.named("trips");
 		String group = recipe.named("billing-svc");
 		String visaGroup = recipe.named("billing-svc-visa");

@@ -179,7 +179,7 @@ final class AttemptRules {
 
 	/** concepts/order.md, "When many keys fail". */
 	private boolean pausesForKeys(Trip trip) {
-		return retry(trip).pauseForFailingKeys() && this.world.settings.properties().isOrdered();
+		return this.world.settings.properties().isOrdered();
 	}
 
 	private boolean mayBePausedSince(Handler.Run run, long millis) {

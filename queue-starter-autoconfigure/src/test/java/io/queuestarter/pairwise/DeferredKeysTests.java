@@ -90,7 +90,7 @@ class DeferredKeysTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "deployment", "crash", "cut off", "setting off", "unordered" })
+	@ValueSource(strings = { "deployment", "crash", "cut off", "capacity", "unordered" })
 	void backlogSurvives(String event) {
 		Setup setup = Ledgers.strict().on(2, 1);
 		deferOneKey(setup);
@@ -103,7 +103,7 @@ class DeferredKeysTests {
 				this.world.cutOff(owner, 5_000);
 				this.world.later(5_000, () -> this.world.reconnect(owner));
 			}
-			case "setting off" -> this.world.deploy(setup.copy().with("ledger.defer-keys", false));
+			case "capacity" -> this.world.deploy(setup.copy().with("ledger.capacity", 1_000_000));
 			default -> {
 				this.world.trips.forEach((trip) -> trip.causesToRepeat++);
 				this.world.deploy(setup.copy().with("ordering", "unordered"));

@@ -200,7 +200,6 @@ final class Handler {
 	 * Like the handler that stores a list, and names the records that it could not store.
 	 */
 	private void answerAll(List<Run> runs, HandlerCall call) {
-		boolean keepsOrder = this.world.settings.properties().batch().keepOrder();
 		Map<Integer, Exception> failures = new HashMap<>();
 		Map<List<Object>, List<Trip>> failedByKey = new HashMap<>();
 		for (int index = 0; index < runs.size(); index++) {
@@ -208,11 +207,10 @@ final class Handler {
 			List<Object> key = this.world.rules.orderKey(run.trip());
 			List<Trip> failedBefore = (key != null) ? failedByKey.computeIfAbsent(key, (same) -> new ArrayList<>())
 					: new ArrayList<>();
-			if (keepsOrder && !failedBefore.isEmpty()) {
+			if (!failedBefore.isEmpty()) {
 				this.world.history.add(run.trip(), "follows a failed record, and so must run again");
 				continue;
 			}
-			failedBefore.forEach((failed) -> failed.wasOvertakenInBatch = true);
 			Exception error = process(run);
 			if (this.instance.isGone) {
 				return;

@@ -185,7 +185,7 @@ class KeyCommandTests {
 		this.world = switch (state) {
 			case "batches" -> ordered().withBatches(10).start();
 			case "dropped" ->
-				ordered().with("ledger.defer-keys", false).with("buffer.partition.max-size", "200KB").start();
+				ordered().with("ledger.capacity", 1_000_000).with("buffer.partition.max-size", "200KB").start();
 			default -> ordered().start();
 		};
 		this.world.isWatched = false;

@@ -6,7 +6,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueConfigurationException;
@@ -234,27 +233,6 @@ class MaxAgeTests {
 
 		assertThat(reasonOf(trip)).isEqualTo("too_old");
 		assertThat(world.instances.get(0).outcomeOf(trip).mayHaveRun()).isFalse();
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "max-age, 600, skip", "max-age, 600, dead-letter", "lanes.named.test.max-age, 600, skip",
-			"max-age, 600ms, skip" })
-	void verdictSaysThatRecordsExpireUnderABareNumber(String key, String value, String action) {
-		World world = this.setup.withLanes().withReports().with(key, value).with("on-too-old", action).start();
-		world.isWatched = false;
-		world.run(10_000);
-		assertThat(world.instances.get(0).summary().verdict().level()).isEqualTo(Verdict.Level.GOOD);
-
-		world.send(1, (trip, number) -> {
-			trip.age = 1_000;
-			trip.lane = "test";
-		});
-		world.run(15_000);
-
-		Verdict verdict = world.instances.get(0).summary().verdict();
-		assertThat(verdict.text().contains("expire after 600 milliseconds, because max-age is 600 without a unit"))
-			.as(verdict.text())
-			.isEqualTo(value.equals("600"));
 	}
 
 	@Test

@@ -53,8 +53,7 @@ final class NewestWins {
 		if (run.attempt().mergeCount() > 0 && (!trip.isMergedBeforeReset || run.instance().queue.hasMaxAge())) {
 			return "merged";
 		}
-		return (trip.due != 0) ? "scheduled" : trip.hadOtherOrder ? "sent before the order was set"
-				: trip.wasOvertakenInBatch ? "partly failed batch" : null;
+		return (trip.due != 0) ? "scheduled" : trip.hadOtherOrder ? "sent before the order was set" : null;
 	}
 
 	/** Each lane has its own order. */

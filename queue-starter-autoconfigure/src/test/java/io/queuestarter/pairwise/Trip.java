@@ -92,8 +92,6 @@ final class Trip {
 	 * Whether a later record of its key has counted as processed in a batch in which it
 	 * failed.
 	 */
-	boolean wasOvertakenInBatch;
-
 	/** Whether the offsets were reset or lost after its last merge. */
 	boolean isMergedBeforeReset;
 

@@ -50,9 +50,8 @@ import io.queuestarter.internal.view.report.verdict.Group;
  * @param audit publishes the audit events
  * @param groupCommands sends commands to the instances of the consumer group, and waits
  * for their confirmations
- * @param requiresUnits whether the duration of a command must have a unit
  */
-public record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boolean requiresUnits) {
+public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueCommands.class);
 
@@ -438,7 +437,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands, boole
 		}
 		try {
 			Duration length = ValueParser.tryParse(duration, Duration.class).orElse(Duration.ZERO);
-			if (length.compareTo(Duration.ofSeconds(1)) < 0 || (this.requiresUnits && isBareNumber(duration.strip()))) {
+			if (length.compareTo(Duration.ofSeconds(1)) < 0 || isBareNumber(duration.strip())) {
 				throw new IllegalArgumentException("Too short, or without a unit");
 			}
 			return now.plus(length);

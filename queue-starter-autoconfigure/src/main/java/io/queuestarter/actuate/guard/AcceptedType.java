@@ -15,15 +15,7 @@ import org.springframework.util.MimeTypeUtils;
  */
 enum AcceptedType implements Producible<AcceptedType> {
 
-	ANY, ACTUATOR_V2, JSON,
-
-	/**
-	 * The page names this type beside JSON.
-	 */
-	PAGE,
-
-	/** Comes last, so that a wildcard never selects {@link #PAGE}. */
-	ACTUATOR_V3;
+	ANY, ACTUATOR_V2, JSON, ACTUATOR_V3;
 
 	static AcceptedType of(InvocationContext context) {
 		try {
@@ -41,17 +33,12 @@ enum AcceptedType implements Producible<AcceptedType> {
 			case ANY, ACTUATOR_V3 -> ApiVersion.V3.getProducedMimeType();
 			case ACTUATOR_V2 -> ApiVersion.V2.getProducedMimeType();
 			case JSON -> MimeTypeUtils.APPLICATION_JSON;
-			case PAGE -> new MimeType("application", "vnd.queue-starter.page");
 		};
 	}
 
 	@Override
 	public boolean isDefault() {
 		return this == ANY;
-	}
-
-	MimeType contentType() {
-		return ((this == PAGE) ? JSON : this).getProducedMimeType();
 	}
 
 }

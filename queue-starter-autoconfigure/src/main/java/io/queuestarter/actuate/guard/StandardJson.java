@@ -37,19 +37,15 @@ public final class StandardJson implements OperationInvokerAdvisor {
 	private static final boolean HAS_JACKSON_3 = ClassUtils.isPresent("tools.jackson.databind.json.JsonMapper",
 			StandardJson.class.getClassLoader());
 
-	private final boolean forAllClients;
-
 	/** Null without Jackson; the application's converters then write the answers. */
 	private final @Nullable AnswerWriter writer;
 
 	/**
 	 * Creates the advisor. It must wrap all advisors that read or replace an answer.
-	 * @param forAllClients whether it applies to all web requests, or only to the page's
 	 * @param writer the writer, or {@code null} for that of Jackson 3
 	 */
-	public StandardJson(boolean forAllClients, @Nullable AnswerWriter writer) {
+	public StandardJson(@Nullable AnswerWriter writer) {
 		this.writer = (writer == null && HAS_JACKSON_3) ? new Jackson3() : writer;
-		this.forAllClients = forAllClients;
 	}
 
 	@Override
@@ -60,11 +56,8 @@ public final class StandardJson implements OperationInvokerAdvisor {
 	}
 
 	private @Nullable Object invoke(OperationInvoker invoker, InvocationContext context) {
-		AcceptedType accepted = AcceptedType.of(context);
-		boolean applies = context.canResolve(WebServerNamespace.class)
-				&& (this.forAllClients || accepted == AcceptedType.PAGE);
 		Object answer = invoker.invoke(context);
-		if (!applies || answer == null) {
+		if (!context.canResolve(WebServerNamespace.class) || answer == null) {
 			return answer;
 		}
 		WebEndpointResponse<?> response = (answer instanceof WebEndpointResponse<?> given) ? given
@@ -75,7 +68,8 @@ public final class StandardJson implements OperationInvokerAdvisor {
 		}
 		byte[] json = write(this.writer, body);
 		int status = response.getStatus();
-		MimeType contentType = Objects.requireNonNullElse(response.getContentType(), accepted.contentType());
+		MimeType contentType = Objects.requireNonNullElse(response.getContentType(),
+				AcceptedType.of(context).getProducedMimeType());
 		return (RequestPath.HAS_SERVLETS && SpringMvc.send(json, status, contentType))
 				? new WebEndpointResponse<>(status) : new WebEndpointResponse<>(json, status, contentType);
 	}

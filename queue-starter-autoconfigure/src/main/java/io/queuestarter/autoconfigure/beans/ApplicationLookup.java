@@ -30,7 +30,6 @@ import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
 import io.queuestarter.internal.engine.handler.decode.Utf8CheckingConverter;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
-import io.queuestarter.setting.Compatibility;
 
 /**
  * Finds the application's beans that queues use, such as its consumer factory and message
@@ -110,9 +109,8 @@ public final class ApplicationLookup implements ApplicationBeans.Source {
 		// beans.
 		this.producers.obtain();
 		boolean isCommon = this.consumerFactories.getIfUnique() != null && factory.equals(this.consumers.obtain());
-		Compatibility compatibility = this.properties.compatibility();
-		KafkaAwareTransactionManager<?, ?> manager = Boolean.FALSE.equals(compatibility.sendTransaction()) ? null
-				: unique(KafkaAwareTransactionManager.class);
+		KafkaAwareTransactionManager<?, ?> manager = this.properties.compatibility().sendTransaction()
+				? unique(KafkaAwareTransactionManager.class) : null;
 		Supplier<ConversionService> converters = SingletonSupplier.of(this::converters)::obtain;
 		RecordMessageConverter converter = (customConverter != null) ? customConverter
 				: new OnDemandMessageConverter(unique(JsonPayloads.class), converters);
@@ -122,7 +120,7 @@ public final class ApplicationLookup implements ApplicationBeans.Source {
 				new ElementConverter(converters),
 				(manager != null) ? new SendTransactionLimiter(manager.getProducerFactory()) : null,
 				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
-				this.properties.mdc().enabled(), compatibility, this::producerProperties);
+				this.properties.mdc().enabled(), this::producerProperties);
 	}
 
 	private MessageHandlerMethodFactory handlerMethods() {

@@ -9,14 +9,12 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.settings.ConfigurationReload;
-import io.queuestarter.autoconfigure.settings.MissingUnits;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -42,7 +40,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 	private static final Pattern NOT_IN_PATH = Pattern.compile("[/\\\\;%\\p{Cntrl}]");
 
 	static CodeQueue of(String id, TypedMethod method, QueueRegistry.ContextHandler<?> handler,
-			Consumer<QueueRegistry.Options> options, Environment environment) {
+			Consumer<QueueRegistry.Options> options) {
 		Choices chosen = new Choices();
 		options.accept(chosen);
 		require(!chosen.topics.isEmpty(), "Queue '" + id + "' has no topic.",
@@ -61,7 +59,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 			.synthesize();
 		return new CodeQueue(
 				new QueueDefinition(id, annotation, List.of(method.method()), null, null, null, null,
-						ConfigurationReload.bindQueue(id, chosen.settings, environment)),
+						ConfigurationReload.bindQueue(id, chosen.settings)),
 				chosen.consumerProperties, method.implementWith(handler), chosen.settings);
 	}
 
@@ -75,13 +73,6 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 	public DraftEndpoint draft(QueueListenerContainerFactory factory, Collection<Queue> others) {
 		try {
 			QueueSettings resolved = factory.builder().settingsOf(this.definition);
-			this.settings.forEach((key, value) -> {
-				if (key.endsWith("max-age") && MissingUnits.isBareNumber(value.toString().strip())) {
-					resolved.origins()
-						.computeIfPresent(key, (same, origin) -> origin.source().equals(this.definition.methodName())
-								? origin.withoutUnit() : origin);
-				}
-			});
 			return factory.draft(this.definition, resolved, this.consumerProperties, others);
 		}
 		catch (QueueConfigurationException ex) {

@@ -7,7 +7,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
 import io.queuestarter.QueueConfigurationException;
@@ -29,13 +28,10 @@ public final class CodeQueues implements QueueRegistry {
 
 	private final RuntimeQueues queues;
 
-	private final Environment environment;
-
 	/** By class of payloads, so that each call does not generate a class. */
 	private final Map<Class<?>, TypedMethod> methods = new ConcurrentHashMap<>();
 
-	public CodeQueues(RuntimeQueues queues, Environment environment) {
-		this.environment = environment;
+	public CodeQueues(RuntimeQueues queues) {
 		this.queues = queues;
 	}
 
@@ -60,8 +56,8 @@ public final class CodeQueues implements QueueRegistry {
 		MethodReferences.requireSynchronous(id, handler);
 		TypedMethod method = this.methods.computeIfAbsent(type, TypedMethod::of);
 		try {
-			this.queues.change(CodeQueue.class, List.of(),
-					List.of(CodeQueue.of(id, method, handler, options, this.environment)), NOTHING);
+			this.queues.change(CodeQueue.class, List.of(), List.of(CodeQueue.of(id, method, handler, options)),
+					NOTHING);
 		}
 		catch (QueueException ex) {
 			throw (ex.getCause() instanceof QueueConfigurationException mistake) ? mistake : ex;

@@ -24,7 +24,6 @@ import org.springframework.boot.context.properties.source.UnboundElementsSourceF
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 
 import io.queuestarter.QueueConfigurationException;
@@ -56,8 +55,7 @@ public final class ConfigurationReload {
 		this.variables = new EnvironmentVariables(environment);
 		BindHandler handler = new NoUnboundElementsBindHandler(new IgnoreTopLevelConverterNotFoundBindHandler(),
 				new UnboundElementsSourceFilter());
-		for (ConfigurationPropertiesBindHandlerAdvisor advisor : List.of(this.variables,
-				new LenientValueBinding(environment))) {
+		for (ConfigurationPropertiesBindHandlerAdvisor advisor : List.of(this.variables, new LenientValueBinding())) {
 			handler = advisor.apply(handler);
 		}
 		try {
@@ -73,17 +71,16 @@ public final class ConfigurationReload {
 	 * Binds the settings that code has given a queue, by the rules of the properties.
 	 * @param id id of the queue
 	 * @param settings values by their keys below the prefix of a queue
-	 * @param environment says whether durations need a unit
 	 * @return the settings; those that are not set are null
 	 */
-	public static QueueProperties bindQueue(String id, Map<String, Object> settings, Environment environment) {
+	public static QueueProperties bindQueue(String id, Map<String, Object> settings) {
 		Map<String, Object> properties = new LinkedHashMap<>();
 		settings.forEach((key, value) -> properties.put(OF_CODE + "." + key, textOf(value)));
 		try {
 			QueueProperties bound = new Binder(Objects.requireNonNull(ConfigurationPropertySource
-				.from(new MapPropertySource("QueueRegistry.put for queue " + id, properties))))
-				.bindOrCreate(OF_CODE, Bindable.of(QueueProperties.class), new LenientValueBinding(environment)
-					.apply(new NoUnboundElementsBindHandler(BindHandler.DEFAULT)));
+				.from(new MapPropertySource("QueueRegistry.put for queue " + id, properties)))).bindOrCreate(OF_CODE,
+						Bindable.of(QueueProperties.class),
+						new LenientValueBinding().apply(new NoUnboundElementsBindHandler(BindHandler.DEFAULT)));
 			if (bound.push() != null || bound.batch() != null) {
 				throw new QueueConfigurationException(
 						"Queue '" + id + "' has settings for push or batch, but its handler takes single records.",

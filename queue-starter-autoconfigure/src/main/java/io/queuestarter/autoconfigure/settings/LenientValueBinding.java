@@ -14,7 +14,6 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
-import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.QueueConfigurationException;
@@ -41,12 +40,6 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
 
 	private static final ConfigurationPropertyName PRESET = PREFIX.append("preset");
-
-	private final MissingUnits missingUnits;
-
-	public LenientValueBinding(Environment environment) {
-		this.missingUnits = new MissingUnits(environment);
-	}
 
 	/**
 	 * The values of {@code 2027b} are the built-in ones. An application that has chosen
@@ -82,8 +75,7 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 				ConfigurationProperty property = context.getConfigurationProperty();
 				if (PREFIX.isAncestorOf(name) && property != null
 						&& (result instanceof Duration || result instanceof DataSize)) {
-					LenientValueBinding.this.missingUnits.check(name + " (" + property.getOrigin() + ")",
-							text(name, context), result);
+					MissingUnits.check(name + " (" + property.getOrigin() + ")", text(name, context), result);
 				}
 				if (name.equals(PRESET) && property != null) {
 					refuseOtherDefaults(Quotes.strip(result.toString()), property);

@@ -26,7 +26,6 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.names.Names;
-import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
@@ -66,8 +65,6 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 	private static final String TENANT_LIMIT = "dispatch.tenant-max-in-flight";
 
 	private static final String TAKEOVER_TIME = "takeover-time";
-
-	private static final String DEFER_KEYS = "ledger.defer-keys";
 
 	private static final int RECORDS_WITH_ORDERED_TENANTS = 100_000;
 
@@ -129,29 +126,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 			return ofLane;
 		}));
 		checkTenantLimit(lookup, resolved);
-		checkDeferKeys(lookup, resolved);
 		return resolved;
-	}
-
-	/**
-	 * Rejects deferring where it cannot work, unless the value is a default that may be
-	 * meant for other queues.
-	 */
-	private static void checkDeferKeys(SettingLookup lookup, QueueSettings queue) {
-		if (queue.properties().ledger().deferKeys() && queue.deferring() != Deferring.ON
-				&& !lookup.isFromDefaults(DEFER_KEYS)) {
-			throw lookup.superfluous(DEFER_KEYS, obstacleToDeferring(queue), "Remove the setting.");
-		}
-	}
-
-	private static String obstacleToDeferring(QueueSettings queue) {
-		if (queue.properties().ordering() != Ordering.KEY) {
-			return "it needs 'ordering: key'";
-		}
-		if (queue.deferring() == Deferring.OFF) {
-			return "it does not work with ledger.capacity";
-		}
-		return (queue.adopted() != null) ? "it does not work for an adopted listener" : "it does not work with lanes";
 	}
 
 	/**
@@ -190,7 +165,6 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
 		QueueProperties values = lookup.resolve(omitted(lookup, definition));
-		lookup.noteMissingUnit("max-age");
 		lookup.require(values.dispatch().mode() != Mode.VIRTUAL || QueueSettings.HAS_VIRTUAL_THREADS, "dispatch.mode",
 				"auto or platform before Java 21");
 		String deadLetterTopic = values.dlq().topic();
@@ -204,8 +178,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		boolean pauses = values.retry().rule() == QueueProperties.RetryRule.QUEUE;
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), pauses, values.dlq().enabled(),
-						definition.lettersOf() != null,
-						pauses && values.isOrdered() && values.dlq().enabled() && values.retry().pauseForFailingKeys(),
+						definition.lettersOf() != null, pauses && values.isOrdered() && values.dlq().enabled(),
 						values.circuitBreaker().reportAllSuccesses()),
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
 				definition.lettersOf() != null);
@@ -309,8 +282,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		if (definition.takesBatch() || (!isAnnotated && batch == null)) {
 			return;
 		}
-		String key = (batch == null || batch.size() != null || isAnnotated) ? "batch.size"
-				: (batch.linger() != null) ? "batch.linger" : "batch.keep-order";
+		String key = (batch == null || batch.size() != null || isAnnotated) ? "batch.size" : "batch.linger";
 		lookup.find(key);
 		throw lookup.superfluous(key, definition.methodName() + " takes one record",
 				"Change the parameter to a List of payloads, Messages or ConsumerRecords, or remove the setting.");

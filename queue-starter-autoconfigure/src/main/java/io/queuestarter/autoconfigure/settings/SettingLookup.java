@@ -325,7 +325,7 @@ final class SettingLookup {
 		try {
 			Object value = setting.parse(text);
 			if (!isOfLane()) {
-				new MissingUnits(this.environment).check(describeAttribute(attribute), text, value);
+				MissingUnits.check(describeAttribute(attribute), text, value);
 			}
 			return value;
 		}
@@ -373,18 +373,6 @@ final class SettingLookup {
 		String id = this.listenerKey;
 		boolean plain = !id.contains(".") && ConfigurationPropertyName.isValid(id);
 		return PREFIX.append("listeners").append(plain ? id : "[" + id + "]").append(key);
-	}
-
-	/** Notes in the origin of a duration if it was written as a bare number. */
-	void noteMissingUnit(String key) {
-		ConfigurationPropertyName name = !laneThatSets(key).isEmpty() ? lanePropertyName(key)
-				: isUnderId(key) ? queuePropertyName(key) : PREFIX.append("defaults").append(key);
-		ConfigurationProperty property = (isUnderId(key) || isFromDefaults(key)) ? propertyOf(name) : null;
-		if (property != null && MissingUnits
-			.isBareNumber(this.environment.resolvePlaceholders(property.getValue().toString()).strip())) {
-			Stream.of(key, LANES + this.lane + "." + key)
-				.forEach((each) -> this.origins.computeIfPresent(each, (same, origin) -> origin.withoutUnit()));
-		}
 	}
 
 	private String source(ConfigurationPropertyName name) {

@@ -14,9 +14,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionEvaluationRepor
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 
-import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.autoconfigure.condition.SwitchCondition;
 import io.queuestarter.autoconfigure.settings.InvisibleCharacters;
 import io.queuestarter.autoconfigure.settings.KeyOrigins;
@@ -30,13 +28,11 @@ import io.queuestarter.internal.spring.push.PushHandler;
  * may expect, such as {@code spring.kafka.listener.auto-startup}.
  *
  * @param definitions the queues of the application
- * @param properties explicit choices of the application, which silence the warnings about
- * them
  * @param environment its properties
  * @param beans its beans
  */
-public record StartupWarnings(QueueDefinitions definitions, KafkaQueueProperties properties,
-		ConfigurableEnvironment environment, ListableBeanFactory beans) implements SmartInitializingSingleton {
+public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironment environment,
+		ListableBeanFactory beans) implements SmartInitializingSingleton {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(StartupWarnings.class);
 
@@ -54,7 +50,6 @@ public record StartupWarnings(QueueDefinitions definitions, KafkaQueueProperties
 		if (!queues.isEmpty()) {
 			logPlainListenerSettings();
 			warnOfIgnoredAutoStartup(queues);
-			warnOfSendTransaction();
 			List<QueueDefinition> annotated = queues.stream()
 				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
 				.toList();
@@ -96,17 +91,6 @@ public record StartupWarnings(QueueDefinitions definitions, KafkaQueueProperties
 			LOGGER.warn(
 					"{} is false, but queues {} start and consume. To keep one stopped, set autoStartup = \"{}\" on its @QueueListener",
 					key, starting, "${" + key + ":true}");
-		}
-	}
-
-	private void warnOfSendTransaction() {
-		if (this.properties.compatibility().sendTransaction() == null
-				&& this.beans.getBeanProvider(KafkaAwareTransactionManager.class).getIfUnique() != null) {
-			LOGGER
-				.warn("With transaction-id-prefix, all sends of a queue's handler are one transaction, also with allow-non-transactional. "
-						+ "It is aborted if the handler fails, rejects its record or times out, even after acknowledge(). "
-						+ "To send and acknowledge at once, set kafka-queue.compatibility.send-transaction to false; "
-						+ "each send then needs allow-non-transactional or a transaction of its own. Set it to true to silence this warning");
 		}
 	}
 

@@ -4,7 +4,7 @@ import { withCsrfToken } from './csrf.js';
 import { offerLogin, withLogin } from './login.js';
 
 /** The second type asks for the documented JSON, whatever the application's mapper would write. */
-const ACCEPT = 'application/json, application/vnd.queue-starter.page';
+const ACCEPT = 'application/json';
 
 const JSON_BODY = { 'Content-Type': 'application/json' };
 

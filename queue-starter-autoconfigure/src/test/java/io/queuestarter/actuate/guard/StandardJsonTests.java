@@ -48,8 +48,6 @@ class StandardJsonTests {
 
 	private static final String JSON = "application/json";
 
-	private static final String PAGE = JSON + ", application/vnd.queue-starter.page";
-
 	private static final List<String> SCRIPTS = List.of("*/*", "application/*", JSON, JSON + ", text/plain, */*",
 			JSON + ",,text/plain", "application/vnd.spring-boot.actuator.v2+json");
 
@@ -75,13 +73,12 @@ class StandardJsonTests {
 	}
 
 	@Test
-	void pageAndScriptsGetTheDocumentedFormButJmxDoesNot() throws JMException {
+	void httpClientsGetTheDocumentedFormButJmxDoesNot() throws JMException {
 		try (QueueApp app = customized().with("management.server.port", 0)
 			.with("spring.jmx.enabled", true)
 			.with("management.endpoints.jmx.domain", topic)
 			.with("management.endpoints.jmx.exposure.include", "queues")
 			.start()) {
-			assertDocumented(client(app, PAGE));
 			assertDocumented(client(app, JSON));
 			assertThat(SCRIPTS).allSatisfy((accept) -> assertThat(client(app, accept).get("queues").json())
 				.isEqualTo(documented.get(0).json()));
@@ -115,7 +112,7 @@ class StandardJsonTests {
 		try (QueueApp app = customized().with("spring.main.web-application-type", "reactive")
 			.with("spring.autoconfigure.exclude", RequestPathTests.REACTIVE_SECURITY)
 			.start()) {
-			assertDocumented(client(app, PAGE));
+			assertDocumented(client(app, JSON));
 		}
 	}
 
@@ -130,7 +127,7 @@ class StandardJsonTests {
 		};
 		try (QueueApp app = app().prepare((context) -> context.registerBean(WebMvcConfigurer.class, () -> first))
 			.start()) {
-			assertDocumented(client(app, PAGE));
+			assertDocumented(client(app, JSON));
 		}
 	}
 

@@ -311,7 +311,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	 * Gives each record its result. A record that the exception names has failed, and if
 	 * it names none, the batch has failed as a whole. Any other record is processed if
 	 * the handler has reached it and nothing was rolled back. Otherwise it runs again,
-	 * and this attempt is not counted. The {@link BatchOrder} can demand the same for the
+	 * and this attempt is not counted. The {@link BatchOrder} demands the same for the
 	 * later records of a failed key.
 	 */
 	@Override
@@ -320,7 +320,6 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		BatchFailures failures = BatchFailures.of(error, records);
 		Set<Attempt> followers = (failures.named().isEmpty() || Failures.isOutOfMemory(error)) ? Set.of()
 				: this.order.followersOfFailures(records, failures.named()::containsKey);
-		List<Attempt> failed = new ArrayList<>();
 		for (int index = 0; index < records.size(); index++) {
 			Attempt attempt = records.get(index);
 			Throwable own = failures.named().get(index);
@@ -328,14 +327,12 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 				this.resultListener.notReached(attempt);
 			}
 			else if (own != null) {
-				failed.add(attempt);
 				this.resultListener.failed(attempt, own);
 			}
 			else if (failures.named().isEmpty()) {
 				this.resultListener.failedTogether(attempt, error);
 			}
 			else if (index < failures.reached() && !this.undone) {
-				this.order.warnIfOvertaking(attempt, failed);
 				this.resultListener.handled(attempt);
 			}
 			else {

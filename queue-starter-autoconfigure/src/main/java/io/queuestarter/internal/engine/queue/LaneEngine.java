@@ -292,9 +292,7 @@ public final class LaneEngine {
 
 	/** Creates the rule for the order within its batches. */
 	public BatchOrder newBatchOrder() {
-		QueueProperties values = this.settings.properties();
-		return new BatchOrder(DeliveryOrder.of(values.ordering()),
-				values.batch() != null && values.batch().keepOrder());
+		return new BatchOrder(DeliveryOrder.of(this.settings.properties().ordering()));
 	}
 
 	/** Lets the inbox decide whether a record that is too old was processed before. */

@@ -19,11 +19,9 @@ import io.queuestarter.internal.base.reflect.PrivateField;
  * @param methods the methods that the adapter may call
  * @param needsBytes whether their payloads are binary, so that a {@code
  * StringDeserializer} would damage them
- * @param takingAnyObject the methods whose value may be text or an object, depending on
- * its type header
  */
 public record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Object, Object> filter,
-		List<Method> methods, boolean needsBytes, List<Method> takingAnyObject) implements Handler {
+		List<Method> methods, boolean needsBytes) implements Handler {
 
 	/**
 	 * Takes the adapter from a container, and separates the filter from it. Inside Spring
@@ -31,21 +29,14 @@ public record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Ob
 	 * batch.
 	 */
 	@SuppressWarnings("unchecked")
-	public static Handler of(MessageListenerContainer container, List<Method> methods, Conversion conversion) {
+	public static Handler of(MessageListenerContainer container, List<Method> methods, boolean needsBytes) {
 		Object listener = Objects.requireNonNull(container.getContainerProperties().getMessageListener());
 		if (listener instanceof AbstractFilteringMessageListener<?, ?, ?> filtering) {
 			return new AnnotatedHandler(filtering.getDelegate(),
 					(RecordFilterStrategy<Object, Object>) PrivateField.LISTENER_FILTER.of(filtering), methods,
-					conversion.needsBytes(), conversion.takingAnyObject());
+					needsBytes);
 		}
-		return new AnnotatedHandler(listener, null, methods, conversion.needsBytes(), conversion.takingAnyObject());
-	}
-
-	/**
-	 * What the built-in converter does for the methods. With a converter of the
-	 * application, the flag is false and the list is empty.
-	 */
-	public record Conversion(boolean needsBytes, List<Method> takingAnyObject) {
+		return new AnnotatedHandler(listener, null, methods, needsBytes);
 	}
 
 }

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.spring.listener;
 
-import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -62,9 +61,6 @@ public final class QueueBinding implements AutoCloseable {
 
 	/** The lanes that have a handler of their own. */
 	private final Set<String> boundLanes = ConcurrentHashMap.newKeySet();
-
-	/** The methods that startup has warned of; several lanes may share one. */
-	private final Set<Method> namedMethods = ConcurrentHashMap.newKeySet();
 
 	/**
 	 * Binds all lanes to the queue's own handler. Its filter also applies to lanes that
@@ -178,12 +174,6 @@ public final class QueueBinding implements AutoCloseable {
 		if (inbox != null) {
 			engine.askBeforeExpiry(
 					new InboxLookup(inbox.inbox(), inbox.ids(), tenantContext(engine, handler, decoder, consumer)));
-		}
-		if (handler instanceof AnnotatedHandler annotated && decoder.leavesText()) {
-			annotated.takingAnyObject()
-				.stream()
-				.filter(this.namedMethods::add)
-				.forEach((method) -> typeSettings().warnOfMappedObjects(QueueDefinition.nameOf(method)));
 		}
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = handler.batchListener(engine, environment,

@@ -21,6 +21,7 @@ import org.springframework.kafka.core.ProducerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.ClockWatch;
+import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
 import io.queuestarter.internal.spring.send.PayloadSerializer;
 import io.queuestarter.internal.spring.send.ProducerCopies;
 import io.queuestarter.internal.spring.send.ProducerLogin;
@@ -75,7 +76,7 @@ public final class OutboxProducer implements AutoCloseable {
 
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
 		this(time, application, ProducerCopies.of(application, "-outbox",
-				RecordSerializers.builtIn(new PayloadSerializer(null, false, null))));
+				RecordSerializers.builtIn(new PayloadSerializer(null, false, new TypeMapping(Map.of())))));
 	}
 
 	/** Takes over a factory: changes its settings, and closes its producers. */

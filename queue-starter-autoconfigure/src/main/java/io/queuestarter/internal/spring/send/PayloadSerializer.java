@@ -19,10 +19,10 @@ import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
  *
  * @param json the application's JSON mapper, or {@code null}
  * @param addsTypeHeader whether objects get a header with their class
- * @param mapping the producer's aliases; {@code null} without {@code send.type-mapping}
+ * @param mapping the producer's aliases
  */
 public record PayloadSerializer(@Nullable JsonPayloads json, boolean addsTypeHeader,
-		@Nullable TypeMapping mapping) implements Serializer<Object> {
+		TypeMapping mapping) implements Serializer<Object> {
 
 	@Override
 	public byte @Nullable [] serialize(String topic, @Nullable Object payload) {
@@ -46,12 +46,11 @@ public record PayloadSerializer(@Nullable JsonPayloads json, boolean addsTypeHea
 	 */
 	private @Nullable String typeOf(Object payload) {
 		Class<?> type = (payload instanceof Enum<?> constant) ? constant.getDeclaringClass() : payload.getClass();
-		String alias = (this.mapping != null) ? this.mapping.aliasOf(type) : null;
+		String alias = this.mapping.aliasOf(type);
 		if (alias != null) {
 			return alias;
 		}
-		boolean isNamedValue = this.mapping != null && TypeMapping.isValue(type);
-		return (isNamedValue || !type.getName().startsWith("java.")) ? type.getName() : null;
+		return (TypeMapping.isValue(type) || !type.getName().startsWith("java.")) ? type.getName() : null;
 	}
 
 	private byte[] bytes(Object payload) {

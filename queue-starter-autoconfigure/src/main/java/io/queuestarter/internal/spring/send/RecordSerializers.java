@@ -30,7 +30,7 @@ public record RecordSerializers(Serializer<Object> keys, Serializer<Object> valu
 	 * @param json the application's JSON mapper, or {@code null}
 	 */
 	public static RecordSerializers of(ProducerFactory<?, ?> factory, @Nullable JsonPayloads json,
-			boolean usesApplicationSerializers, boolean usesTypeMapping) {
+			boolean usesApplicationSerializers) {
 		Map<String, Object> settings = factory.getConfigurationProperties();
 		if (usesApplicationSerializers) {
 			return new RecordSerializers(ApplicationSerializer.of(factory.getKeySerializer(), settings, true),
@@ -38,7 +38,7 @@ public record RecordSerializers(Serializer<Object> keys, Serializer<Object> valu
 		}
 		return builtIn(new PayloadSerializer(json,
 				!String.valueOf(settings.get("spring.json.add.type.headers")).equalsIgnoreCase("false"),
-				usesTypeMapping ? TypeMapping.of(settings, "the producer") : null));
+				TypeMapping.of(settings, "the producer")));
 	}
 
 	/** The serializers may add to the headers. */

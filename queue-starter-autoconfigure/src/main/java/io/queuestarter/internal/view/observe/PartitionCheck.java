@@ -25,7 +25,7 @@ final class PartitionCheck {
 
 	private static final String ORDERED_STOP = ". The partition has stopped for all keys, because its window or buffer is full, "
 			+ "and an ordered queue cannot move failed records out of the way. It continues when they succeed or are dead-lettered. "
-			+ "Set ledger.defer-keys if only a few keys fail. To keep one provider from stopping the others, give each its own queue and group: "
+			+ "To keep one provider from stopping the others, give each its own queue and group: "
 			+ "https://github.com/queuestarter/queue-starter/blob/main/src/docs/recipes/queue-per-provider.md";
 
 	/** The share of the window from which the other keys may have stopped, too. */

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.consumer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -10,6 +11,9 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.testkit.Broker;
@@ -78,6 +82,32 @@ class GroupChangeTests {
 			assertThat(app.queue(Charges.ID).group()).isEqualTo(group);
 			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("that group has commits");
 		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "32,U+0020", "160,U+00A0" })
+	void nameWithASpaceRunsOnlyIfThatGroupHasCommits(int space, String code) {
+		String group = this.topic + Character.toString(space);
+		Stream.of("done", "new").forEach((value) -> Broker.send(this.topic, null, value));
+		assertThatThrownBy(() -> withGroupFromFile(group).start()).rootCause()
+			.hasMessageContainingAll("kafka-queue.listeners.charges.group", code, "no commits",
+					"Remove that character");
+
+		Broker.cluster(Map.of())
+			.groups()
+			.commit(group, Map.of(new TopicPartition(this.topic, 0), new OffsetAndMetadata(1)));
+
+		try (QueueApp app = withGroupFromFile(group).start()) {
+			QueueApp.eventually().until(() -> Broker.committedOffset(group, this.topic, 0) == 2);
+			assertThat(Charges.handled(app)).containsExactly("new");
+		}
+	}
+
+	private QueueApp.Builder withGroupFromFile(String group) {
+		return app(this.topic).prepare((context) -> context.getEnvironment()
+			.getPropertySources()
+			.addFirst(
+					new OriginTrackedMapPropertySource("file", Map.of("kafka-queue.listeners.charges.group", group))));
 	}
 
 	private void schedule(String value, int seconds) {

@@ -18,6 +18,7 @@ import io.queuestarter.QueueOutbox;
 import io.queuestarter.internal.base.context.CurrentContext;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
 import io.queuestarter.internal.spring.send.LaneHeaders;
 import io.queuestarter.internal.spring.send.PayloadSerializer;
 import io.queuestarter.internal.spring.send.RecordSerializers;
@@ -34,7 +35,7 @@ class OutboxDraftTests {
 	private final LastRecord stored = new LastRecord();
 
 	private final QueueOutbox outbox = new Outbox(this.stored,
-			RecordSerializers.builtIn(new PayloadSerializer(null, false, null)),
+			RecordSerializers.builtIn(new PayloadSerializer(null, false, new TypeMapping(Map.of()))),
 			new LaneHeaders(new Queues(), new QueueProperties.Lanes("lane", "default", Map.of(), null, null, null)),
 			true, (record) -> record.headers().add("trace", Broker.bytes("7")), 1_000);
 

@@ -75,13 +75,6 @@ public final class RecordDecoder {
 				|| this.values.uses(ErrorHandlingDeserializer.class);
 	}
 
-	/**
-	 * Whether values arrive as text, also through an {@code ErrorHandlingDeserializer}.
-	 */
-	public boolean leavesText() {
-		return this.values.readingClass() == StringDeserializer.class;
-	}
-
 	PartDecoder keys() {
 		return this.keys;
 	}

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.handler.decode;
 
-import java.io.Serializable;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
@@ -93,14 +92,6 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 			.flatMap((parameter) -> Stream.ofNullable(valueIn(typePerRecord(parameter))))
 			.toList();
 		return !values.isEmpty() && values.stream().allMatch((type) -> type == Object.class);
-	}
-
-	/**
-	 * Whether the method's value may be text as well as an object of the application, as
-	 * for {@code Object} or {@code Serializable}.
-	 */
-	public boolean takesTextOrObject() {
-		return takesAnyValue() || classOf(valueType()) == Serializable.class;
 	}
 
 	/** Whether a parameter is a {@code Message<T>} of a generic base class. */

@@ -2,7 +2,6 @@ package io.queuestarter.internal.engine.queue.settings;
 
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
@@ -80,8 +79,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 			return Deferring.UNSUPPORTED;
 		}
 		// A capacity promises that no record runs further ahead of an unfinished one.
-		return (this.properties.ledger().deferKeys() && this.properties.ledger().capacity() == Integer.MAX_VALUE)
-				? Deferring.ON : Deferring.OFF;
+		return (this.properties.ledger().capacity() == Integer.MAX_VALUE) ? Deferring.ON : Deferring.OFF;
 	}
 
 	/** Limits of buffered records. */
@@ -131,18 +129,6 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	public boolean isLoweredByPool(String key) {
 		Origin origin = this.origins.get(key);
 		return origin != null && origin.source().equals(Origin.POOL);
-	}
-
-	/**
-	 * The {@code max-age} of the queue or of a lane, if it was written without a unit.
-	 */
-	public Optional<Duration> maxAgeWithoutUnit() {
-		return this.origins.entrySet()
-			.stream()
-			.filter((origin) -> origin.getKey().endsWith("max-age")
-					&& origin.getValue().source().endsWith(Origin.WITHOUT_UNIT))
-			.map((origin) -> Duration.parse(origin.getValue().value()))
-			.findFirst();
 	}
 
 	/** Whether the application has set a key for a lane, or for its whole queue. */
@@ -212,13 +198,6 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 		public static final String LETTERS = "default for dead-letter listeners";
 
 		private static final Set<String> DEFAULTS = Set.of(BUILT_IN, POOL, LETTERS);
-
-		private static final String WITHOUT_UNIT = ", without a unit";
-
-		/** Returns this origin for a duration that was written as a bare number. */
-		public Origin withoutUnit() {
-			return DEFAULTS.contains(this.source) ? this : new Origin(this.value, this.source + WITHOUT_UNIT);
-		}
 
 	}
 

@@ -13,7 +13,6 @@ import io.queuestarter.internal.engine.handler.SendTransactionLimiter;
 import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
 import io.queuestarter.internal.spring.inbox.Inbox;
-import io.queuestarter.setting.Compatibility;
 
 /**
  * The beans and settings of the application that a queue uses. They are looked up when
@@ -31,7 +30,6 @@ import io.queuestarter.setting.Compatibility;
  * @param observer observes attempts, or {@code null}
  * @param inbox creates the inbox; it returns {@code null} without a database
  * @param hasMdc whether the MDC identifies the record being processed
- * @param compatibility where the application keeps the behaviour of an earlier release
  * @param producerProperties those of the application's producer factory
  * @since 0.1.0
  */
@@ -39,7 +37,7 @@ public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFac
 		MessageHandlerMethodFactory handlerMethods, @Nullable PayloadValidation validation,
 		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactionLimiter transactions,
 		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
-		Compatibility compatibility, Supplier<Map<String, Object>> producerProperties) {
+		Supplier<Map<String, Object>> producerProperties) {
 
 	/** Looks up the beans. */
 	public interface Source {

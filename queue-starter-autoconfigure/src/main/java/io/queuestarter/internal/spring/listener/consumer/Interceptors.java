@@ -56,18 +56,14 @@ public final class Interceptors implements RecordFiltering.Interception, AutoClo
 
 	/**
 	 * Creates the interceptors that run on the worker threads.
-	 * @param seeBytes {@code kafka-queue.compatibility.interceptors-see-bytes}: {@code
-	 * true} leaves all interceptors in the consumers; {@code null} acts as {@code false},
-	 * but warns of those that may expect bytes
 	 */
 	@SuppressWarnings("unchecked")
-	Interceptors(ConsumerSettings settings, Queue queue, @Nullable Boolean seeBytes) {
+	Interceptors(ConsumerSettings settings, Queue queue) {
 		this.failures = new LogLimit(queue.time()::nanoTime);
 		for (Object name : listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
 			Class<?> type = classOf(name, queue.id());
 			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);
-			if (Boolean.TRUE.equals(seeBytes)
-					|| (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class)) {
+			if (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class) {
 				this.byteInterceptors.add(type);
 			}
 			else {
@@ -75,26 +71,9 @@ public final class Interceptors implements RecordFiltering.Interception, AutoClo
 					.newInstance(type);
 				interceptor.configure(settings.all());
 				this.workerInterceptors.add(interceptor);
-				if (seeBytes == null) {
-					warnIfForBytes(declared, type, queue);
-				}
 			}
 		}
 		queue.setHasByteInterceptors(!this.byteInterceptors.isEmpty());
-	}
-
-	/**
-	 * Warns if the interceptor may need to run in the consumer. Its type does not reveal
-	 * whether it unwraps bytes, or sets the header of a lane.
-	 */
-	private static void warnIfForBytes(ResolvableType declared, Class<?> type, Queue queue) {
-		if (declared.getGeneric(1).toClass().isAssignableFrom(byte[].class) || !queue.servedLanes().isEmpty()) {
-			LOGGER
-				.warn("Interceptor {} of queue '{}' gets decoded records, after the queue has read their keys and headers. "
-						+ "If it unwraps bytes or sets a lane, declare it as ConsumerInterceptor<byte[], byte[]>, "
-						+ "or set kafka-queue.compatibility.interceptors-see-bytes to true. Set it to false to silence this warning",
-						type.getName(), queue.id());
-		}
 	}
 
 	private static Collection<?> listOf(@Nullable Object configured) {

@@ -82,13 +82,11 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 		this.consumerSettings = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
 		this.decoders = new Decoders(this.application, this.consumerSettings, queue.settings().adopted() != null);
 		this.typeSettings = SingletonSupplier
-			.of(() -> TypeSettings.of(queue.id(), queue.settings().properties().followTypeHeader(),
-					this.consumerSettings.all(), beans.producerProperties().get()));
+			.of(() -> TypeSettings.of(queue.id(), this.consumerSettings.all(), beans.producerProperties().get()));
 		this.brokerSession = new BrokerSession(queue.settings(), this.consumerSettings,
 				() -> queue.cluster().groups().requestConfiguration(queue.group()), queue.time()::nanoTime);
 		this.byteConsumers = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
-		this.interceptors = new Interceptors(this.consumerSettings, queue,
-				beans.compatibility().interceptorsSeeBytes());
+		this.interceptors = new Interceptors(this.consumerSettings, queue);
 		queue.setIsolation(isolationOf(this.consumerSettings));
 	}
 

@@ -105,7 +105,7 @@ public final class QueueBuilder {
 			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
 		}
 		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
-		String configuredGroup = checks.resolveGroup(queueSettings, beans.compatibility());
+		String configuredGroup = checks.resolveGroup(queueSettings);
 		// The default group of a dead-letter listener begins with the group of its
 		// queue, which already has the suffix for the served lanes.
 		boolean hasLaneSuffix = definition.lettersOf() != null
@@ -124,7 +124,7 @@ public final class QueueBuilder {
 			checks.checkTopicNames(queue);
 			checks.checkSharedGroup(queue, others);
 			if (!hasLaneSuffix) {
-				checks.checkQuotesInGroup(configuredGroup, queue);
+				checks.checkGroupName(configuredGroup, queue);
 			}
 			return queue;
 		}

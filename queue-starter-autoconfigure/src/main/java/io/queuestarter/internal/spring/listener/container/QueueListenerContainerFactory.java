@@ -161,14 +161,14 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		if (factory != null) {
 			copyFilterAndAutoStartup(factory, definition.annotation(), methodEndpoint);
 		}
-		AnnotatedHandler.Conversion conversion = prepareConversion(methodEndpoint, definition.methods(), beans, factory,
+		boolean needsBytes = prepareConversion(methodEndpoint, definition.methods(), beans, factory,
 				consumers::typeSettings);
 		this.currentConsumers = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(
 					methodEndpoint);
 			this.builder
-				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), conversion),
+				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), needsBytes),
 						beans, (factory != null) ? factory.interceptor() : null), container);
 			return container;
 		}
@@ -202,13 +202,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		endpoint.setGroupId(handler.id());
 		endpoint.setBatchListener(handler.takesBatch());
 		QueueDefinition queue = this.definitions.find(handler.queue());
-		AnnotatedHandler.Conversion conversion = prepareConversion(endpoint, List.of(handler.method()),
-				this.builder.beansOf(queue), (queue != null) ? queue.factory() : null,
-				() -> this.builder.typeSettingsOf(handler.queue()));
+		boolean needsBytes = prepareConversion(endpoint, List.of(handler.method()), this.builder.beansOf(queue),
+				(queue != null) ? queue.factory() : null, () -> this.builder.typeSettingsOf(handler.queue()));
 		this.currentLane = handler;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			this.builder.addLane(handler, AnnotatedHandler.of(container, List.of(handler.method()), conversion));
+			this.builder.addLane(handler, AnnotatedHandler.of(container, List.of(handler.method()), needsBytes));
 			return container;
 		}
 		finally {
@@ -231,10 +230,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 * Sets up the conversion of arguments.
 	 * @param settings is not called before the first record, because a lane handler may
 	 * be created before its queue
+	 * @return whether the built-in converter needs the bytes of the payloads
 	 */
-	private AnnotatedHandler.Conversion prepareConversion(MethodKafkaListenerEndpoint<?, ?> endpoint,
-			List<Method> methods, ApplicationBeans beans, @Nullable ApplicationFactory factory,
-			Supplier<TypeSettings> settings) {
+	private boolean prepareConversion(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods,
+			ApplicationBeans beans, @Nullable ApplicationFactory factory, Supplier<TypeSettings> settings) {
 		boolean takesBatch = endpoint.isBatchListener();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
 		Supplier<TypeRule> rule = SingletonSupplier.of(() -> new TypeRule(settings.get(),
@@ -263,10 +262,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		BatchMessageConverter custom = (factory != null) ? factory.customBatchConverter() : null;
 		setBatchMessageConverter((custom != null) ? custom
 				: new StrictBatchConverter(records, Signature.classOf(first.payload()), isBuiltIn));
-		return new AnnotatedHandler.Conversion(types.areBinary() && isBuiltIn,
-				methods.stream()
-					.filter((method) -> isBuiltIn && new Signature(method, bean, takesBatch).takesTextOrObject())
-					.toList());
+		return types.areBinary() && isBuiltIn;
 	}
 
 	@Override

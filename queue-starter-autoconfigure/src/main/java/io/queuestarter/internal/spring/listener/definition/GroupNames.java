@@ -30,42 +30,57 @@ final class GroupNames {
 	}
 
 	/**
-	 * Refuses a name with an invisible character, or a space at either end. The
-	 * consumer's {@code group.id} causes only a warning, because plain listeners share
-	 * it.
-	 * @param source where the name is set, or {@code null} for the consumer's {@code
-	 * group.id}
+	 * Checks a name, and may block to ask the broker for commits. The consumer's
+	 * {@code group.id} causes only a warning, because plain listeners share it.
+	 * @param name the configured name, without the suffix of lanes
+	 * @param source where it is set, or {@code null} for the consumer's {@code group.id}
 	 */
-	static void check(String group, @Nullable String source, String queue) {
-		Matcher invisible = INVISIBLE.matcher(group);
-		if (!invisible.find()) {
+	static void check(String name, @Nullable String source, Queue queue) {
+		Matcher invisible = INVISIBLE.matcher(name);
+		if (invisible.find()) {
+			checkInvisible(name, invisible.start(), source, queue);
+		}
+		else if (Quotes.areAtAnEndOf(name)) {
+			checkQuotes(name, source, queue);
+		}
+	}
+
+	/**
+	 * Refuses a name with an invisible character, or a space at either end, unless that
+	 * group is known to have commits.
+	 */
+	private static void checkInvisible(String name, int index, @Nullable String source, Queue queue) {
+		String problem = String.format(Locale.ROOT,
+				"The group of queue '%s' is '%s', set by %s. It has a space or invisible character (U+%04X) at position %d",
+				queue.id(), Text.printable(name), Objects.toString(source, "the consumer's group.id"),
+				name.codePointAt(index), index + 1);
+		String fix = Quotes.areAtAnEndOf(name) ? "Remove the quotes around the name, and any such character."
+				: "Remove that character.";
+		String unlessUsed = " If the queue has already run with it, keep it";
+		if (source == null) {
+			LOGGER.warn("{}. {}{}, because it would be another group.", problem, fix, unlessUsed);
 			return;
 		}
-		String problem = String.format(Locale.ROOT,
-				"The group of queue '%s' is '%s', set by %s. It has a space or invisible character (U+%04X) at position %d, so the queue would store its state under another name.",
-				queue, Text.printable(group), Objects.toString(source, "the consumer's group.id"),
-				group.codePointAt(invisible.start()), invisible.start() + 1);
-		String fix = (Quotes.areAtAnEndOf(group) ? "Remove the quotes around the name, and any such character."
-				: "Remove that character.")
-				+ " If the queue has already run with it, keep it, set kafka-queue.compatibility.spaces-in-group to true and restart.";
-		if (source != null) {
-			throw new QueueConfigurationException(problem, fix);
+		try {
+			if (!hasCommits(queue.group(), queue)) {
+				throw new QueueConfigurationException(
+						problem + ", and no commits. So the queue would store its state under another name.",
+						fix + unlessUsed + ", and set that group's offsets with kafka-consumer-groups.");
+			}
 		}
-		LOGGER.warn("{} {}", problem, fix);
+		catch (ClusterException ex) {
+			throw new QueueConfigurationException(
+					problem + ", and it is unknown whether that group has commits. " + ex.getMessage(),
+					fix + unlessUsed + ", and start again when the broker answers.");
+		}
+		LOGGER.info("{}. The name is kept, because that group has commits", problem);
 	}
 
 	/**
 	 * Warns of a name in quotes. Refuses it if the quotes would take the queue away from
-	 * its offsets. To find that out, it asks the broker for commits, and blocks. The
-	 * consumer's {@code
-	 * group.id} causes only a warning, because plain listeners share it.
-	 * @param name the configured name, without the suffix of lanes
-	 * @param source where it is set, or {@code null} for the consumer's {@code group.id}
+	 * its offsets.
 	 */
-	static void checkQuotes(String name, @Nullable String source, Queue queue) {
-		if (!Quotes.areAtAnEndOf(name)) {
-			return;
-		}
+	private static void checkQuotes(String name, @Nullable String source, Queue queue) {
 		String problem = "The group of queue '" + queue.id() + "' is " + Text.printable(name) + ", set by "
 				+ Objects.toString(source, "the consumer's group.id") + ". The quotes are part of its name.";
 		try {

@@ -25,7 +25,6 @@ import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
-import io.queuestarter.setting.Compatibility;
 
 /**
  * Validates the group, topics and consumer properties of a queue before it starts, also
@@ -64,7 +63,7 @@ public final class QueueChecks {
 	 * Resolves and checks the consumer group. The queue's own property comes first, then
 	 * the annotation, the default for all queues, and the consumer's {@code group.id}.
 	 */
-	public String resolveGroup(QueueSettings settings, Compatibility compatibility) {
+	public String resolveGroup(QueueSettings settings) {
 		Origin origin = settings.origins().get("group");
 		// Only the prefix is compared, since an id with dots is written in brackets.
 		boolean isOwn = origin != null && origin.source().startsWith("kafka-queue.listeners");
@@ -86,19 +85,16 @@ public final class QueueChecks {
 							+ ".group or spring.kafka.consumer.group-id.");
 		}
 		this.groupSource = isInherited ? null : source;
-		if (!compatibility.spacesInGroup() && settings.adopted() == null) {
-			GroupNames.check(group, this.groupSource, id());
-		}
 		return group;
 	}
 
 	/**
-	 * Checks the result of {@link #resolveGroup} for quotes, which may need a request to
-	 * the broker.
+	 * Checks the result of {@link #resolveGroup} for quotes and invisible characters,
+	 * which may need a request to the broker.
 	 */
-	public void checkQuotesInGroup(String name, Queue queue) {
+	public void checkGroupName(String name, Queue queue) {
 		if (queue.settings().adopted() == null) {
-			GroupNames.checkQuotes(name, this.groupSource, queue);
+			GroupNames.check(name, this.groupSource, queue);
 		}
 	}
 

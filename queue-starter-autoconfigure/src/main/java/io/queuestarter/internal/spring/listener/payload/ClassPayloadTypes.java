@@ -219,26 +219,20 @@ public final class ClassPayloadTypes implements PayloadTypes {
 		TypeRule current = this.rule.get();
 		SentType sent = current.sentTypeOf(record);
 		Type byClass = (sent != null) ? byClass(sent.known()) : null;
-		if (sent != null && current.followsHeader() && (byClass != null || sent.isSpecific())) {
+		if (sent != null && (byClass != null || sent.isSpecific())) {
 			if (byClass == null && this.typeOfOthers == null && !this.hasDefault) {
 				throw noMethodFor(typeNamed(sent.name()), "");
 			}
 			return (byClass != null) ? byClass : this.typeOfOthers;
 		}
-		if (sent != null && byClass != null && sent.isAlias() && !this.takesText) {
-			return byClass;
-		}
 		Type byName = byName(LenientHeaders.text(record.headers(), TypeMapping.HEADER));
-		// The records of the method for text include values such as a UUID.
-		boolean keepsText = this.takesText && !current.followsHeader();
-		if (byName != null
-				&& !(keepsText && byName != String.class && BeanUtils.isSimpleValueType(Signature.classOf(byName)))) {
+		if (byName != null) {
 			return byName;
 		}
-		if (sent != null && (byClass != null || (sent.known() == null && this.takesText))) {
-			current.warnOfText(sent);
+		if (sent != null && sent.known() == null && this.takesText) {
+			current.warnOfUnknown(sent);
 		}
-		return keepsText ? null : this.typeOfOthers;
+		return this.typeOfOthers;
 	}
 
 	/** The most specific parameter that takes a class, not counting {@code Object}. */

@@ -40,8 +40,7 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 			.map((report) -> report.status().deadLetters())
 			.orElse(null);
 		return new GroupSummary(
-				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), deadLetters, namedTopics,
-						queue.settings().maxAgeWithoutUnit().orElse(null)),
+				Verdict.of(group, load, QueueControl.of(queue).commands().pauses(), deadLetters, namedTopics),
 				fresh.size(), group.isComplete(),
 				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
 				group.problem());

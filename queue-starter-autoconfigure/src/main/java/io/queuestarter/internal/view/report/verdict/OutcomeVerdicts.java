@@ -1,6 +1,5 @@
 package io.queuestarter.internal.view.report.verdict;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -148,20 +147,6 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 		return " Topic '" + neverWritten.get(0) + "' has never had a record"
 				+ ((neverWritten.size() > 1) ? ", like " + Verdict.count(neverWritten.size() - 1L, "other topic") : "")
 				+ ". If you expect records, check its name.";
-	}
-
-	/**
-	 * Appends that records expire after milliseconds, which a bare number rarely means.
-	 * @param maxAge a {@code max-age} that was written without a unit, or {@code null}
-	 */
-	Verdict withMissingUnit(Verdict verdict, @Nullable Duration maxAge) {
-		if (maxAge == null || this.recent.counts().tooOld() == 0) {
-			return verdict;
-		}
-		String remark = "Records expire after " + maxAge.toMillis() + " milliseconds, because max-age is "
-				+ maxAge.toMillis() + " without a unit. Add ms, s, m, h or d.";
-		return (verdict.level() == Verdict.Level.GOOD) ? new Verdict(Verdict.Level.WAITING, remark, null)
-				: new Verdict(verdict.level(), verdict.text() + " " + remark, verdict.partition(), verdict.exception());
 	}
 
 	/**

@@ -63,11 +63,9 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	 * The finding {@code RECORDS_FAILING} is not among the facts, because the verdict on
 	 * failures already names it.
 	 * @param namedTopics the source topics whose names may be misspelt
-	 * @param maxAgeWithoutUnit a {@code max-age} that was written as a bare number, or
-	 * {@code null}
 	 */
 	static Verdict of(Group group, Status.Load load, List<Command> pauses, @Nullable Long deadLetters,
-			Collection<String> namedTopics, @Nullable Duration maxAgeWithoutUnit) {
+			Collection<String> namedTopics) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
@@ -88,7 +86,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.or(() -> state)
 			.or(() -> outcomes.advice(load).findFirst())
 			.orElseGet(() -> outcomes.good(load, delayedRetries(all), group.neverWritten(namedTopics)));
-		return outcomes.withLetters(outcomes.withMissingUnit(verdict, maxAgeWithoutUnit));
+		return outcomes.withLetters(verdict);
 	}
 
 	/**

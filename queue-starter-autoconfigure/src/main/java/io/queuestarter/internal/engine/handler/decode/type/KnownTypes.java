@@ -65,8 +65,7 @@ final class KnownTypes {
 			.map(Class::getPackageName)
 			.forEach((name) -> packages.addAll(List.of(name, name + ".*")));
 		this.trustedPackages = packages.toArray(String[]::new);
-		this.defaultType = (fallback != null) ? new SentType(fallback.getName(), fallback, SentType.Source.DEFAULT_TYPE)
-				: null;
+		this.defaultType = (fallback != null) ? new SentType(fallback.getName(), fallback, true) : null;
 	}
 
 	/**
@@ -83,7 +82,7 @@ final class KnownTypes {
 			return this.defaultType;
 		}
 		if (name.length() > MAX_NAME_LENGTH) {
-			return new SentType(name.substring(0, MAX_NAME_LENGTH), null, SentType.Source.CLASS_NAME);
+			return new SentType(name.substring(0, MAX_NAME_LENGTH), null, false);
 		}
 		return this.cache.get(name);
 	}
@@ -91,18 +90,18 @@ final class KnownTypes {
 	private SentType find(String name) {
 		Class<?> mapped = this.settings.mapping().classes().get(name);
 		if (mapped != null) {
-			return new SentType(name, mapped, SentType.Source.CONSUMER_ALIAS);
+			return new SentType(name, mapped, false);
 		}
 		Class<?> own = this.settings.sentMapping().classes().get(name);
 		if (own != null) {
-			return new SentType(name, own, SentType.Source.PRODUCER_ALIAS);
+			return new SentType(name, own, false);
 		}
 		return new SentType(name,
 				this.parameters.stream()
 					.filter((type) -> type.getName().equals(name))
 					.findFirst()
 					.orElseGet(() -> loadTrusted(name)),
-				SentType.Source.CLASS_NAME);
+				false);
 	}
 
 	private @Nullable Class<?> loadTrusted(String name) {

@@ -5,7 +5,6 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -21,16 +20,12 @@ import org.springframework.kafka.support.converter.ConversionException;
  * Decides whether a record is read as the handler's parameter, as the type that it was
  * sent as, or not at all. <em>Thread-safe.</em>
  * <p>
- * With {@code follow-type-header}, a known subtype of the parameter is created, and a
- * known other type is refused. Without it, only the consumer's type mapping has that
- * effect, and the other cases cause a warning.
+ * A known subtype of the parameter is created, and a known other type is refused.
  */
 public final class TypeRule {
 
 	/** The annotation with which the JSON itself names a subtype. */
 	public static final String JSON_TYPE_INFO = "com.fasterxml.jackson.annotation.JsonTypeInfo";
-
-	private final TypeSettings settings;
 
 	private final boolean isView;
 
@@ -45,13 +40,8 @@ public final class TypeRule {
 	 */
 	public TypeRule(TypeSettings settings, List<Type> parameters, boolean isView) {
 		this.isView = isView;
-		this.settings = settings;
 		this.known = new KnownTypes(settings, parameters.stream().<Class<?>>map(TypeRule::expectedBy).toList());
 		this.warnings = new TypeWarnings(settings);
-	}
-
-	public boolean followsHeader() {
-		return this.settings.followsHeader();
 	}
 
 	/**
@@ -63,9 +53,8 @@ public final class TypeRule {
 		SentType sent = (value instanceof String || value instanceof byte[]) ? this.known.of(record.headers()) : null;
 		// Text without a header may be just text, or come from a JSON deserializer, which
 		// removes the header.
-		boolean mayBeText = sent != null && sent.source() == SentType.Source.DEFAULT_TYPE
-				&& value instanceof String text && !text.stripLeading().startsWith("{")
-				&& !text.stripLeading().startsWith("[");
+		boolean mayBeText = sent != null && sent.isDefault() && value instanceof String text
+				&& !text.stripLeading().startsWith("{") && !text.stripLeading().startsWith("[");
 		return mayBeText ? null : sent;
 	}
 
@@ -76,16 +65,11 @@ public final class TypeRule {
 	}
 
 	/**
-	 * Warns that a handler gets text, although it has a method that may be meant for the
-	 * record.
+	 * Warns that a handler gets text for an unknown type, although it has a method that
+	 * may be meant for the record.
 	 */
-	public void warnOfText(SentType sent) {
-		if (sent.known() != null) {
-			this.warnings.notCreated(sent, String.class);
-		}
-		else {
-			this.warnings.unknown(sent);
-		}
+	public void warnOfUnknown(SentType sent) {
+		this.warnings.unknown(sent);
 	}
 
 	/**
@@ -109,10 +93,14 @@ public final class TypeRule {
 			return readString(record, parameter, sent, reader);
 		}
 		else if (isSubtype(type, expected)) {
-			return readSubtype(record, parameter, sent, reader);
+			return reader.read(record, withArgumentsOf(parameter, type), true);
 		}
 		else if (!this.isView && isOther(type, expected) && sent.isSpecific()) {
-			refuseOrWarn(sent, expected);
+			throw new ConversionException(
+					"The record's type is " + type.getTypeName() + ", but the handler takes " + expected.getTypeName()
+							+ ". Take a common supertype, add a @KafkaHandler method, or skip it with a filter. "
+							+ "To read it anyway, set the consumer property " + TypeSettings.USE_HEADERS + "=false",
+					null);
 		}
 		return reader.read(record, parameter, type == expected && type != Object.class);
 	}
@@ -147,36 +135,9 @@ public final class TypeRule {
 	 * A JSON serializer writes a string in quotes. Other text has only inherited the
 	 * header.
 	 */
-	private Object readString(ConsumerRecord<?, ?> record, Type parameter, SentType sent, Reader reader) {
-		if (record.value() instanceof String text && text.startsWith("\"")
-				&& sent.source() != SentType.Source.DEFAULT_TYPE) {
-			if (followsHeader()) {
-				return reader.read(record, String.class, true);
-			}
-			this.warnings.quoted(sent);
-		}
-		return reader.read(record, parameter, false);
-	}
-
-	private Object readSubtype(ConsumerRecord<?, ?> record, Type parameter, SentType sent, Reader reader) {
-		Class<?> type = Objects.requireNonNull(sent.known());
-		Class<?> expected = expectedBy(parameter);
-		// Bytes are not the default, so a handler that takes them has asked for them.
-		boolean wantsBytes = record.value() instanceof byte[] && expected.isInstance(record.value());
-		if (followsHeader() || (sent.source() == SentType.Source.CONSUMER_ALIAS && !wantsBytes)) {
-			return reader.read(record, withArgumentsOf(parameter, type), true);
-		}
-		Object payload = null;
-		try {
-			payload = reader.read(record, parameter, false);
-			return payload;
-		}
-		finally {
-			// The mapper may find the subtype by itself, as with @JsonTypeInfo.
-			if (!type.isInstance(payload)) {
-				this.warnings.notCreated(sent, (payload != null) ? payload.getClass() : expected);
-			}
-		}
+	private static Object readString(ConsumerRecord<?, ?> record, Type parameter, SentType sent, Reader reader) {
+		boolean isJson = record.value() instanceof String text && text.startsWith("\"") && !sent.isDefault();
+		return reader.read(record, isJson ? String.class : parameter, isJson);
 	}
 
 	/**
@@ -201,22 +162,6 @@ public final class TypeRule {
 						.map((variable) -> declared.getGeneric(inherited.indexOf(variable)))
 						.toArray(ResolvableType[]::new))
 			.getType();
-	}
-
-	/**
-	 * The mapping alone refuses a record only if it also names the parameter. Otherwise,
-	 * the parameter may be the handler's own view of that type.
-	 */
-	private void refuseOrWarn(SentType sent, Class<?> expected) {
-		if (followsHeader() || (sent.source() == SentType.Source.CONSUMER_ALIAS && this.settings.maps(expected))) {
-			throw new ConversionException(
-					"The record's type is " + Objects.requireNonNull(sent.known()).getTypeName()
-							+ ", but the handler takes " + expected.getTypeName()
-							+ ". Take a common supertype, add a @KafkaHandler method, or skip it with a filter. "
-							+ "To read it anyway, set the consumer property " + TypeSettings.USE_HEADERS + "=false",
-					null);
-		}
-		this.warnings.notRefused(sent, expected);
 	}
 
 	/** Reads the value of a record as one type. */

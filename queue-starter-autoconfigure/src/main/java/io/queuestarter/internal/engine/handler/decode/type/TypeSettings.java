@@ -12,26 +12,24 @@ import org.springframework.util.StringUtils;
  * is in the properties of Spring's JSON deserializer.
  *
  * @param queue id of the queue
- * @param followsHeader the queue's setting {@code follow-type-header}
  * @param usesHeader {@code spring.json.use.type.headers}
  * @param mapping the consumer's aliases
  * @param sentMapping the producer's aliases, which the application's own records may have
  * @param trustedPackages the patterns in {@code spring.json.trusted.packages}
  * @param defaultType {@code spring.json.value.default.type}, or {@code null}
  */
-public record TypeSettings(String queue, boolean followsHeader, boolean usesHeader, TypeMapping mapping,
-		TypeMapping sentMapping, List<String> trustedPackages, @Nullable Class<?> defaultType) {
+public record TypeSettings(String queue, boolean usesHeader, TypeMapping mapping, TypeMapping sentMapping,
+		List<String> trustedPackages, @Nullable Class<?> defaultType) {
 
 	static final String TRUSTED_PACKAGES = "spring.json.trusted.packages";
 
 	static final String USE_HEADERS = "spring.json.use.type.headers";
 
 	/** Reads the properties of the queue's consumer and the application's producer. */
-	public static TypeSettings of(String queue, boolean followsHeader, Map<String, Object> consumer,
-			Map<String, Object> producer) {
+	public static TypeSettings of(String queue, Map<String, Object> consumer, Map<String, Object> producer) {
 		TypeMapping mapping = TypeMapping.of(consumer, "queue '" + queue + "'");
 		boolean isShared = Objects.equals(consumer.get(TypeMapping.PROPERTY), producer.get(TypeMapping.PROPERTY));
-		return new TypeSettings(queue, followsHeader,
+		return new TypeSettings(queue,
 				Boolean.parseBoolean(Objects.toString(consumer.get(USE_HEADERS), "true").strip()), mapping,
 				isShared ? mapping : TypeMapping.of(producer, "the producer"),
 				List.of(StringUtils.tokenizeToStringArray(Objects.toString(consumer.get(TRUSTED_PACKAGES), ""), ",")),
@@ -43,21 +41,6 @@ public record TypeSettings(String queue, boolean followsHeader, boolean usesHead
 			return type;
 		}
 		return (property != null) ? TypeMapping.load(property.toString().strip()) : null;
-	}
-
-	/**
-	 * Warns that a method which takes any object gets the mapped classes, although it may
-	 * expect their JSON. An application that follows type headers expects the classes.
-	 */
-	public void warnOfMappedObjects(String method) {
-		if (this.usesHeader && !this.followsHeader && !this.mapping.classes().isEmpty()) {
-			new TypeWarnings(this).mappedObjects(method);
-		}
-	}
-
-	/** Whether the consumer has an alias for a class or for one of its subtypes. */
-	boolean maps(Class<?> type) {
-		return this.mapping.classes().values().stream().anyMatch(type::isAssignableFrom);
 	}
 
 }
