@@ -139,7 +139,7 @@ final class Rules {
 	}
 
 	/**
-	 * reference/upgrading.md, "Before a rollback": a queue that cannot defer keys repeats
+	 * reference/limits.md, "Limits of deferring": a queue that cannot defer keys repeats
 	 * all from the committed offset.
 	 */
 	private void expectRepeatsBehindDeferredKeys() {
