@@ -6,7 +6,7 @@ import java.time.Instant;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * Schedules a record for later, by adding a header before you send it. Queues do not

@@ -32,9 +32,9 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import io.queuestarter.actuate.QueuesEndpoint;
-import io.queuestarter.actuate.answer.QueueDetail;
-import io.queuestarter.actuate.command.QueueAudit;
-import io.queuestarter.actuate.guard.PayloadAccess;
+import io.queuestarter.internal.actuate.answer.QueueDetail;
+import io.queuestarter.internal.actuate.command.QueueAudit;
+import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.search.LetterFilter;

@@ -36,7 +36,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.Ordered;
 import org.springframework.util.CustomizableThreadCreator;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
@@ -68,7 +68,10 @@ class ArchitectureTests {
 
 	private static final String INTERNAL = ROOT + ".internal.";
 
-	/** Each may use those before it, and the public types outside of them. */
+	/**
+	 * Each may use those before it, and the public types outside of them. A part includes
+	 * its namesake in {@code internal}.
+	 */
 	private static final List<String> PARTS = List.of("internal.base", "internal.engine", "internal.control",
 			"internal.view", "internal.spring", "actuate", "autoconfigure", "test");
 
@@ -80,15 +83,14 @@ class ArchitectureTests {
 		.toList();
 
 	/**
-	 * Types in other public packages than the root. Released guides, samples, settings or
-	 * dead letters name them. QueueObserver alone creates the context beside it.
+	 * Types in other public packages than the root. The manual or dead letters name them.
+	 * QueueObserver alone creates the context beside it.
 	 */
-	private static final Set<String> KEPT_TYPES = Set.of("context.ContextInterceptor", "context.Foreign",
-			"delivery.RolledBackException", "delivery.TimeSource", "handler.UndecodableRecordException",
-			"observe.DefaultQueueObservationConvention", "observe.QueueObservationContext",
-			"observe.QueueObservationConvention", "observe.QueueObserver", "outage.CircuitState",
-			"push.BadRecordException", "push.EndpointException", "push.UnauthorizedException", "setting.Compatibility",
-			"setting.PushFormat", "setting.QueueProperties", "setting.Setting", "setting.TooLarge");
+	private static final Set<String> KEPT_TYPES = Set.of("context.ContextInterceptor", "delivery.RolledBackException",
+			"handler.UndecodableRecordException", "observe.DefaultQueueObservationConvention",
+			"observe.QueueObservationContext", "observe.QueueObservationConvention", "observe.QueueObserver",
+			"push.BadRecordException", "push.EndpointException", "push.UnauthorizedException",
+			"setting.QueueProperties");
 
 	private static final String[] OUTER_PACKAGES = { "..push..", "..observe..", "..actuate..", "..autoconfigure..",
 			ROOT + ".test.." };
@@ -128,12 +130,28 @@ class ArchitectureTests {
 	/** Every part may use them. Only the interceptor and the observer need a part. */
 	@ArchTest
 	static final ArchRule keptTypesUseNothingInternal = noClasses().that()
-		.resideInAnyPackage(Stream.of("delivery", "handler", "outage", "push", "setting")
-			.map((name) -> ROOT + "." + name)
-			.toArray(String[]::new))
+		.resideInAnyPackage(
+				Stream.of("delivery", "handler", "push").map((name) -> ROOT + "." + name).toArray(String[]::new))
 		.should()
 		.dependOnClassesThat()
 		.resideInAPackage(INTERNAL + ".");
+
+	@ArchTest
+	static final ArchRule settingsUseOnlyTheirDefinitions = noClasses().that()
+		.resideInAPackage(ROOT + ".setting")
+		.should()
+		.dependOnClassesThat(JavaClass.Predicates.resideInAPackage(INTERNAL + ".")
+			.and(JavaClass.Predicates.resideOutsideOfPackage(INTERNAL + "base.setting")));
+
+	@ArchTest
+	static final ArchRule helpersOfEndpointsAndAutoConfigurationsAreInternal = classes().that()
+		.resideInAnyPackage(ROOT + ".actuate..", ROOT + ".autoconfigure..")
+		.and()
+		.areTopLevelClasses()
+		.and()
+		.arePublic()
+		.should()
+		.haveNameMatching(".*(Endpoint|AutoConfiguration|Properties)");
 
 	@ArchTest
 	static final ArchRule controlAndViewWaitByTheirClockAndSetNoTimer = noClasses().that()
@@ -375,7 +393,8 @@ class ArchitectureTests {
 	/** Index of the package that holds a type, or -1. */
 	private static int placeIn(List<String> packages, JavaClass type) {
 		return IntStream.range(0, packages.size())
-			.filter((index) -> type.getName().startsWith(ROOT + "." + packages.get(index) + "."))
+			.filter((index) -> Stream.of(ROOT + ".", INTERNAL)
+				.anyMatch((prefix) -> type.getName().startsWith(prefix + packages.get(index) + ".")))
 			.findAny()
 			.orElse(-1);
 	}

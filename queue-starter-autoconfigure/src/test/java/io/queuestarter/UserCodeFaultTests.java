@@ -24,11 +24,11 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
-import io.queuestarter.outage.CircuitState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.LogLines;

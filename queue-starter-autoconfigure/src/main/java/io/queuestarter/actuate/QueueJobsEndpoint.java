@@ -16,9 +16,9 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
-import io.queuestarter.actuate.answer.Problem;
-import io.queuestarter.actuate.command.DeadLetterActions;
-import io.queuestarter.actuate.command.GroupCommands;
+import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.command.DeadLetterActions;
+import io.queuestarter.internal.actuate.command.GroupCommands;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;

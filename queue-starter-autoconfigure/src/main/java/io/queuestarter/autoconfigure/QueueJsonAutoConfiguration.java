@@ -28,8 +28,8 @@ import tools.jackson.databind.node.DecimalNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ValueNode;
 
-import io.queuestarter.autoconfigure.beans.JacksonSettings;
-import io.queuestarter.autoconfigure.beans.JacksonType;
+import io.queuestarter.internal.autoconfigure.beans.JacksonSettings;
+import io.queuestarter.internal.autoconfigure.beans.JacksonType;
 import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 

@@ -11,7 +11,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 
-import io.queuestarter.autoconfigure.beans.ApplicationLookup;
+import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.observe.QueueObservationConvention;

@@ -35,8 +35,8 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueOutbox;
-import io.queuestarter.autoconfigure.beans.ApplicationLookup;
-import io.queuestarter.autoconfigure.condition.ConditionalOnSwitch;
+import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
+import io.queuestarter.internal.autoconfigure.condition.ConditionalOnSwitch;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;

@@ -15,7 +15,7 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-import io.queuestarter.autoconfigure.pool.DataSourcePools;
+import io.queuestarter.internal.autoconfigure.pool.DataSourcePools;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.PoolGuard;
 import io.queuestarter.internal.spring.background.BackgroundTasks;

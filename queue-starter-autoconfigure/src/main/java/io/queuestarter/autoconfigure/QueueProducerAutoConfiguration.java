@@ -18,8 +18,8 @@ import org.springframework.core.Ordered;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.util.StringUtils;
 
-import io.queuestarter.autoconfigure.condition.ConditionalOnSwitch;
 import io.queuestarter.context.ContextInterceptor;
+import io.queuestarter.internal.autoconfigure.condition.ConditionalOnSwitch;
 
 /**
  * Auto-configuration of the application's producer factories. Records sent by a handler

@@ -18,8 +18,8 @@ import org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager;
 import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.push.PushQueues;
-import io.queuestarter.autoconfigure.settings.PushConfiguration;
+import io.queuestarter.internal.autoconfigure.push.PushQueues;
+import io.queuestarter.internal.autoconfigure.settings.PushConfiguration;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.internal.spring.push.OAuth2Token;
 import io.queuestarter.internal.spring.push.PushExtension;

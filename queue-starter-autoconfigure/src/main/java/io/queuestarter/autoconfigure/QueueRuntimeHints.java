@@ -15,8 +15,8 @@ import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
-import io.queuestarter.actuate.answer.PartitionRecords;
 import io.queuestarter.context.ContextInterceptor;
+import io.queuestarter.internal.actuate.answer.PartitionRecords;
 import io.queuestarter.internal.base.names.StarterRelease;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.control.jobs.model.JobView;

@@ -30,10 +30,10 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.ThrowingSupplier;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.security.EndpointRoles;
-import io.queuestarter.autoconfigure.security.EndpointSecurityChain;
-import io.queuestarter.autoconfigure.security.IgnoredRolesGuard;
-import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.internal.autoconfigure.security.EndpointRoles;
+import io.queuestarter.internal.autoconfigure.security.EndpointSecurityChain;
+import io.queuestarter.internal.autoconfigure.security.IgnoredRolesGuard;
+import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.control.Queues;
 
 /**

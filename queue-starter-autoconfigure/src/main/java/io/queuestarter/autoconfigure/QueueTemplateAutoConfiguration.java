@@ -13,7 +13,7 @@ import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.core.ProducerFactory;
 
 import io.queuestarter.QueueTemplate;
-import io.queuestarter.autoconfigure.beans.ApplicationLookup;
+import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;

@@ -13,8 +13,8 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
 
-import io.queuestarter.autoconfigure.security.EndpointRoles;
-import io.queuestarter.autoconfigure.security.IgnoredRolesGuard;
+import io.queuestarter.internal.autoconfigure.security.EndpointRoles;
+import io.queuestarter.internal.autoconfigure.security.IgnoredRolesGuard;
 
 /**
  * Looks after the web endpoints if {@link QueueSecurityAutoConfiguration} does not apply.

@@ -1,5 +1,5 @@
 /**
- * The clock of the queues, and an exception whose class name is stored in dead letters.
+ * An exception whose class name is stored in dead letters.
  */
 @NullMarked
 package io.queuestarter.delivery;

@@ -12,7 +12,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.context.Foreign;
+import io.queuestarter.internal.base.setting.Foreign;
+import io.queuestarter.internal.base.setting.PushFormat;
+import io.queuestarter.internal.base.setting.Setting;
+import io.queuestarter.internal.base.setting.TooLarge;
 
 /**
  * Settings of a queue. Each is defined once, by its component and its {@link Setting}.

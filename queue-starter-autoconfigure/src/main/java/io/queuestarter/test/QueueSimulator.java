@@ -33,7 +33,7 @@ import org.springframework.context.support.GenericApplicationContext;
 
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.internal.engine.queue.Directives;

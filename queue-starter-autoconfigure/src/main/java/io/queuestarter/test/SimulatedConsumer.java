@@ -12,7 +12,7 @@ import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;

@@ -158,7 +158,7 @@ class EndpointSecurityTests {
 				"KAFKAQUEUE_SECURITY_READ_ROLES", "\"DEV,SUPPORT\"", "KAFKA_QUEUE_DLQ_SHOWPAYLOADS", "when-authorized",
 				"KAFKA_QUEUE_DLQ_ROLES", "\"\"", "KAFKA_QUEUE_DLQ_KEYLOOKUP", "when-authorized",
 				"KAFKA_QUEUE_DLQ_KEYLOOKUPROLES", "'SUPPORT, OPS'");
-		try (QueueApp app = withVariables(variables).logging("io.queuestarter.autoconfigure", Level.WARN).start()) {
+		try (QueueApp app = withVariables(variables).logging("io.queuestarter", Level.WARN).start()) {
 			Http http = Http.actuator(app);
 			requireRoles(http, Http::as);
 			assertThat(http.as("support").get("queuedlq/charges?key=1").status()).isEqualTo(200);
@@ -187,7 +187,7 @@ class EndpointSecurityTests {
 		roles.setProperty("kafka-queue.security.write-roles", "OPS");
 		PropertySourcesPlaceholderConfigurer late = new PropertySourcesPlaceholderConfigurer();
 		late.setProperties(roles);
-		try (QueueApp app = service(List.of(Passwords.class)).logging("io.queuestarter.autoconfigure", Level.WARN)
+		try (QueueApp app = service(List.of(Passwords.class)).logging("io.queuestarter", Level.WARN)
 			.prepare((context) -> context.registerBean(PropertySourcesPlaceholderConfigurer.class, () -> late))
 			.start()) {
 			assertThat(statuses(Http.actuator(app), Http::as, (caller) -> caller.post("queues/charges", RESUME)))
@@ -200,7 +200,7 @@ class EndpointSecurityTests {
 
 	@Test
 	void writableEndpointsWithoutOurRolesAreNamed() {
-		try (QueueApp app = service(List.of()).logging("io.queuestarter.autoconfigure", Level.WARN)
+		try (QueueApp app = service(List.of()).logging("io.queuestarter", Level.WARN)
 			.with("spring.main.lazy-initialization", true)
 			.start()) {
 			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("[queues] accept changes");

@@ -43,7 +43,8 @@ class LoginPageTests extends BrowserVisits {
 		this.refusals = "40[13]";
 		// Each application that starts sets logging up anew, so only the last is heard.
 		try (QueueApp first = withTokens().start();
-				QueueApp second = withTokens().logging("io.queuestarter.autoconfigure.security.PageAddress", Level.INFO)
+				QueueApp second = withTokens()
+					.logging("io.queuestarter.internal.autoconfigure.security.PageAddress", Level.INFO)
 					.start();
 				Balancer gateway = new Balancer(Stream.of(first, second).map(LoginPageTests::port).toList(),
 						"/billing")) {

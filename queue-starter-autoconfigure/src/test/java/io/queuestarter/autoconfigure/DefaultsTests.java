@@ -23,7 +23,7 @@ import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRegistry;
-import io.queuestarter.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.internal.autoconfigure.settings.ConfigurationReload;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;

@@ -11,9 +11,9 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.mock.env.MockEnvironment;
 
-import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
-import io.queuestarter.autoconfigure.settings.IgnoredRoles;
-import io.queuestarter.autoconfigure.settings.IgnoredRoles.Setting;
+import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.internal.autoconfigure.settings.IgnoredRoles;
+import io.queuestarter.internal.autoconfigure.settings.IgnoredRoles.Setting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -20,10 +20,10 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.settings.ConfigurationReload;
-import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
-import io.queuestarter.autoconfigure.settings.SettingKey;
-import io.queuestarter.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
+import io.queuestarter.internal.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.internal.autoconfigure.settings.SettingKey;
+import io.queuestarter.internal.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.LogLines;
 

@@ -13,7 +13,7 @@ import org.springframework.kafka.support.converter.MessagingMessageConverter;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.startup.StartupWarnings;
+import io.queuestarter.internal.autoconfigure.startup.StartupWarnings;
 import io.queuestarter.testkit.JsonClasses;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.SpringCaches;

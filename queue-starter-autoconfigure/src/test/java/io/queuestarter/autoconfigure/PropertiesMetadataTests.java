@@ -20,7 +20,7 @@ import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.settings.SettingKey;
+import io.queuestarter.internal.autoconfigure.settings.SettingKey;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
 import io.queuestarter.setting.QueueProperties;

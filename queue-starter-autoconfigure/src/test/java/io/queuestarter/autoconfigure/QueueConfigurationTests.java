@@ -31,7 +31,7 @@ import org.springframework.messaging.handler.annotation.SendTo;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
+import io.queuestarter.internal.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;

@@ -19,9 +19,9 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.settings.ConfigurationReload;
-import io.queuestarter.autoconfigure.settings.EnvironmentVariables;
-import io.queuestarter.autoconfigure.settings.LenientValueBinding;
+import io.queuestarter.internal.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.internal.autoconfigure.settings.LenientValueBinding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

@@ -13,7 +13,7 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.settings.QueueSettingsResolver;
+import io.queuestarter.internal.autoconfigure.settings.QueueSettingsResolver;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 

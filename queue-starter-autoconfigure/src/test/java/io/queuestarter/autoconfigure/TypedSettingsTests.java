@@ -289,7 +289,7 @@ class TypedSettingsTests {
 	}
 
 	private static List<String> warnings(ApplicationContextRunner runner, Consumer<Queue> check) {
-		try (LogLines lines = LogLines.of("io.queuestarter.autoconfigure", Level.WARN)) {
+		try (LogLines lines = LogLines.of("io.queuestarter", Level.WARN)) {
 			run(runner, check);
 			return lines.texts(Level.WARN);
 		}

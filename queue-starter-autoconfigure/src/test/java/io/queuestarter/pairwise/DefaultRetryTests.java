@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.outage.CircuitState;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;

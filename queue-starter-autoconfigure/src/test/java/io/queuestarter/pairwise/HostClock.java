@@ -3,7 +3,7 @@ package io.queuestarter.pairwise;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * The clock of one instance, which may differ from that of the world and its cluster.

@@ -201,9 +201,11 @@ class PartialOutageTests {
 
 	@Test
 	void recordsAreGivenUpAsInAnyOutage() {
-		World world = start(new Setup().with("retry.give-up-after", "3m"));
+		// With the default timeout, a quarter of the slots is too few for ten attempts
+		// each.
+		World world = start(new Setup().with("retry.give-up-after", "3m").with("timeout", "5s"));
 
-		flow(world, 780, 5, new SmallService(100_000, () -> 60 * MINUTE));
+		flow(world, 480, 5, new SmallService(100_000, () -> 60 * MINUTE));
 
 		assertThat(world.trips).filteredOn((trip) -> trip.service != null && trip.sent < MINUTE)
 			.isNotEmpty()

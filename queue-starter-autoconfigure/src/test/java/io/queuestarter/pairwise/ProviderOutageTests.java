@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.outage.CircuitState;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 

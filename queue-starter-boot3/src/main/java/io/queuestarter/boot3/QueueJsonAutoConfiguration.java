@@ -34,9 +34,9 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 
-import io.queuestarter.actuate.guard.AnswerWriter;
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
-import io.queuestarter.autoconfigure.beans.JacksonSettings;
+import io.queuestarter.internal.actuate.guard.AnswerWriter;
+import io.queuestarter.internal.autoconfigure.beans.JacksonSettings;
 import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 

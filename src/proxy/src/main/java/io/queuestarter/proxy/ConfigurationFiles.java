@@ -18,8 +18,8 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.settings.InvisibleCharacters;
-import io.queuestarter.autoconfigure.settings.KeyOrigins;
+import io.queuestarter.internal.autoconfigure.settings.InvisibleCharacters;
+import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
 
 /**
  * A snapshot of the proxy's configuration files. It can read the files again from the

@@ -19,7 +19,7 @@ import org.springframework.stereotype.Component;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
-import io.queuestarter.autoconfigure.push.PushQueues;
+import io.queuestarter.internal.autoconfigure.push.PushQueues;
 
 /**
  * Reads the proxy's configuration files every second, and applies changes to its queues

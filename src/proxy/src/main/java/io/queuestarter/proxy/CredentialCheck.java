@@ -15,7 +15,7 @@ import org.springframework.security.oauth2.client.registration.ClientRegistratio
 import org.springframework.security.oauth2.core.AuthorizationGrantType;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.settings.KeyOrigins;
+import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
 
 /**
  * Checks that each SSL bundle and OAuth2 client registration that a queue names exists

@@ -6,7 +6,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
-import io.queuestarter.autoconfigure.settings.InvisibleCharacters;
+import io.queuestarter.internal.autoconfigure.settings.InvisibleCharacters;
 
 /**
  * Describes an error in YAML without quoting its line, which may have a password.

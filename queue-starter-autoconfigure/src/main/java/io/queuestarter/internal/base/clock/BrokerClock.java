@@ -5,8 +5,6 @@ import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
-
 /**
  * Estimates the brokers' time of day from the timestamps that they give to written
  * records, so that instances with different clocks can agree on a time.

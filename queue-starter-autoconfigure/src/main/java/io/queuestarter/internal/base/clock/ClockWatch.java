@@ -1,7 +1,5 @@
 package io.queuestarter.internal.base.clock;
 
-import io.queuestarter.delivery.TimeSource;
-
 /**
  * Notices that the host's clock was set back, so that the queues can replace their Kafka
  * clients. These measure their intervals by the time of day. So until the clock has

@@ -5,8 +5,6 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 
-import io.queuestarter.delivery.TimeSource;
-
 /**
  * Chooses the timestamps of copies for one topic. If this host and the brokers disagree
  * about the time, either may be wrong. The later time is tried first, because retention

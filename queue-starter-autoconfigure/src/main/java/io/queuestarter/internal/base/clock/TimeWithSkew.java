@@ -4,8 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Supplier;
 
-import io.queuestarter.delivery.TimeSource;
-
 /**
  * The clock of this host, together with its difference from the clock of a cluster.
  * <em>Thread-safe.</em>

@@ -12,8 +12,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.BrokerClock;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.clock.TimeWithSkew;
 import io.queuestarter.internal.base.thread.QueueThreads;
 

@@ -19,7 +19,7 @@ import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.base.cluster.KafkaCluster;

@@ -20,8 +20,8 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.copies.TargetTopic;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Knowledge that all queues of an instance share: which topics exist, who wrote their

@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.Failure;

@@ -3,7 +3,7 @@ package io.queuestarter.internal.engine.admission;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * Detects that the whole JVM was frozen, for example by a suspended machine.

@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;

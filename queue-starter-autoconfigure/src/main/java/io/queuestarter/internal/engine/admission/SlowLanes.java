@@ -3,7 +3,7 @@ package io.queuestarter.internal.engine.admission;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.admission.SurplusPolicy.Assessment;
 import io.queuestarter.internal.engine.delivery.Delivery;
 

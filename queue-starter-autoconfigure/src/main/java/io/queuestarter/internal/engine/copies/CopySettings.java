@@ -7,8 +7,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.Backoff;
+import io.queuestarter.internal.base.setting.TooLarge;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.setting.TooLarge;
 
 /**
  * Settings for the copies that one queue writes to dead-letter, side and schedule topics,

@@ -28,12 +28,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.Compression;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.cluster.WriteWindow;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.setting.TooLarge;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.copies.PendingCopy.Form;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -41,7 +42,6 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyRecord;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
-import io.queuestarter.setting.TooLarge;
 
 /**
  * Writes the copies of one queue to its dead-letter, side and schedule topics, and to the

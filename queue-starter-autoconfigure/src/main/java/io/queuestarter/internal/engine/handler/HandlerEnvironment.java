@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.CurrentContext;
 import io.queuestarter.internal.base.log.LogContext;
 import io.queuestarter.internal.base.log.LogLimit;

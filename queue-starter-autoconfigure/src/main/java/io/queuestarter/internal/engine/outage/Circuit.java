@@ -9,8 +9,6 @@ import java.util.function.BooleanSupplier;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.outage.CircuitState;
-
 /**
  * The records of a lane that are assumed to call one service: those with one circuit key,
  * or all without a key. While that service is down, an {@link OutagePause} holds them

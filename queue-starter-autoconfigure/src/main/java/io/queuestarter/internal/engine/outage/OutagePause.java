@@ -14,11 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.Text;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * The outage pause of a {@link Circuit} or of one tenant. It wraps a Resilience4j circuit

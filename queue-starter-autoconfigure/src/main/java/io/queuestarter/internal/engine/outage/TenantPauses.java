@@ -7,8 +7,6 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.outage.CircuitState;
-
 /**
  * The outage pauses of single tenants. A tenant gets a circuit breaker when it first
  * meets an outage, so healthy tenants cost nothing, however many they are.

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaUtils;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.admission.InboxQuestions;
 import io.queuestarter.internal.engine.admission.KeyDirectives;
 import io.queuestarter.internal.engine.admission.Lane;

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * Pauses that keep records from starting, like an operator's pause, but on this instance

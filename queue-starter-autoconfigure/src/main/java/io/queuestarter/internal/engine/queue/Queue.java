@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.clock.TimeWithSkew;
 import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.ConsumerOverrides;

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
@@ -17,9 +17,9 @@ import io.queuestarter.internal.engine.consumer.snapshot.KeyWatch;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.outage.FailedInARow;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * What operators can read of a queue: sums over its lanes and consumers. Reading changes

@@ -3,8 +3,8 @@ package io.queuestarter.internal.engine.queue;
 import java.util.List;
 
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.settle.Outcomes;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Current state of one lane, for operators. <em>Thread-safe.</em>

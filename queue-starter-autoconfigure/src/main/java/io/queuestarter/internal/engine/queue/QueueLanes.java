@@ -16,9 +16,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.context.Foreign;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.AdmissionSettings;
 import io.queuestarter.internal.engine.admission.ExpectedHeader;
@@ -33,6 +33,7 @@ import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
@@ -46,7 +47,6 @@ import io.queuestarter.internal.engine.settle.StuckHandlers;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
-import io.queuestarter.outage.CircuitState;
 import io.queuestarter.setting.QueueProperties;
 
 /**

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Backoff;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;

@@ -11,7 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.copies.CopyWriter;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
 import io.queuestarter.internal.engine.copies.Destination;

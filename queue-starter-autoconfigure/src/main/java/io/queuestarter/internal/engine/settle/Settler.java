@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Backoff;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.copies.CopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;

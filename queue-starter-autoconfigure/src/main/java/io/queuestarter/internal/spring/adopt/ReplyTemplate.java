@@ -17,7 +17,7 @@ import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.adapter.MessagingMessageListenerAdapter;
 import org.springframework.util.ReflectionUtils;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.reflect.PrivateField;

@@ -27,7 +27,7 @@ import org.springframework.transaction.TransactionException;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
 import io.queuestarter.internal.spring.jdbc.SharedConnection;
 import io.queuestarter.internal.spring.jdbc.TableCheck;

@@ -19,8 +19,8 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Backoff;
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * The two database transactions of a round of the outbox's relay. Before the sends,

@@ -19,8 +19,8 @@ import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.ClockWatch;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.handler.decode.type.TypeMapping;
 import io.queuestarter.internal.spring.send.PayloadSerializer;
 import io.queuestarter.internal.spring.send.ProducerCopies;

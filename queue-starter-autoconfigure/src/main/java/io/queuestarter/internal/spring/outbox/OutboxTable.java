@@ -31,7 +31,7 @@ import org.springframework.transaction.TransactionException;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.spring.jdbc.TableCheck;

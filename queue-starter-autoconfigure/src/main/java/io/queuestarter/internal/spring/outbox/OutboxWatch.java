@@ -18,7 +18,7 @@ import org.springframework.transaction.TransactionException;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.Queues;

@@ -23,7 +23,7 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueContext;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.spring.push.Answer.Verdict;
 import io.queuestarter.push.EndpointException;
 

@@ -15,8 +15,8 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.springframework.util.StringUtils;
 
+import io.queuestarter.internal.base.setting.PushFormat;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
-import io.queuestarter.setting.PushFormat;
 
 /**
  * Builds the headers of the request that pushes a record to an HTTP or gRPC service:

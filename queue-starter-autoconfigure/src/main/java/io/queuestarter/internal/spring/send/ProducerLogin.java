@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.LoginWatch;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.reflect.PrivateField;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.QueueTemplate.Draft;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * The builder that {@code QueueTemplate.to} returns: a record that still lacks its

@@ -15,7 +15,7 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.support.LoggingProducerListener;
 import org.springframework.kafka.support.SendResult;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**

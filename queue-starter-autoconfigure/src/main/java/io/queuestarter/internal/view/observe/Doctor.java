@@ -13,15 +13,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.topics.LogBoundsReader;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Checks queues for missing topics, stuck partitions, failing commits, records close to

@@ -16,8 +16,8 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Watches how the records of one queue end on this instance, and reports a finding if a

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.observe.Measure.Kind;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Meters of a queue. Each has the tag {@code queue}, its id. Partition gauges cover the

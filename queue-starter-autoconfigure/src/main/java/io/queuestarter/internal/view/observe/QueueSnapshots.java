@@ -10,8 +10,8 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Implements the public {@link QueueMonitor}: it copies the current figures of this

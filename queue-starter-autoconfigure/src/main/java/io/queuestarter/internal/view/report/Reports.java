@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.thread.RecurringTask;

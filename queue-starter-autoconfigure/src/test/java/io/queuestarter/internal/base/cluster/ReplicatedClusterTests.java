@@ -20,7 +20,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.jobs.model.JobAction;

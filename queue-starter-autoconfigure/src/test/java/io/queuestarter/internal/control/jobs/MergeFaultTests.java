@@ -35,7 +35,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
 import io.queuestarter.internal.control.browse.scan.LetterSource;

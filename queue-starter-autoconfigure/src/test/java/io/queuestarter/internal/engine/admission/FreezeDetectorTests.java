@@ -7,7 +7,7 @@ import java.util.List;
 
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.test.ManualClock;
 
 import static org.assertj.core.api.Assertions.assertThat;

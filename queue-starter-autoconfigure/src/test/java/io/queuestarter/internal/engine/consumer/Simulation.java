@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.autoconfigure.Settings;
-import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.HeaderValueMapper;
 import io.queuestarter.internal.base.context.HeaderValueMapper.Values;
 import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.queue.Directives;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;

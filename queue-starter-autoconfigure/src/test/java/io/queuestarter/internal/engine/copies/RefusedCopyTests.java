@@ -12,13 +12,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.cluster.Compression;
+import io.queuestarter.internal.base.setting.TooLarge;
 import io.queuestarter.internal.engine.copies.CopyRig.Write;
 import io.queuestarter.internal.engine.copies.Destination.Kind;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
-import io.queuestarter.setting.TooLarge;
 import io.queuestarter.testkit.LogLines;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClientFactory;
 import io.queuestarter.internal.base.cluster.Clusters;
 import io.queuestarter.internal.base.cluster.KafkaCluster;

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-import io.queuestarter.outage.CircuitState;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Records;
 

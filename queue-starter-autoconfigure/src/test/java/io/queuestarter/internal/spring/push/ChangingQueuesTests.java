@@ -27,7 +27,7 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.function.ThrowingConsumer;
 
-import io.queuestarter.autoconfigure.push.PushQueues;
+import io.queuestarter.internal.autoconfigure.push.PushQueues;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;

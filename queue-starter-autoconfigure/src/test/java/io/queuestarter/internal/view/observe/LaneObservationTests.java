@@ -14,8 +14,8 @@ import org.springframework.context.annotation.Bean;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.actuate.QueuesEndpoint;
-import io.queuestarter.actuate.answer.QueueDetail;
-import io.queuestarter.actuate.answer.QueueDetail.LaneDetail;
+import io.queuestarter.internal.actuate.answer.QueueDetail;
+import io.queuestarter.internal.actuate.answer.QueueDetail.LaneDetail;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;

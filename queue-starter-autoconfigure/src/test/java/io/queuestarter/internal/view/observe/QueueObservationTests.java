@@ -13,9 +13,9 @@ import org.springframework.context.annotation.Bean;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.actuate.QueuesEndpoint;
-import io.queuestarter.actuate.answer.PartitionDetail;
-import io.queuestarter.actuate.answer.QueueDetail;
-import io.queuestarter.actuate.answer.QueueSummary;
+import io.queuestarter.internal.actuate.answer.PartitionDetail;
+import io.queuestarter.internal.actuate.answer.QueueDetail;
+import io.queuestarter.internal.actuate.answer.QueueSummary;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 

@@ -7,8 +7,8 @@ import java.util.concurrent.ScheduledExecutorService;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.Backoff;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.StartCheck;
 import io.queuestarter.internal.engine.consumer.intake.Intake;

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 

@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.engine.delivery.Delivery;

@@ -19,7 +19,7 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
 import io.queuestarter.internal.control.browse.resolved.ResolvedCommit;

@@ -16,7 +16,7 @@ import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.LenientHeaders;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 

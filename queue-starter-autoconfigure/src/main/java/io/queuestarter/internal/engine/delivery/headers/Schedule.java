@@ -10,7 +10,7 @@ import org.springframework.kafka.support.converter.ConversionException;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.context.LenientHeaders;
 
 /**

@@ -12,7 +12,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 
 /**
  * A pool that lends each deserializer to one thread at a time, because deserializers need

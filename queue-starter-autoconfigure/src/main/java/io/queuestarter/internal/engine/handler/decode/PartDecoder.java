@@ -23,8 +23,8 @@ import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
 import org.springframework.kafka.support.serializer.SerializationUtils;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.handler.UndecodableRecordException;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**

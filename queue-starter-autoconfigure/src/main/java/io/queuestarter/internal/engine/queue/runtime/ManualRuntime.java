@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueCircuitKey;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClientFactory;
 import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.Clusters;

@@ -13,7 +13,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.base.thread.UntracedPool;
 import io.queuestarter.internal.engine.admission.FreezeDetector;

@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.base.setting.Foreign;
 
 /**
  * Lane settings of a queue: how records are assigned to lanes, and the settings of each

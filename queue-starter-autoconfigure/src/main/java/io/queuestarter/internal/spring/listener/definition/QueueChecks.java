@@ -20,7 +20,7 @@ import org.springframework.kafka.config.KafkaListenerEndpoint;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.context.Foreign;
+import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;

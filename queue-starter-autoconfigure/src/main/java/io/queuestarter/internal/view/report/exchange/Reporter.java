@@ -27,6 +27,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.journal.JournalBlock;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
@@ -50,7 +51,6 @@ import io.queuestarter.internal.view.report.status.TenantStatus;
 import io.queuestarter.internal.view.report.transport.ReceivedReports;
 import io.queuestarter.internal.view.report.transport.ReportKey;
 import io.queuestarter.internal.view.report.transport.ReportKey.Kind;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Makes the reports of one queue on this instance, and keeps those of the other

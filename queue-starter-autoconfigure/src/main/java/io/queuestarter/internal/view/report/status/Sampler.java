@@ -14,8 +14,8 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.outage.CircuitState;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.outage.CircuitState;
 
 /**
  * Takes a {@link Sample} of one queue on this instance every ten seconds, for the charts.

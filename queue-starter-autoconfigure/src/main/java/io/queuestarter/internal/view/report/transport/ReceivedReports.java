@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.view.report.status.Report;
 import io.queuestarter.internal.view.report.status.Sample;

@@ -1,7 +1,0 @@
-/**
- * The answers of the endpoints, and what builds them.
- */
-@NullMarked
-package io.queuestarter.actuate.answer;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * What one user sees of keys, payloads and headers, after hiding, masking and truncation.
- */
-@NullMarked
-package io.queuestarter.actuate.content;
-
-import org.jspecify.annotations.NullMarked;

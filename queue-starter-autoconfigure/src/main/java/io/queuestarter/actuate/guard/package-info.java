@@ -1,8 +1,0 @@
-/**
- * Checks each request to the endpoints, and decides which form and content its answer
- * has.
- */
-@NullMarked
-package io.queuestarter.actuate.guard;
-
-import org.jspecify.annotations.NullMarked;

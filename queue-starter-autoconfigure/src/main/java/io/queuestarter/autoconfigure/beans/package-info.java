@@ -1,7 +1,0 @@
-/**
- * Finds the application's beans that queues use, and reads their settings.
- */
-@NullMarked
-package io.queuestarter.autoconfigure.beans;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Finds the connection pools of the application's data sources.
- */
-@NullMarked
-package io.queuestarter.autoconfigure.pool;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Keeps the push queues in line with the configuration.
- */
-@NullMarked
-package io.queuestarter.autoconfigure.push;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Protects the endpoints and the page with roles.
- */
-@NullMarked
-package io.queuestarter.autoconfigure.security;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Checks the set-up when the application starts, and explains what is wrong with it.
- */
-@NullMarked
-package io.queuestarter.autoconfigure.startup;
-
-import org.jspecify.annotations.NullMarked;

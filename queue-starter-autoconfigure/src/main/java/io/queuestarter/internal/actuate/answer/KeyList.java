@@ -1,0 +1,121 @@
+package io.queuestarter.internal.actuate.answer;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Objects;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.actuate.content.Excerpt;
+import io.queuestarter.internal.actuate.content.GroupContents;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.KeyCommand;
+import io.queuestarter.internal.control.commands.KeyCommands;
+import io.queuestarter.internal.engine.consumer.snapshot.KeyFigures;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.status.KeyStatus;
+import io.queuestarter.internal.view.report.status.Keys;
+import io.queuestarter.internal.view.report.status.RecordDetail;
+import io.queuestarter.internal.view.report.verdict.Group;
+
+/**
+ * The keys of a queue that wait, on all instances.
+ *
+ * @param keys the ten that have failed longest, the ten deepest and the ten oldest; none
+ * unless the queue has {@code ordering: key}
+ * @param failing number of all keys whose first record has failed
+ * @param behindFailing number of their unfinished records
+ * @param deferred number of all deferred keys
+ * @param complete whether the reports cover all source partitions
+ * @param actions the actions on keys that are in force
+ */
+public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int deferred, boolean complete,
+		List<KeyAction> actions) {
+
+	public static KeyList of(Queue queue, GroupContents contents) {
+		Group group = contents.group();
+		Instant now = queue.time().brokerNow();
+		List<Keys> reported = group.fresh().stream().map((report) -> report.status().keys()).toList();
+		return new KeyList(
+				KeyFigures
+					.select(group.keys(), Group.OwnedKey::failingFor, (key) -> key.status().records(),
+							(key) -> key.status().sent())
+					.stream()
+					.map((key) -> KeyDetail.of(queue, key, contents, now))
+					.toList(),
+				reported.stream().mapToInt(Keys::failing).sum(), reported.stream().mapToLong(Keys::behindFailing).sum(),
+				group.partitions().values().stream().mapToInt((owned) -> owned.status().deferredKeys()).sum(),
+				group.isComplete(),
+				QueueControl.of(queue)
+					.commands()
+					.keyCommands()
+					.inForce()
+					.stream()
+					.map((command) -> KeyAction.of(command, group))
+					.toList());
+	}
+
+	/**
+	 * The unfinished records of one key.
+	 *
+	 * @param key the key, hidden and masked as usual; {@code null} if it cannot be read
+	 * @param keyEncoding {@code base64}, or {@code null} for text
+	 * @param partition name of the partition that has its first record
+	 * @param instance the instance that reads that partition
+	 * @param records number of its unfinished records, including the first
+	 * @param estimated whether that number is rough, or leaves out unread records
+	 * @param sent timestamp of the first record
+	 * @param failingSince since when that record has failed on this owner, or
+	 * {@code null}
+	 * @param busy whether its records succeed, but need over ten seconds
+	 * @param perSecond number of its records that have finished per second, lately
+	 * @param first the record for which the others wait
+	 * @param message message of its last failure, hidden and masked; {@code null} without
+	 * a failure, or if only the owner knows it
+	 * @param actions the actions that would have an effect, with that record as the
+	 * target. Those for the whole key take {@code target} instead
+	 * @param target its first record in the source partition, or {@code null} if it has
+	 * none there
+	 */
+	public record KeyDetail(@Nullable String key, @Nullable String keyEncoding, String partition, String instance,
+			long records, boolean estimated, Instant sent, @Nullable Instant failingSince, boolean busy,
+			double perSecond, RecordDetail first, @Nullable String message, List<String> actions,
+			@Nullable String target) {
+
+		static KeyDetail of(Queue queue, Group.OwnedKey owned, GroupContents contents, Instant now) {
+			KeyStatus status = owned.status();
+			Excerpt key = contents.key(status);
+			Duration failingFor = owned.failingFor();
+			return new KeyDetail(key.withEllipsis(), key.encoding(), status.partition(),
+					contents.group().nameOf(owned.report()), status.records(), status.isEstimate(), status.sent(),
+					(failingFor != null) ? now.minus(failingFor).truncatedTo(ChronoUnit.SECONDS) : null,
+					status.isBusy(), status.perSecond(), status.first(),
+					contents.message(owned.report(), status.position()).withEllipsis(), RecordActions.of(queue, status),
+					status.sourcePosition());
+		}
+
+	}
+
+	/**
+	 * An action that skips or dead-letters the records of a key.
+	 *
+	 * @param target partition and offsets, such as {@code entries-1@15-44}
+	 * @param skips whether the records are skipped, and not dead-lettered
+	 * @param by who has started it
+	 * @param reason the reason that was given
+	 * @param done whether all its records have ended; it is then removed within seconds
+	 */
+	public record KeyAction(String target, boolean skips, String by, String reason, boolean done) {
+
+		static KeyAction of(Command stored, Group group) {
+			KeyCommand command = Objects.requireNonNull(KeyCommand.of(stored));
+			return new KeyAction(command.range(), command.skips(), stored.by(), stored.reason(),
+					group.results(stored).contains(KeyCommands.DONE));
+		}
+
+	}
+
+}

@@ -1,0 +1,24 @@
+package io.queuestarter.internal.actuate.answer;
+
+import java.time.Instant;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records that an action on a key covers.
+ *
+ * @param partition name of the source partition
+ * @param key the whole key, hidden and masked as usual
+ * @param keyEncoding {@code base64}, or {@code null} for text
+ * @param lane lane of the records
+ * @param firstOffset offset of the first record
+ * @param lastOffset offset up to which the key's records are covered; later ones run
+ * @param records number of unfinished records among them
+ * @param estimated whether that number may be wrong
+ * @param planId id with which the same action executes the plan
+ * @param expiresAt when that id expires
+ */
+public record KeyPlan(String partition, @Nullable String key, @Nullable String keyEncoding, String lane,
+		long firstOffset, long lastOffset, long records, boolean estimated, String planId, Instant expiresAt) {
+
+}

@@ -1,0 +1,89 @@
+package io.queuestarter.internal.actuate.answer;
+
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.util.MimeType;
+
+import io.queuestarter.internal.base.names.Spelling;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.jobs.JobRunningException;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Error response of an endpoint. A request that is rejected as invalid has changed
+ * nothing. After status 503, a command may have been stored, and may still take effect.
+ *
+ * @param type kind of problem, for programs
+ * @param title kind of problem, for people
+ * @param status HTTP status
+ * @param detail what is wrong
+ * @param hint how to fix it, or {@code null}
+ * @param allowed valid values or names, or {@code null}
+ * @param job id of the conflicting job, or {@code null}
+ */
+public record Problem(String type, String title, int status, String detail, @Nullable String hint,
+		@Nullable List<String> allowed, @Nullable String job) {
+
+	private static final MimeType MEDIA_TYPE = new MimeType("application", "problem+json");
+
+	public Problem(String type, String title, int status, String detail, @Nullable String hint,
+			@Nullable List<String> allowed) {
+		this(type, title, status, detail, hint, allowed, null);
+	}
+
+	public static Problem jobRunning(JobRunningException error) {
+		return new Problem("queue/job-running", "Another job is running", 409, String.valueOf(error.getMessage()),
+				"Wait until it ends, or cancel it with DELETE queuejobs/" + error.getJob()
+						+ ". If the instance was killed, retry after 10 seconds.",
+				null, error.getJob());
+	}
+
+	public static Problem unknownQueue(String id, Queues queues) {
+		List<String> known = queues.all().stream().map(Queue::id).toList();
+		return new Problem("queue/unknown-queue", "No such queue", 404, "There is no queue '" + id + "'.",
+				hint(Spelling.suggestion(id, known)), known);
+	}
+
+	public static Problem unknownParameter(String name, List<String> allowed) {
+		return new Problem("queue/unknown-parameter", "No such parameter", 400,
+				"There is no parameter '" + name + "' here; nothing was done.",
+				hint(Spelling.suggestion(name, allowed)), allowed);
+	}
+
+	public static Problem invalidParameter(String name, String value, List<String> allowed) {
+		return new Problem("queue/invalid-parameter", "Invalid parameter", 400,
+				value.isEmpty() ? "'" + name + "' is missing or empty; nothing was done."
+						: "'" + name + "' is '" + value + "', which is not valid; nothing was done.",
+				hint(Spelling.suggestion(value, allowed)), allowed);
+	}
+
+	/**
+	 * The refusal of a caller who lacks a role that is set under a wrong key.
+	 * @param cure how to correct the configuration, without a full stop
+	 * @return the problem
+	 */
+	public static Problem ignoredRoles(String cure) {
+		return of("queue/roles-misconfigured", "A role is missing", 403,
+				"Roles for the queue endpoints are set under a wrong key, and you have none that allows this; nothing was done.",
+				cure + ".");
+	}
+
+	public static Problem of(String type, String title, int status, String detail, @Nullable String hint) {
+		return new Problem(type, title, status, detail, hint, null);
+	}
+
+	private static @Nullable String hint(String sentence) {
+		return sentence.isEmpty() ? null : sentence.trim();
+	}
+
+	/**
+	 * Wraps this problem for HTTP.
+	 * @return a response with its status
+	 */
+	public WebEndpointResponse<Problem> response() {
+		return new WebEndpointResponse<>(this, this.status, MEDIA_TYPE);
+	}
+
+}

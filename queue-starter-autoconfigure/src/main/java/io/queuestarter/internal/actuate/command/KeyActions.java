@@ -1,0 +1,342 @@
+package io.queuestarter.internal.actuate.command;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.internal.actuate.answer.CommandResult;
+import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.actuate.answer.Problem;
+import io.queuestarter.internal.actuate.answer.RecordActions;
+import io.queuestarter.internal.actuate.content.ContentView;
+import io.queuestarter.internal.actuate.content.Excerpt;
+import io.queuestarter.internal.actuate.content.ShownRecord;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.base.names.ValueParser;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
+import io.queuestarter.internal.control.browse.search.InvalidParameterException;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.commands.KeyCommand;
+import io.queuestarter.internal.control.commands.KeyCommands;
+import io.queuestarter.internal.control.jobs.model.PlanEnds;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.report.status.KeyStatus;
+import io.queuestarter.internal.view.report.status.PartitionStatus;
+import io.queuestarter.internal.view.report.verdict.Group;
+import io.queuestarter.internal.view.search.KeyScan;
+
+/**
+ * Handles the actions of the endpoint {@code queues} that skip or dead-letter all records
+ * of a key. The first request names the key's first unfinished record, and gets a plan.
+ * The second has the id of that plan, and stores a {@link KeyCommand}.
+ *
+ * @param audit publishes the audit events
+ * @param reports the reports of all instances
+ * @param browser reads the source topic
+ */
+public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser browser) {
+
+	private static final String SKIP = RecordActions.SKIP_KEY;
+
+	private static final String DEAD_LETTER = RecordActions.DEAD_LETTER_KEY;
+
+	private static final String CANCEL = "cancel-key";
+
+	/** The values of the parameter {@code action} that concern a key. */
+	public static final List<String> NAMES = List.of(SKIP, DEAD_LETTER, CANCEL);
+
+	/**
+	 * Plans, executes or cancels an action.
+	 * @param answer makes the body of the response
+	 */
+	public WebEndpointResponse<?> execute(Queue queue, String name, @Nullable String planId,
+			QueueCommands.Request request, ContentView contents, Function<CommandResult, Object> answer) {
+		if (StringUtils.hasText(request.duration())) {
+			throw new InvalidParameterException("duration", request.duration(), List.of("omit it for action " + name));
+		}
+		if (name.equals(CANCEL)) {
+			return new WebEndpointResponse<>(answer.apply(cancel(queue, request)));
+		}
+		if (!RecordActions.isByKey(queue)) {
+			return Problem
+				.of("queue/not-ordered-by-key", "No order by key", 409,
+						"Queue '" + queue.id() + "' does not have ordering: key.",
+						"Act on single records, with the action skip or dead-letter.")
+				.response();
+		}
+		if (queue.hasByteInterceptors()) {
+			return Problem
+				.of("queue/keys-intercepted", "Keys may be changed", 409, "Queue '" + queue.id()
+						+ "' has a ConsumerInterceptor for bytes, so its keys may differ from those in the topic.",
+						"Act on single records, with the action skip or dead-letter.")
+				.response();
+		}
+		return StringUtils.hasText(planId) ? start(queue, name, planId, request, contents, answer)
+				: plan(queue, name, request.targetOrEmpty(), contents, answer);
+	}
+
+	private WebEndpointResponse<?> plan(Queue queue, String name, String target, ContentView contents,
+			Function<CommandResult, Object> answer) {
+		TopicPartition partition = Command.partitionOf(target);
+		if (partition == null || !target.matches(".+@\\d{1,18}") || !queue.topics().consumes(partition.topic())
+				|| !queue.cluster().topics().state(partition.topic()).partitions().contains(partition)) {
+			throw new InvalidParameterException("target", target,
+					List.of("the first unfinished record of a key in a source topic, such as trips-0@1042"));
+		}
+		long offset = Long.parseLong(target.substring(target.lastIndexOf('@') + 1));
+		Group group = this.reports.of(queue);
+		Duration timeout = this.browser.settings().timeout();
+		List<KeyStatus> listed = group.keys()
+			.stream()
+			.map(Group.OwnedKey::status)
+			.filter((key) -> key.source().equals(partition.toString()))
+			.toList();
+		KeyStatus atTarget = listed.stream().filter((key) -> key.firstOffset() == offset).findAny().orElse(null);
+		ConsumerRecord<byte[], byte[]> named = read(queue, partition, offset);
+		// Compaction may have deleted the first record, which the owner still has.
+		ConsumerRecord<byte[], byte[]> first = (named == null && atTarget != null)
+				? read(queue, partition, atTarget.lastOffset()) : named;
+		if (first == null || first.key() == null) {
+			return Problem
+				.of("queue/no-such-key", "No such key", 404,
+						(first != null) ? "Record " + target + " has no key."
+								: "The topic has no record " + target + ".",
+						"If it is unfinished, use the action skip or dead-letter for that record alone.")
+				.response();
+		}
+		KeyStatus reported = (atTarget != null) ? atTarget : withSameKey(queue, first, listed);
+		Problem problem = check(queue, name, first);
+		problem = (problem != null) ? problem
+				: checkStart(queue, target, offset, reported, group.partitions().get(partition.toString()));
+		if (problem != null) {
+			return problem.response();
+		}
+		KeyScan scan = this.browser.lend(ReadAccess.of(queue), (scanner) -> KeyScan.run(queue, first,
+				(reported != null) ? reported.firstOffset() : offset, reported, scanner, timeout));
+		PlanId id = new PlanId(queue.id(), queue.time().brokerNow().plus(PlanId.VALIDITY),
+				Map.of("command", scan.command(name.equals(SKIP)).text(), "records", Long.toString(scan.records()),
+						"estimated", Boolean.toString(scan.isEstimate())),
+				new PlanEnds(Map.of(), Map.of()));
+		return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
+				"This is only a plan. To execute it, send the action again with planId and reason.",
+				describe(queue, id, scan.command(name.equals(SKIP)), first, contents))));
+	}
+
+	private @Nullable ConsumerRecord<byte[], byte[]> read(Queue queue, TopicPartition partition, long offset) {
+		return this.browser
+			.lend(ReadAccess.of(queue),
+					(scanner) -> Optional
+						.ofNullable(scanner.record(partition, offset, this.browser.settings().timeout())))
+			.orElse(null);
+	}
+
+	/** Returns why the action is impossible for a record's key, or null. */
+	private static @Nullable Problem check(Queue queue, String name, ConsumerRecord<byte[], byte[]> first) {
+		RecordContext context = queue.settings().lanes().rules().of(first.headers());
+		String position = first.topic() + "-" + first.partition() + "@" + first.offset();
+		if (!context.isServed()) {
+			return Problem.of("queue/no-such-key", "No such key", 404,
+					"Record " + position + " is of a lane that this queue does not serve.", null);
+		}
+		if (name.equals(DEAD_LETTER) && !RecordActions.hasDeadLetters(queue, context.lane())) {
+			return QueueCommands.noDeadLetters(queue, "Use action 'skip-key' to drop the records.");
+		}
+		return null;
+	}
+
+	/** The listed key to which a record belongs, or null. */
+	private @Nullable KeyStatus withSameKey(Queue queue, ConsumerRecord<byte[], byte[]> record,
+			List<KeyStatus> listed) {
+		String lane = queue.settings().lanes().rules().of(record.headers()).lane();
+		return listed.stream()
+			.filter((key) -> key.firstOffset() >= 0 && key.first().lane().equals(lane))
+			.filter((key) -> Stream
+				.ofNullable(read(queue, new TopicPartition(record.topic(), record.partition()), key.lastOffset()))
+				.anyMatch((other) -> Arrays.equals(other.key(), record.key())))
+			.findFirst()
+			.orElse(null);
+	}
+
+	/**
+	 * Returns a problem if the reports show that the target is not the first unfinished
+	 * record of its key. That of a busy key changes all the time, so any of its records
+	 * will do. The reports do not list all records, so the owner checks again.
+	 */
+	private static @Nullable Problem checkStart(Queue queue, String target, long offset, @Nullable KeyStatus key,
+			Group.@Nullable Owned owner) {
+		if (key != null) {
+			return (key.firstOffset() < offset && key.perSecond() == 0) ? notFirst(queue, target) : null;
+		}
+		if (owner == null || !owner.report().isFresh()) {
+			return null;
+		}
+		PartitionStatus status = owner.status();
+		Optional<PartitionStatus.Span> span = status.spans()
+			.stream()
+			.filter((each) -> each.first() <= offset && offset <= each.last())
+			.findAny();
+		if (span.isEmpty() && offset < Math.max(status.committed(), status.listedTo())) {
+			return Problem.of("queue/no-such-record", "No such record", 404,
+					"Record " + target + " is finished or has left this partition.",
+					"Name the key's first unfinished record. queues/" + queue.id() + "/keys lists it as 'target'.");
+		}
+		boolean isFollower = span.filter((each) -> each.waitsFor() == WaitReason.KEY).isPresent()
+				|| status.records().stream().anyMatch((each) -> each.offset() == offset && each.follower());
+		return isFollower ? notFirst(queue, target) : null;
+	}
+
+	private static Problem notFirst(Queue queue, String position) {
+		return Problem.of("queue/not-first-of-key", "Not the first record of its key", 409,
+				"Record " + position + " waits for an earlier record of its key; nothing was done.",
+				"Name the key's first unfinished record. queues/" + queue.id() + "/keys lists it as 'target'.");
+	}
+
+	private static KeyPlan describe(Queue queue, PlanId id, KeyCommand command, ConsumerRecord<byte[], byte[]> sample,
+			ContentView contents) {
+		Excerpt key = ShownRecord.keyOf(sample, contents.untruncated());
+		return new KeyPlan(command.partition().toString(), key.text(), key.encoding(),
+				queue.settings().lanes().rules().of(sample.headers()).lane(), command.firstOffset(),
+				command.lastOffset(),
+				ValueParser.tryParse(id.parameters().getOrDefault("records", ""), Long.class).orElse(0L),
+				Boolean.parseBoolean(id.parameters().get("estimated")), id.text(), id.expires());
+	}
+
+	private WebEndpointResponse<?> start(Queue queue, String name, String planId, QueueCommands.Request request,
+			ContentView contents, Function<CommandResult, Object> answer) {
+		if (!request.targetOrEmpty().isEmpty()) {
+			throw new InvalidParameterException("target", request.targetOrEmpty(),
+					List.of("omit it with planId: the plan defines it"));
+		}
+		Instant now = queue.time().brokerNow();
+		PlanId id = PlanId.parse(planId);
+		KeyCommand command = (id != null) ? KeyCommand.parse(id.parameters().getOrDefault("command", "")) : null;
+		if (id == null || command == null || !id.queue().equals(queue.id()) || id.expires().isBefore(now)
+				|| command.skips() != name.equals(SKIP) || !queue.topics().consumes(command.partition().topic())) {
+			return unknownPlan("'planId' is no plan for this action and queue, is incomplete or has expired.");
+		}
+		Command stored = command.command(now, request.by(), request.requiredReason());
+		ConsumerRecord<byte[], byte[]> sample = this.browser
+			.lend(ReadAccess.of(queue),
+					(scanner) -> Optional.ofNullable(command.readSample(scanner, this.browser.settings().timeout())))
+			.orElse(null);
+		if (sample == null) {
+			return unknownPlan("The last record of the plan is no longer in the topic.");
+		}
+		Problem conflict = conflict(queue, command, sample);
+		if (conflict != null) {
+			return conflict.response();
+		}
+		KeyPlan plan = describe(queue, id, command, sample, contents);
+		Runnable event = () -> this.audit.publishKeyAction(
+				command.skips() ? "QUEUE_KEY_SKIPPED" : "QUEUE_KEY_DEAD_LETTERED", queue.id(), plan, stored);
+		Group asked = QueueCommands.auditedIfUnconfirmed(() -> new GroupCommands(this.reports).askOne(queue, stored),
+				event);
+		if (asked.results(stored).contains(KeyCommands.NOT_FIRST)) {
+			QueueControl.of(queue).commands().end(stored.target());
+			return notFirst(queue, command.partition() + "@" + command.firstOffset()).response();
+		}
+		event.run();
+		Group group = asked.results(stored).isEmpty() ? asked
+				: this.reports.await(queue, (current) -> !isInForce(queue, stored)
+						|| current.results(stored).stream().anyMatch((result) -> result != KeyCommands.BEGUN));
+		List<Integer> results = group.results(stored);
+		boolean isDone = results.contains(KeyCommands.DONE);
+		String detail = isDone ? "The owner of the partition has carried it out." : results.contains(KeyCommands.BEGUN)
+				? "The owner of the partition has begun, and continues."
+				: (results.isEmpty() && !isInForce(queue, stored)) ? "It was cancelled before it had finished."
+						: results.isEmpty()
+								? "It is stored for a day, for the owner of the partition. "
+										+ GroupCommands.explainMissingAnswer(group)
+								: "Nothing is done, because the last record of the plan is no longer in the topic.";
+		return new WebEndpointResponse<>(answer.apply(new CommandResult(isDone, detail, plan)), isDone ? 200 : 202);
+	}
+
+	private static boolean isInForce(Queue queue, Command stored) {
+		return QueueControl.of(queue)
+			.commands()
+			.keyCommands()
+			.inForce()
+			.stream()
+			.anyMatch((each) -> each.id().equals(stored.id()));
+	}
+
+	/**
+	 * Returns a problem if another action still works on the same records. A skip must
+	 * not drop what somebody else is saving as dead letters.
+	 */
+	private @Nullable Problem conflict(Queue queue, KeyCommand command, ConsumerRecord<byte[], byte[]> sample) {
+		QueueControl.of(queue).commands().refresh();
+		for (Command stored : QueueControl.of(queue).commands().keyCommands().inForce()) {
+			KeyCommand other = Objects.requireNonNull(KeyCommand.of(stored));
+			boolean overlaps = other.partition().equals(command.partition())
+					&& other.firstOffset() <= command.lastOffset() && command.firstOffset() <= other.lastOffset()
+					&& other.skips() != command.skips();
+			if (overlaps && !this.reports.of(queue).results(stored).contains(KeyCommands.DONE)
+					&& Stream.ofNullable(read(queue, other.partition(), other.sampleOffset()))
+						.anyMatch((record) -> Arrays.equals(record.key(), sample.key()))) {
+				return Problem.of("queue/key-action-running", "Another action is running", 409,
+						"The records of this key in " + other.range() + " are being "
+								+ (other.skips() ? "skipped" : "dead-lettered") + ", by " + stored.by()
+								+ "; nothing was done.",
+						"Wait until that ends, or stop it with the action cancel-key.");
+			}
+		}
+		return null;
+	}
+
+	private static WebEndpointResponse<?> unknownPlan(String detail) {
+		return Problem
+			.of("queue/unknown-plan", "No such plan", 404, detail,
+					"Send the action with a target and without planId, to get a new plan. It is valid for 10 minutes.")
+			.response();
+	}
+
+	private CommandResult cancel(Queue queue, QueueCommands.Request request) {
+		Commands commands = QueueControl.of(queue).commands();
+		commands.refresh();
+		List<KeyCommand> inForce = commands.keyCommands()
+			.inForce()
+			.stream()
+			.flatMap((stored) -> Stream.ofNullable(KeyCommand.of(stored)))
+			.toList();
+		KeyCommand command = inForce.stream()
+			.filter((each) -> each.range().equals(request.targetOrEmpty()))
+			.findAny()
+			.orElseThrow(() -> new InvalidParameterException("target", request.targetOrEmpty(),
+					inForce.isEmpty() ? List.of("an action on a key that is in force; there is none")
+							: inForce.stream().map(KeyCommand::range).toList()));
+		String reason = request.requiredReason();
+		QueueCommands.audited(() -> commands.end(command.target()), () -> this.audit
+			.publishCommand("QUEUE_KEY_CANCELLED", queue.id(), command.range(), request.by(), reason, null));
+		Group group = this.reports.await(queue, (current) -> hasEnded(current, command));
+		return (hasEnded(group, command) && group.isComplete())
+				? new CommandResult(true, "The key's remaining records run.")
+				: new CommandResult(false, "It is stored, and instances follow within seconds. "
+						+ GroupCommands.explainMissingAnswer(group));
+	}
+
+	private static boolean hasEnded(Group group, KeyCommand command) {
+		return group.fresh()
+			.stream()
+			.flatMap((report) -> report.status().commands().results().keySet().stream())
+			.noneMatch((id) -> Command.targetOf(id).equals(command.target()));
+	}
+
+}

@@ -1,0 +1,127 @@
+package io.queuestarter.internal.autoconfigure.settings;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.util.unit.DataSize;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.names.Quotes;
+import io.queuestarter.internal.base.names.ValueParser;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Hooks into Spring Boot's binding of the {@code kafka-queue} properties, to handle
+ * values as people write them.
+ * <ul>
+ * <li>It checks durations and sizes for {@link MissingUnits}.</li>
+ * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
+ * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
+ * <li>It removes quotes around a list and its elements.</li>
+ * <li>It takes an empty value, such as that of <code>${TIMEOUT:}</code>, for an unset
+ * one.</li>
+ * </ul>
+ */
+public final class LenientValueBinding implements ConfigurationPropertiesBindHandlerAdvisor {
+
+	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
+
+	private static final ConfigurationPropertyName PRESET = PREFIX.append("preset");
+
+	/**
+	 * The values of {@code 2027b} are the built-in ones. An application that has chosen
+	 * others must not get these unawares.
+	 */
+	private static void refuseOtherDefaults(String preset, ConfigurationProperty property) {
+		if (!preset.isEmpty() && !preset.equalsIgnoreCase("2027b")) {
+			throw new QueueConfigurationException(
+					PRESET + " (" + property.getOrigin() + ") is '" + preset
+							+ "', but there is only one set of defaults.",
+					"Read in CHANGELOG.md what changes for your queues, and then remove the key.");
+		}
+	}
+
+	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
+	private static @Nullable Object parseLeniently(String text, Class<?> type) {
+		if (type == QueueProperties.Dlq.class) {
+			// As in the annotation, a plain value for 'dlq' is the name of the topic.
+			return text.isEmpty() ? null
+					: new Binder(new MapConfigurationPropertySource(Map.of("dlq.topic", text))).bind("dlq", type)
+						.orElse(null);
+		}
+		return ValueParser.tryParse(text, type).orElse(null);
+	}
+
+	@Override
+	public BindHandler apply(BindHandler handler) {
+		return new AbstractBindHandler(handler) {
+
+			@Override
+			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
+					Object result) {
+				ConfigurationProperty property = context.getConfigurationProperty();
+				if (PREFIX.isAncestorOf(name) && property != null
+						&& (result instanceof Duration || result instanceof DataSize)) {
+					MissingUnits.check(name + " (" + property.getOrigin() + ")", text(name, context), result);
+				}
+				if (name.equals(PRESET) && property != null) {
+					refuseOtherDefaults(Quotes.strip(result.toString()), property);
+				}
+				if (PREFIX.isAncestorOf(name) && result instanceof List<?> list
+						&& list.stream().allMatch(String.class::isInstance)) {
+					return super.onSuccess(name, target, context,
+							Quotes.stripEach(list.stream().map(String.class::cast).toList()));
+				}
+				return super.onSuccess(name, target, context, result);
+			}
+
+			@Override
+			public @Nullable Object onFailure(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
+					Exception error) throws Exception {
+				if (error instanceof QueueConfigurationException) {
+					throw error;
+				}
+				Class<?> type = target.getType().toClass();
+				boolean hasLenientForm = type == Duration.class || type == DataSize.class
+						|| type == QueueProperties.Dlq.class;
+				Object value = (hasLenientForm && PREFIX.isAncestorOf(name)) ? parseLeniently(text(name, context), type)
+						: null;
+				return (value != null) ? onSuccess(name, target, context, value)
+						: super.onFailure(name, target, context, error);
+			}
+
+			@Override
+			public void onFinish(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
+					@Nullable Object result) throws Exception {
+				ConfigurationProperty property = context.getConfigurationProperty();
+				if (result == null && PREFIX.isAncestorOf(name) && property != null
+						&& property.getName().equals(name)) {
+					// Mark a key with an empty value as bound, or Spring Boot would
+					// report it as unknown.
+					super.onSuccess(name, target, context, "");
+				}
+				super.onFinish(name, target, context, result);
+			}
+
+		};
+	}
+
+	/**
+	 * Returns the text of a key. It uses the binder, because that resolves placeholders.
+	 */
+	private static String text(ConfigurationPropertyName name, BindContext context) {
+		return context.getBinder().bind(name, Bindable.of(String.class), BindHandler.DEFAULT).orElse("").strip();
+	}
+
+}

@@ -1,0 +1,463 @@
+package io.queuestarter.internal.autoconfigure.settings;
+
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.convert.ConversionException;
+import org.springframework.core.env.Environment;
+import org.springframework.util.Assert;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
+import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.base.names.Quotes;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.spring.listener.definition.AdoptedListener;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
+import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.setting.QueueProperties.Lane;
+
+/**
+ * Looks up the settings of one queue or lane by key, and checks their limits. The first
+ * value found applies: lane property, queue property, annotation, default property,
+ * built-in default. The value is then cached, and its origin is recorded for error
+ * messages and the endpoint.
+ * <p>
+ * Two kinds of queue have no {@code QueueListener} annotation: an adopted listener, which
+ * is a {@code KafkaListener} method that runs as a queue, and the queue of a dead-letter
+ * listener. For them, derived values replace the annotation, and only some default
+ * properties apply.
+ */
+final class SettingLookup {
+
+	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
+
+	static final String SHUTDOWN_PHASE = "spring.lifecycle.timeout-per-shutdown-phase";
+
+	private static final String LANES = "lanes.named.";
+
+	private static final String DLQ_TOPIC = "dlq.topic";
+
+	private static final String DLQ_ENABLED = "dlq.enabled";
+
+	private static final Map<String, SettingKey> KEYS = SettingKey.allOf(QueueProperties.class)
+		.stream()
+		.collect(Collectors.toUnmodifiableMap(SettingKey::name, Function.identity()));
+
+	/** The keys in each group, because reflection would repeat for each queue. */
+	private static final Map<String, List<SettingKey>> CHILDREN = new ConcurrentHashMap<>();
+
+	private final QueueDefinition definition;
+
+	/** Key of the queue in {@code kafka-queue.listeners}. */
+	private final String listenerKey;
+
+	private final KafkaQueueProperties properties;
+
+	private final Environment environment;
+
+	/** Resolves placeholders and SpEL in the attributes of the annotation. */
+	private final UnaryOperator<String> expressionResolver;
+
+	private final Map<String, Origin> origins = new LinkedHashMap<>();
+
+	private final Map<String, Object> values = new HashMap<>();
+
+	/** Name of the lane, or null for the queue. */
+	private final @Nullable String lane;
+
+	private final @Nullable Lane laneProperties;
+
+	SettingLookup(QueueDefinition definition, String listenerKey, KafkaQueueProperties properties,
+			Environment environment, UnaryOperator<String> expressionResolver) {
+		this(definition, listenerKey, properties, environment, expressionResolver, null, null);
+	}
+
+	private SettingLookup(QueueDefinition definition, String listenerKey, KafkaQueueProperties properties,
+			Environment environment, UnaryOperator<String> expressionResolver, @Nullable String lane,
+			@Nullable Lane laneProperties) {
+		this.lane = lane;
+		this.laneProperties = laneProperties;
+		this.definition = definition;
+		this.listenerKey = listenerKey;
+		this.properties = properties;
+		this.environment = environment;
+		this.expressionResolver = expressionResolver;
+	}
+
+	/** Lookup for a lane, whose settings override those of the queue. */
+	SettingLookup forLane(String name, Lane ofLane) {
+		return new SettingLookup(this.definition, this.listenerKey, this.properties, this.environment,
+				this.expressionResolver, name, ofLane);
+	}
+
+	/**
+	 * Copies the origins of the values that a lane sets itself into this lookup of its
+	 * queue.
+	 */
+	void copyLaneOrigins(SettingLookup ofLane) {
+		ofLane.origins.forEach((key, origin) -> {
+			if (key.startsWith(LANES)) {
+				this.origins.put(key, origin);
+			}
+		});
+	}
+
+	/** Replaces the displayed text of a value. */
+	void setDisplayedValue(String key, String text) {
+		this.origins.computeIfPresent(key, (same, origin) -> new Origin(text, origin.source()));
+	}
+
+	/**
+	 * Lowers a number to a limit, unless the application has set the number.
+	 * @param source the origin to display for the lowered value
+	 */
+	void lowerDefault(String key, int limit, String source) {
+		if (get(key, Integer.class) > limit
+				&& Origin.BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source())) {
+			setEffectiveValue(key, recordOrigin(key, limit, source));
+		}
+	}
+
+	Map<String, Origin> origins() {
+		return this.origins;
+	}
+
+	/**
+	 * Builds the effective properties. Defaults that follow from other settings must be
+	 * derived first.
+	 * @param omitted keys and groups that do not apply, and stay null
+	 */
+	QueueProperties resolve(Set<String> omitted) {
+		return resolve(QueueProperties.class, new SettingKey("", List.of()), omitted);
+	}
+
+	private <T> T resolve(Class<T> type, SettingKey group, Set<String> omitted) {
+		@Nullable Object[] arguments = CHILDREN.computeIfAbsent(group.name(), (name) -> group.children(type))
+			.stream()
+			.map((key) -> {
+				if (omitted.contains(key.name())) {
+					return null;
+				}
+				Object value = key.type().isRecord() ? resolve(key.type(), key, omitted) : find(key.name());
+				Assert.state(value != null || key.isOptional(), () -> key.name() + " has no default");
+				return value;
+			})
+			.toArray();
+		return BeanUtils.instantiateClass(BeanUtils.getResolvableConstructor(type), arguments);
+	}
+
+	/**
+	 * Returns the value of a setting, or null if it has none. It also records the value's
+	 * origin, so callers may ignore the result and only prepare an error message.
+	 */
+	@Nullable Object find(String key) {
+		return find(key, keyOf(key).builtIn());
+	}
+
+	/**
+	 * Returns the value of a setting. If it is not set, the given default applies from
+	 * now on. That default is ignored if an earlier lookup has already found a value,
+	 * even the built-in one.
+	 */
+	@SuppressWarnings("unchecked")
+	<T> T derive(String key, T builtIn) {
+		return (T) Objects.requireNonNull(find(key, builtIn));
+	}
+
+	/** The value of a setting that has a default. */
+	<T> T get(String key, Class<T> type) {
+		return type.cast(Objects.requireNonNull(find(key)));
+	}
+
+	/** Changes the value in effect, but not the one that is displayed. */
+	void setEffectiveValue(String key, Object value) {
+		this.values.put(key, value);
+	}
+
+	private @Nullable Object find(String key, @Nullable Object builtIn) {
+		if (this.values.containsKey(key)) {
+			return this.values.get(key);
+		}
+		Object found = firstValue(keyOf(key), builtIn);
+		// Properties files keep trailing spaces and quotes, so they are removed. The
+		// group keeps them, because under another name it would lose its offsets.
+		Object value = (found instanceof String text && !key.equals("group")) ? Quotes.strip(text) : found;
+		// A value that comes from an adopted listener is exempt from the limits.
+		boolean isFromAdoptedListener = adopted() != null && !isUnderId(key) && !AdoptedSettings.inherits(key);
+		String limits = (value != null && !isFromAdoptedListener) ? keyOf(key).brokenLimits(value) : null;
+		if (limits != null) {
+			throw refusal(key, limits);
+		}
+		if (value != null) {
+			setEffectiveValue(key, value);
+		}
+		return value;
+	}
+
+	private static SettingKey keyOf(String name) {
+		return Objects.requireNonNull(KEYS.get(name), name);
+	}
+
+	/**
+	 * Returns the value of the first level that sets a key, and records its origin.
+	 * {@code dlq.topic: none} is not taken as a topic name; it sets {@code dlq.enabled}
+	 * instead. A lane's own value is also recorded under {@code lanes.named}, where
+	 * {@link #laneThatSets} finds it.
+	 */
+	private @Nullable Object firstValue(SettingKey setting, @Nullable Object builtIn) {
+		String key = setting.name();
+		for (Level level : Level.values()) {
+			Object value = valueAt(level, setting);
+			if (value != null && !(key.equals(DLQ_TOPIC) && isNone(value))) {
+				recordOrigin(key, value, source(level, setting));
+				return (level == Level.LANE)
+						? recordOrigin(LANES + this.lane + "." + key, value, source(level, setting)) : value;
+			}
+			if (key.equals(DLQ_ENABLED) && hasNoDeadLetterTopic(level)) {
+				return recordOrigin(key, false, source(level, keyOf(DLQ_TOPIC)));
+			}
+		}
+		return (builtIn != null) ? recordOrigin(key, builtIn, Origin.BUILT_IN) : null;
+	}
+
+	/**
+	 * Whether a level switches dead letters off with {@code dlq.topic: none}, which
+	 * stands for {@code dlq.enabled: false} at that level. In the defaults, it counts
+	 * only if no higher level sets a topic.
+	 */
+	private boolean hasNoDeadLetterTopic(Level level) {
+		SettingKey topic = keyOf(DLQ_TOPIC);
+		return isNone(valueAt(level, topic)) && (level != Level.DEFAULTS || EnumSet.range(Level.LANE, Level.ANNOTATION)
+			.stream()
+			.allMatch((higher) -> valueAt(higher, topic) == null));
+	}
+
+	/**
+	 * Whether a value means "none". That includes {@code false}, because YAML reads
+	 * {@code off} and {@code no} as {@code false}.
+	 */
+	static boolean isNone(@Nullable Object value) {
+		return value instanceof String text && text.strip().matches("(?i)none|false|off");
+	}
+
+	@Nullable AdoptedSettings adopted() {
+		AdoptedListener listener = this.definition.adopted();
+		return (listener != null) ? new AdoptedSettings(listener, this) : null;
+	}
+
+	@Nullable LetterQueueSettings letters() {
+		return (this.definition.lettersOf() != null) ? new LetterQueueSettings(this.definition.lettersOf()) : null;
+	}
+
+	/**
+	 * Whether a key is set for this lane, or under the queue's id in {@code
+	 * kafka-queue.listeners}.
+	 */
+	boolean isUnderId(String key) {
+		return keyOf(key).valueIn(this.laneProperties) != null || keyOf(key).valueIn(queueProperties()) != null;
+	}
+
+	Duration shutdownPhase() {
+		return Binder.get(this.environment)
+			.bind(SHUTDOWN_PHASE, Duration.class)
+			.orElseGet(() -> Duration.ofSeconds(30));
+	}
+
+	private @Nullable Object valueAt(Level level, SettingKey setting) {
+		LetterQueueSettings letters = letters();
+		if (letters != null && level == Level.ANNOTATION) {
+			return letters.valueOf(setting.name());
+		}
+		if (letters != null && level.compareTo(Level.DEFAULTS) >= 0 && !LetterQueueSettings.inherits(setting.name())) {
+			return null;
+		}
+		AdoptedSettings adopted = adopted();
+		return switch (level) {
+			case LANE -> setting.valueIn(this.laneProperties);
+			case QUEUE -> setting.valueIn(queueProperties());
+			case ANNOTATION ->
+				(adopted != null) ? adopted.valueOf(setting.name()) : (this.definition.settings() != null)
+						? setting.valueIn(this.definition.settings()) : annotated(setting);
+			case DEFAULTS -> (adopted == null || AdoptedSettings.inherits(setting.name()))
+					? setting.valueIn(this.properties.defaults()) : null;
+		};
+	}
+
+	private String source(Level level, SettingKey setting) {
+		return switch (level) {
+			case LANE -> source(lanePropertyName(setting.name()));
+			case QUEUE -> source(queuePropertyName(setting.name()));
+			case ANNOTATION -> (adopted() != null) ? "the adopted @KafkaListener on " + this.definition.methodName()
+					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
+							: (this.definition.settings() != null) ? this.definition.methodName()
+									: describeAttribute(setting.definition().attribute());
+			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
+		};
+	}
+
+	private @Nullable Object annotated(SettingKey setting) {
+		String attribute = setting.definition().attribute();
+		String text = attribute.isEmpty() ? "" : attribute(attribute).strip();
+		if (text.isEmpty()) {
+			return null;
+		}
+		try {
+			Object value = setting.parse(text);
+			if (!isOfLane()) {
+				MissingUnits.check(describeAttribute(attribute), text, value);
+			}
+			return value;
+		}
+		catch (ConversionException ex) {
+			throw new QueueConfigurationException(
+					describeAttribute(attribute) + " is '" + text + "', which is not " + setting.format() + ".",
+					"Correct the attribute, or remove it.");
+		}
+	}
+
+	private String attribute(String name) {
+		Object value = AnnotationUtils.getValue(this.definition.annotation(), name);
+		return (value instanceof Class<?>[] types)
+				? Stream.of(types).map(Class::getName).collect(Collectors.joining(","))
+				: this.expressionResolver.apply(String.valueOf(Objects.requireNonNull(value, name)));
+	}
+
+	private String describeAttribute(String attribute) {
+		return "'" + attribute + "' of @QueueListener on " + this.definition.methodName();
+	}
+
+	private Object recordOrigin(String key, Object value, String source) {
+		this.origins.put(key, new Origin(SettingKey.text(value), source));
+		return value;
+	}
+
+	/**
+	 * Returns the full name of a key of this lane. The lanes may be configured under the
+	 * queue or in the defaults.
+	 */
+	private ConfigurationPropertyName lanePropertyName(String key) {
+		String name = "lanes.named"
+				+ (ConfigurationPropertyName.isValid(this.lane) ? "." + this.lane : "[" + this.lane + "]") + "." + key;
+		QueueProperties own = queueProperties();
+		boolean isOwn = own != null && own.lanes() != null && own.lanes().named() != null;
+		return isOwn ? queuePropertyName(name) : PREFIX.append("defaults").append(name);
+	}
+
+	/** The queue's own properties, or null. */
+	@Nullable QueueProperties queueProperties() {
+		return this.properties.listener(this.listenerKey);
+	}
+
+	private ConfigurationPropertyName queuePropertyName(String key) {
+		String id = this.listenerKey;
+		boolean plain = !id.contains(".") && ConfigurationPropertyName.isValid(id);
+		return PREFIX.append("listeners").append(plain ? id : "[" + id + "]").append(key);
+	}
+
+	private String source(ConfigurationPropertyName name) {
+		ConfigurationProperty property = propertyOf(name);
+		return name + ((property != null && property.getOrigin() != null) ? " (" + property.getOrigin() + ")" : "");
+	}
+
+	private @Nullable ConfigurationProperty propertyOf(ConfigurationPropertyName name) {
+		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
+			ConfigurationProperty property = source.getConfigurationProperty(name);
+			if (property == null && source instanceof IterableConfigurationPropertySource names) {
+				// A list or map has no origin itself, so take that of an element. Also
+				// accept other spellings of the queue's id.
+				property = names.stream()
+					.filter((other) -> name.isAncestorOf(other) || (PREFIX.isAncestorOf(other)
+							&& Names.fold(other.toString()).equals(Names.fold(name.toString()))))
+					.findFirst()
+					.map(source::getConfigurationProperty)
+					.orElse(null);
+			}
+			if (property != null) {
+				return property;
+			}
+		}
+		return null;
+	}
+
+	/**
+	 * Returns the name of this lane if it sets a key with a prefix itself, otherwise "".
+	 * Only keys that were already looked up count.
+	 */
+	String laneThatSets(String prefix) {
+		return (this.lane != null
+				&& this.origins.keySet().stream().anyMatch((key) -> key.startsWith(LANES + this.lane + "." + prefix)))
+						? this.lane : "";
+	}
+
+	/** Whether a key is set neither for the lane nor for the queue. */
+	boolean isFromDefaults(String key) {
+		return EnumSet.range(Level.LANE, Level.ANNOTATION)
+			.stream()
+			.allMatch((level) -> valueAt(level, keyOf(key)) == null);
+	}
+
+	/** Whether a text is set for the queue itself, and is not empty. */
+	boolean queueHas(String key) {
+		SettingLookup ofQueue = new SettingLookup(this.definition, this.listenerKey, this.properties, this.environment,
+				this.expressionResolver);
+		return ofQueue.find(key) instanceof String text && !text.isEmpty();
+	}
+
+	boolean isOfLane() {
+		return this.lane != null;
+	}
+
+	/** Rejects the value of a key unless the condition holds. */
+	void require(boolean condition, String key, String expected) {
+		if (!condition) {
+			throw refusal(key, expected);
+		}
+	}
+
+	/** Exception for an invalid value, or for a missing one. */
+	QueueConfigurationException refusal(String key, String expected) {
+		boolean ofLane = this.lane != null && this.origins.containsKey(LANES + this.lane + "." + key);
+		return new QueueConfigurationException(describeValue(key) + "; it must be " + expected + ".",
+				"Set " + (ofLane ? lanePropertyName(key) : queuePropertyName(key)) + " to a valid value.");
+	}
+
+	/** Exception for a setting that has no effect in this configuration. */
+	QueueConfigurationException superfluous(String key, String reason, String action) {
+		return new QueueConfigurationException(describeValue(key) + ", but " + reason + ".", action);
+	}
+
+	private String describeValue(String key) {
+		Origin origin = this.origins.get(key);
+		return "Queue '" + this.definition.id() + "'" + ((this.lane != null) ? ", lane '" + this.lane + "'" : "") + ": "
+				+ key + " is " + ((origin != null) ? origin.value() + ", set by " + origin.source() : "not set");
+	}
+
+	/** Where a value is set, in the order of precedence. */
+	private enum Level {
+
+		LANE, QUEUE, ANNOTATION, DEFAULTS
+
+	}
+
+}

@@ -1,0 +1,97 @@
+package io.queuestarter.internal.autoconfigure.startup;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+import io.queuestarter.internal.autoconfigure.condition.SwitchCondition;
+import io.queuestarter.internal.autoconfigure.settings.InvisibleCharacters;
+import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
+import io.queuestarter.internal.autoconfigure.settings.MisplacedKeys;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
+import io.queuestarter.internal.spring.push.PushHandler;
+
+/**
+ * Warns at startup of configuration that queues ignore, or treat differently than users
+ * may expect, such as {@code spring.kafka.listener.auto-startup}.
+ *
+ * @param definitions the queues of the application
+ * @param environment its properties
+ * @param beans its beans
+ */
+public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironment environment,
+		ListableBeanFactory beans) implements SmartInitializingSingleton {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(StartupWarnings.class);
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		MisplacedKeys.in(this.environment).forEach(LOGGER::warn);
+		Optional.ofNullable(ConditionEvaluationReport.find(this.beans)).ifPresent(this::warnOfLateSwitches);
+		if (this.definitions.ids().isEmpty()) {
+			return;
+		}
+		List<QueueDefinition> queues = this.definitions.all()
+			.stream()
+			.filter((queue) -> queue.adopted() == null && queue.lettersOf() == null)
+			.toList();
+		if (!queues.isEmpty()) {
+			logPlainListenerSettings();
+			warnOfIgnoredAutoStartup(queues);
+			List<QueueDefinition> annotated = queues.stream()
+				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
+				.toList();
+			new IgnoredFactorySettings(this.beans).warn(annotated);
+			if (this.beans instanceof ConfigurableListableBeanFactory factory) {
+				new PayloadMapperNotice(factory).log(annotated);
+			}
+		}
+		InvisibleCharacters.inKeys(this.environment)
+			.ifPresent((problem) -> LOGGER.warn("{} {}", problem, InvisibleCharacters.FIX));
+	}
+
+	private void warnOfLateSwitches(ConditionEvaluationReport report) {
+		for (String key : SwitchCondition.changedSince(report, this.environment)) {
+			LOGGER.warn(
+					"{} is set too late, because Spring has already chosen its beans. Set it in a configuration file or an environment variable",
+					KeyOrigins.of(key, this.environment));
+		}
+	}
+
+	private void logPlainListenerSettings() {
+		Map<String, Object> listener = Binder.get(this.environment)
+			.bind("spring.kafka.listener", Bindable.mapOf(String.class, Object.class))
+			.orElseGet(Map::of);
+		if (!listener.isEmpty()) {
+			LOGGER.info("spring.kafka.listener.{} applies to @KafkaListener methods only",
+					new TreeSet<>(listener.keySet()));
+		}
+	}
+
+	private void warnOfIgnoredAutoStartup(List<QueueDefinition> queues) {
+		String key = "spring.kafka.listener.auto-startup";
+		List<String> starting = queues.stream()
+			.filter((queue) -> queue.factory() == null && queue.annotation().autoStartup().isBlank())
+			.map(QueueDefinition::id)
+			.sorted()
+			.toList();
+		if (!starting.isEmpty() && !Binder.get(this.environment).bind(key, Boolean.class).orElseGet(() -> true)) {
+			LOGGER.warn(
+					"{} is false, but queues {} start and consume. To keep one stopped, set autoStartup = \"{}\" on its @QueueListener",
+					key, starting, "${" + key + ":true}");
+		}
+	}
+
+}
