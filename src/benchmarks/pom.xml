@@ -20,7 +20,6 @@
 		<!-- Lives on starters, as applications do -->
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<exec.skip>false</exec.skip>
-		<concurrency-limits.version>0.5.4</concurrency-limits.version>
 		<!-- What runs: JMH, jcstress, or a load program of this module -->
 		<benchmark>org.openjdk.jmh.Main</benchmark>
 		<!-- Its arguments, for example -Darguments="LedgerBenchmark -f 1" -->

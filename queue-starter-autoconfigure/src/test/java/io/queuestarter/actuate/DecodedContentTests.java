@@ -144,9 +144,6 @@ class DecodedContentTests {
 		assertThat(pages.get(0).body()).contains("\"records\":[]", "\"nextCursor\":null",
 				pages.get(1).body().replaceFirst(".*(\"gaps\":\\[\".*?]).*", "$1"));
 		assertThat(ops.get(search + "&cursor=" + cursor.substring(0, cursor.length() - 8)).status()).isEqualTo(400);
-		// An earlier release does not know the separator.
-		assertThat(ops.get(search + "&cursor=" + cursor.replace("--last--", "--none--")).body())
-			.contains("\"records\":[]");
 	}
 
 	private ProducerRecord<byte[], byte[]> crashLetterOfTheFirstRecord() throws IOException {

@@ -26,30 +26,28 @@ import java.util.zip.CRC32C;
  * </ul>
  * <p>
  * A {@link CrashMark}, by which the next owner detects a crash, precedes the settled
- * offsets as three numbers: step, crashes and offset. The letter is then in upper case,
- * and format versions before 6 ignore the text. A {@link HandoverMark} takes the same
- * place, as the step {@code NONE}, its position and its offset. Format versions 6 to 13
- * read that as "no crash", and keep the settled offsets. The {@link EndMark} is written
- * in a similar way.
+ * offsets as three numbers: step, crashes and offset. The letter is then in upper case. A
+ * {@link HandoverMark} takes the same place, as the step {@code NONE}, its position and
+ * its offset. The {@link EndMark} is written in a similar way.
  * <p>
- * Two flags are stored by <em>padding</em> a varint with one more byte of value 0.
- * Earlier versions can read such a text, because the number keeps its value:
+ * Two flags are stored by <em>padding</em> a varint with one more byte of value 0. The
+ * number keeps its value:
  * <ul>
  * <li>{@link CrashMark#START}, which is written at every start, pads the end of the
  * started offsets.</li>
- * <li>The end of a gap pads the length of the unsettled run before it. Format versions
- * before 9 miss only the gaps. A bitmap cannot mark gaps, so a partition with gaps uses a
- * bitmap only if the run lengths do not fit.</li>
+ * <li>The end of a gap pads the length of the unsettled run before it. A bitmap cannot
+ * mark gaps, so a partition with gaps uses a bitmap only if the run lengths do not
+ * fit.</li>
  * </ul>
  * <p>
  * A {@link CopyMark} pads the last run length, or extends the bitmap, by up to three such
  * bytes. It is left out if they do not fit.
  * <p>
- * With {@link DeferredKey deferred keys}, the prefix is {@code qs5}. Earlier versions
- * would take their records for finished, but ignore a text with that prefix. After the
- * mark, it has the <em>front</em>, which is the first offset that is not settled, then
- * the number of keys, and the digest, offset and number of records of each. The settled
- * offsets are relative to the front.
+ * With {@link DeferredKey deferred keys}, the prefix is {@code qs5}, because a reader of
+ * {@code qs2} would take their records for finished. After the mark, the text has the
+ * <em>front</em>, which is the first offset that is not settled, then the number of keys,
+ * and the digest, offset and number of records of each. The settled offsets are relative
+ * to the front.
  * <p>
  * Tools that translate offsets between clusters may copy the text next to another offset.
  * The checksum includes the watermark, so it then fails. If the offset stays the same,
