@@ -6,8 +6,6 @@ import java.time.Instant;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-import io.queuestarter.internal.base.clock.TimeSource;
-
 /**
  * Schedules a record for later, by adding a header before you send it. Queues do not
  * process the record before that time.
@@ -40,7 +38,7 @@ public final class QueueSchedule {
 	 * @throws IllegalArgumentException if the time is more than 30 days ahead
 	 */
 	public static <K, V> ProducerRecord<K, V> at(Instant time, ProducerRecord<K, V> record) {
-		if (time.isAfter(TimeSource.SYSTEM.now().plus(MAX_DELAY))) {
+		if (time.isAfter(Instant.now().plus(MAX_DELAY))) {
 			throw new IllegalArgumentException("'time' must be at most 30 days ahead: " + time);
 		}
 		record.headers().remove(HEADER);

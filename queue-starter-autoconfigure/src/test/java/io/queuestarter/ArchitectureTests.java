@@ -183,9 +183,10 @@ class ArchitectureTests {
 					&& (access.getTargetOwner().getSimpleName() + "." + access.getName()).matches(
 							"(Delivery|DeliveryHistory|PolledRecord).(<init>|claim|clear|sequence)|Attempt.<init>|PartitionRange.(settled|released)")));
 
+	/** The application calls {@code QueueSchedule}, outside of any queue. */
 	@ArchTest
 	static final ArchRule onlyTimeSourceReadsTheSystemClockOrSleeps = noClasses().that()
-		.doNotBelongToAnyOf(TimeSource.class)
+		.doNotBelongToAnyOf(TimeSource.class, QueueSchedule.class)
 		.should()
 		.accessTargetWhere(DescribedPredicate.describe("it is the system's time", (JavaAccess<?> access) -> access
 			.getTarget()
@@ -201,7 +202,7 @@ class ArchitectureTests {
 	static final ArchRule partsBelowSpringAreGivenTheirClock = noClasses().that()
 		.resideInAnyPackage("..base..", "..engine..", "..control..", "..view..", "..actuate..")
 		.and()
-		.haveNameNotMatching(".*\\.(Deserializers|PartDecoder|LogContext|HandlerEnvironment)")
+		.haveNameNotMatching(".*\\.(TimeSource|Deserializers|PartDecoder|LogContext|HandlerEnvironment)")
 		.should()
 		.accessField(TimeSource.class, "SYSTEM");
 

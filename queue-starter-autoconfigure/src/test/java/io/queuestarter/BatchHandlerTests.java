@@ -142,13 +142,13 @@ class BatchHandlerTests {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 4);
 
 			assertThat(letter.value()).isEqualTo("bad");
-			assertThat(letter.attempts()).isEqualTo(3);
+			assertThat(letter.attempts()).isEqualTo(10);
 			assertThat(letter.reason()).isEqualTo("retries_exhausted");
 			assertThat(letter.exception()).isEqualTo(IllegalStateException.class.getName());
 			List<List<String>> batches = app.bean(FailingUpTo.class).batches;
 			assertThat(batches.get(0)).containsExactly("a", "bad", "b", "c");
 			assertThat(batches).filteredOn((batch) -> batch.contains("a")).hasSize(1);
-			assertThat(batches).filteredOn((batch) -> batch.contains("bad")).hasSize(3);
+			assertThat(batches).filteredOn((batch) -> batch.contains("bad")).hasSize(10);
 			assertThat(batches).contains(List.of("b", "c"));
 			assertThat(app.queue("batch").outcomes().acknowledgedCount()).isEqualTo(3);
 		}
@@ -162,7 +162,7 @@ class BatchHandlerTests {
 			List<DeadLetter> letters = DeadLetter.await(topic, 3);
 
 			assertThat(letters).extracting(DeadLetter::value).containsExactlyInAnyOrder("bad 1", "bad 2", "bad 3");
-			assertThat(letters).extracting(DeadLetter::attempts).containsOnly(3);
+			assertThat(letters).extracting(DeadLetter::attempts).containsOnly(10);
 			assertThat(app.bean(FailingUpTo.class).batches).contains(List.of("bad 1", "bad 2", "bad 3"),
 					List.of("bad 2", "bad 3"));
 		}
@@ -177,7 +177,7 @@ class BatchHandlerTests {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 6);
 
 			assertThat(letters).extracting(DeadLetter::value, DeadLetter::reason, DeadLetter::attempts)
-				.containsExactlyInAnyOrder(tuple("bad", "retries_exhausted", 3), tuple("reject", "nack", 1));
+				.containsExactlyInAnyOrder(tuple("bad", "retries_exhausted", 10), tuple("reject", "nack", 1));
 			List<List<String>> batches = app.bean(NamingFailures.class).batches;
 			assertThat(batches.get(0)).hasSize(6);
 			assertThat(batches).filteredOn((batch) -> batch.contains("a") || batch.contains("b") || batch.contains("c"))
@@ -346,10 +346,10 @@ class BatchHandlerTests {
 		try (QueueApp app = app(NegativelyAcknowledging.class, topic).start()) {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 3);
 
-			assertThat(DeadLetter.awaitOne(topic).attempts()).isEqualTo(3);
+			assertThat(DeadLetter.awaitOne(topic).attempts()).isEqualTo(10);
 			List<List<String>> batches = app.bean(NegativelyAcknowledging.class).batches;
 			assertThat(batches).filteredOn((batch) -> batch.contains("a")).hasSize(1);
-			assertThat(batches).filteredOn((batch) -> batch.contains("nack")).hasSize(3);
+			assertThat(batches).filteredOn((batch) -> batch.contains("nack")).hasSize(10);
 			assertThat(batches).contains(List.of("b"));
 		}
 	}

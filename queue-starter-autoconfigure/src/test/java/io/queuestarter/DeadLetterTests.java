@@ -80,8 +80,8 @@ class DeadLetterTests {
 			assertThat((Object) letter.record().key()).isNull();
 			assertThat((Object) letter.record().value()).isNull();
 			assertThat(letter.reason()).isEqualTo("retries_exhausted");
-			assertThat(letter.attempts()).isEqualTo(3);
-			assertThat(app.bean(Failing.class).headers).hasSize(3);
+			assertThat(letter.attempts()).isEqualTo(10);
+			assertThat(app.bean(Failing.class).headers).hasSize(10);
 		}
 	}
 
@@ -170,7 +170,7 @@ class DeadLetterTests {
 				.contains("Caused by: java.io.UncheckedIOException");
 			assertThat(letter.text(DeadLetterHeaders.LISTENER)).isEqualTo("dead");
 			assertThat(letter.reason()).isEqualTo("retries_exhausted");
-			assertThat(letter.attempts()).isEqualTo(3);
+			assertThat(letter.attempts()).isEqualTo(10);
 		}
 	}
 

@@ -31,9 +31,9 @@ class FailureTests {
 			DeadLetter letter = DeadLetter.awaitOne(topic);
 
 			assertThat(letter.value()).isEqualTo("bad");
-			assertThat(letter.attempts()).isEqualTo(3);
+			assertThat(letter.attempts()).isEqualTo(10);
 			assertThat(letter.reason()).isEqualTo("retries_exhausted");
-			assertThat(app.bean(Charges.class).calls).hasValue(3);
+			assertThat(app.bean(Charges.class).calls).hasValue(10);
 		}
 	}
 

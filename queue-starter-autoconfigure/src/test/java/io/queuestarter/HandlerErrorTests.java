@@ -128,7 +128,7 @@ class HandlerErrorTests {
 			assertThat(letters).hasSize(4).allSatisfy((letter) -> {
 				assertThat(letter.exception()).isEqualTo(HostileException.class.getName());
 				assertThat(letter.reason()).isEqualTo("retries_exhausted");
-				assertThat(letter.attempts()).isEqualTo(3);
+				assertThat(letter.attempts()).isEqualTo(10);
 			});
 			assertThat(app.queue("hostile").figures().retryWaiting()).isZero();
 			assertThat(app.queue("hostile").copyWriter().counts().waiting()).isZero();

@@ -75,7 +75,7 @@ class HandlerResultTests {
 
 		try (QueueApp app = QueueApp.of(type).with("topic", topic).start()) {
 			ResultHandler handler = app.bean(type);
-			for (int attempt = 1; attempt <= 3; attempt++) {
+			for (int attempt = 1; attempt <= 10; attempt++) {
 				int number = attempt;
 				QueueApp.eventually().until(() -> handler.attempts.getOrDefault("fails-later", 0) == number);
 				handler.takeResult("fails-later").completeExceptionally(new KafkaException("later"));
@@ -85,7 +85,7 @@ class HandlerResultTests {
 
 			assertThat(letters).hasSize(5).allSatisfy((letter) -> {
 				assertThat(letter.reason()).isEqualTo("retries_exhausted");
-				assertThat(letter.attempts()).isEqualTo(3);
+				assertThat(letter.attempts()).isEqualTo(10);
 			});
 			assertThat(letters).extracting(DeadLetter::value, DeadLetter::exception)
 				.containsExactlyInAnyOrder(tuple("fails-later", KafkaException.class.getName()),
@@ -93,7 +93,7 @@ class HandlerResultTests {
 						tuple("cancelled", CancellationException.class.getName()),
 						tuple("null", NullPointerException.class.getName()),
 						tuple("throws", KafkaException.class.getName()));
-			failing.forEach((value) -> assertThat(handler.attempts).containsEntry(value, 3));
+			failing.forEach((value) -> assertThat(handler.attempts).containsEntry(value, 10));
 			assertThat(app.queue("results").figures().inFlight()).isZero();
 			assertThat(app.queue("results").outcomes().acknowledgedCount()).isOne();
 		}
@@ -228,7 +228,7 @@ class HandlerResultTests {
 			List<DeadLetter> letters = DeadLetter.await(topic, 2);
 			awaitCommitted("results-ack", topic, 2);
 
-			assertThat(letters).extracting(DeadLetter::attempts).containsExactly(3, 3);
+			assertThat(letters).extracting(DeadLetter::attempts).containsExactly(10, 10);
 			assertThat(app.queue("acknowledging").figures().inFlight()).isZero();
 		}
 	}
@@ -248,7 +248,7 @@ class HandlerResultTests {
 			awaitCommitted("results-messaging", topic, 2);
 
 			assertThat(letters).hasSize(2).allSatisfy((letter) -> {
-				assertThat(letter.attempts()).isEqualTo(3);
+				assertThat(letter.attempts()).isEqualTo(10);
 				assertThat(letter.reason()).isEqualTo("retries_exhausted");
 				assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN))
 					.isEqualTo(IllegalStateException.class.getName());

@@ -182,8 +182,8 @@ class HandlerSignatureTests {
 			DeadLetter letter = DeadLetter.awaitOne(topic);
 
 			assertThat(letter.reason()).isEqualTo("retries_exhausted");
-			assertThat(letter.attempts()).isEqualTo(3);
-			assertThat(app.bean(Deciding.class).calls).hasSize(3);
+			assertThat(letter.attempts()).isEqualTo(10);
+			assertThat(app.bean(Deciding.class).calls).hasSize(10);
 			awaitCommitted("signature-deciding", topic, 1);
 		}
 	}

@@ -162,7 +162,7 @@ class LaneTests {
 			assertThat(test.attempts()).isEqualTo(1);
 			assertThat(test.text("tenancy")).isEqualTo("test");
 			assertThat(prod.value()).isEqualTo("bad prod");
-			assertThat(prod.attempts()).isEqualTo(3);
+			assertThat(prod.attempts()).isEqualTo(10);
 			assertThat(app.queue("lanes").topics().deadLetters()).containsExactlyInAnyOrder(topic + "-dlq",
 					topic + "-test-dlq");
 		}

@@ -189,7 +189,7 @@ class PoisonRecordTests {
 
 			assertThat(letter.bytes("__TypeId__")).isEqualTo(bytes(Person.class.getName()));
 			assertThat(letter.record().value()).isEqualTo(record.value());
-			assertThat(letter.attempts()).isEqualTo(3);
+			assertThat(letter.attempts()).isEqualTo(10);
 			assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_MESSAGE)).isEqualTo("Person[name=Ann]");
 		}
 	}

@@ -136,7 +136,7 @@ class RetryTests {
 			List<DeadLetter> letters = DeadLetter.await(topic, 1);
 			awaitCommitted(topic, 1);
 
-			assertThat(letters).extracting(DeadLetter::attempts).containsExactly(3);
+			assertThat(letters).extracting(DeadLetter::attempts).containsExactly(10);
 			assertThat(app.queue("retrying").figures().retryWaiting()).isZero();
 		}
 	}

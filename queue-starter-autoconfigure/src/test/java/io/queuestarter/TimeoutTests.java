@@ -112,9 +112,7 @@ class TimeoutTests {
 		Broker.send(topic, null, "lost");
 		Broker.sendNumbers(topic, 1, 99);
 
-		try (QueueApp app = QueueApp.of(NeverCompleting.class)
-			.with("topic", topic)
-			.with("kafka-queue.defaults.timeout", "1s")
+		try (QueueApp app = withThreeTimeouts(NeverCompleting.class, topic)
 			.with("kafka-queue.defaults.dispatch.max-in-flight", 1)
 			.start()) {
 			DeadLetter letter = DeadLetter.awaitOne(topic);
@@ -190,7 +188,15 @@ class TimeoutTests {
 	}
 
 	private static QueueApp app(Class<?> handler, String topic) {
-		return QueueApp.of(handler).with("topic", topic).with("kafka-queue.defaults.timeout", "1s").start();
+		return withThreeTimeouts(handler, topic).start();
+	}
+
+	/** Ten timeouts and their delays would take nearly as long as a test may wait. */
+	private static QueueApp.Builder withThreeTimeouts(Class<?> handler, String topic) {
+		return QueueApp.of(handler)
+			.with("topic", topic)
+			.with("kafka-queue.defaults.timeout", "1s")
+			.with("kafka-queue.defaults.retry.max-attempts", 3);
 	}
 
 	private static void awaitCommitted(String topic, long offset) {

@@ -71,11 +71,11 @@ class UserCodeFaultTests {
 
 			assertThat(letters).hasSize(6);
 			assertLetter(letters, "decode-checked", "undecodable", 1);
-			assertLetter(letters, "decode-error", "retries_exhausted", 3);
-			assertLetter(letters, "filter-checked", "retries_exhausted", 3);
-			assertLetter(letters, "filter-error", "retries_exhausted", 3);
-			assertLetter(letters, "handle-checked", "retries_exhausted", 3);
-			assertLetter(letters, "handle-error", "retries_exhausted", 3);
+			assertLetter(letters, "decode-error", "retries_exhausted", 10);
+			assertLetter(letters, "filter-checked", "retries_exhausted", 10);
+			assertLetter(letters, "filter-error", "retries_exhausted", 10);
+			assertLetter(letters, "handle-checked", "retries_exhausted", 10);
+			assertLetter(letters, "handle-error", "retries_exhausted", 10);
 			assertThat(queue.outcomes().acknowledgedCount()).isOne();
 			QueueApp.eventually().until(() -> queue.figures().inFlight() == 0);
 			assertThat(queue.bytes().held()).isZero();

@@ -624,7 +624,7 @@ components:
         limitReason: { $ref: '#/components/schemas/LimitReason', x-right: read, description: Why no more records may be in flight there }
         version: { type: [string, 'null'], x-right: read, description: "Version of its application, or null if unknown" }
         started: { type: [string, 'null'], format: date-time, x-right: read, description: "When its application was started, or null if unknown" }
-        starter: { type: [string, 'null'], x-right: read, description: "Release and commit of Queue Starter, or null up to release 5" }
+        starter: { type: [string, 'null'], x-right: read, description: "Release and commit of Queue Starter, or null if the report has none" }
         stuckCalls: { $ref: '#/components/schemas/StuckCalls', x-right: read, description: "Its calls that still run, although they were cancelled" }
     StuckCalls:
       description: "The calls of one instance that still run, although the queue has cancelled them"

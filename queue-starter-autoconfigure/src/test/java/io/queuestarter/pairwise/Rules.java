@@ -139,7 +139,7 @@ final class Rules {
 	}
 
 	/**
-	 * reference/limits.md, "Limits of deferring": a queue that cannot defer keys repeats
+	 * maintainers/rare-limits.md, "Deferred keys": a queue that cannot defer keys repeats
 	 * all from the committed offset.
 	 */
 	private void expectRepeatsBehindDeferredKeys() {

@@ -89,9 +89,8 @@ class GroupChangeTests {
 	void nameWithASpaceRunsOnlyIfThatGroupHasCommits(int space, String code) {
 		String group = this.topic + Character.toString(space);
 		Stream.of("done", "new").forEach((value) -> Broker.send(this.topic, null, value));
-		assertThatThrownBy(() -> withGroupFromFile(group).start()).rootCause()
-			.hasMessageContainingAll("kafka-queue.listeners.charges.group", code, "no commits",
-					"Remove that character");
+		assertThatThrownBy(() -> withGroupFromFile(group).start()).hasMessageContainingAll(
+				"kafka-queue.listeners.charges.group", code, "no commits", "Remove that character");
 
 		Broker.cluster(Map.of())
 			.groups()

@@ -199,8 +199,8 @@ class AdoptedListenerTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "error-handler,10,1", "queue,3,0" })
-	void oneSettingSwitchesTheRuleForFailures(String rule, int attempts, int errors) {
+	@CsvSource({ "error-handler,1", "queue,0" })
+	void oneSettingSwitchesTheRuleForFailures(String rule, int errors) {
 		send("fails");
 
 		try (QueueApp app = app(listener(new Listeners.OfPayload())).with(key("retry.rule"), rule)
@@ -210,7 +210,7 @@ class AdoptedListenerTests {
 			assertThat(app.log().stacks(Level.ERROR)).isEqualTo(errors);
 			assertThat(app.queue(this.topic).copyWriter().counts().published()).isEqualTo(1);
 		}
-		assertThat(this.calls).hasSize(attempts);
+		assertThat(this.calls).hasSize(10);
 	}
 
 	@Test

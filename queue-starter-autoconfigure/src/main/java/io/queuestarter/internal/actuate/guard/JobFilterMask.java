@@ -1,4 +1,4 @@
-package io.queuestarter.internal.actuate.content;
+package io.queuestarter.internal.actuate.guard;
 
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -13,7 +13,7 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
 import io.queuestarter.actuate.QueueJobsEndpoint;
-import io.queuestarter.internal.actuate.guard.PayloadAccess;
+import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
