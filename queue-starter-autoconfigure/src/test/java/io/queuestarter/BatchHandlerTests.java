@@ -242,7 +242,9 @@ class BatchHandlerTests {
 	void recordsOfABatchThatHoldsAFullWindowAreNotMovedAsideForTheOneAmongThem() {
 		String topic = send("batch-head", "a", "hang");
 
+		// Ten timeouts and their delays would take longer than a test may wait.
 		try (QueueApp app = app(Hanging.class, topic).with("kafka-queue.listeners.batch.timeout", "2s")
+			.with("kafka-queue.listeners.batch.retry.max-attempts", 3)
 			.with("kafka-queue.listeners.batch.batch.size", 2)
 			.with("kafka-queue.listeners.batch.ledger.capacity", 20)
 			.start()) {

@@ -105,7 +105,7 @@ class DeadLetterTests {
 
 			List<Header> sent = List.of(record.headers().toArray());
 			assertThat(List.of(letter.record().headers().toArray())).startsWith(sent.toArray(new Header[0]));
-			assertThat(app.bean(Failing.class).headers).hasSize(3)
+			assertThat(app.bean(Failing.class).headers).hasSize(10)
 				.allSatisfy((headers) -> assertThat(headers).isEqualTo(sent));
 		}
 	}

@@ -107,7 +107,7 @@ class HandlerErrorTests {
 			assertThat(letter.exception()).isEqualTo(InterruptedException.class.getName());
 			assertThat(app.queue("interrupting").outcomes().acknowledgedCount()).isEqualTo(2);
 			assertThat(app.queue("interrupting").state()).isEqualTo(QueueState.RUNNING);
-			assertThat(app.bean(Interrupting.class).flags).hasSize(5).containsOnly(false);
+			assertThat(app.bean(Interrupting.class).flags).hasSize(12).containsOnly(false);
 		}
 	}
 

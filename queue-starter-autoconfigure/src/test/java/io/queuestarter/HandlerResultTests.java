@@ -161,8 +161,9 @@ class HandlerResultTests {
 			assertThat(letters).extracting(DeadLetter::exception)
 				.containsExactlyInAnyOrder(IllegalStateException.class.getName(),
 						IllegalArgumentException.class.getName());
-			assertThat(handler.getStarted()).containsExactlyInAnyOrder("good1", "fails1", "fails2", "fails3", "bad1",
-					"bad2", "bad3");
+			assertThat(handler.getStarted()).hasSize(21)
+				.doesNotHaveDuplicates()
+				.contains("good1", "fails1", "fails10", "bad1", "bad10");
 		}
 	}
 

@@ -77,7 +77,7 @@ class ListenerParityTests {
 		Broker.sendNumbers(topic, 1, 5);
 		try (QueueApp app = app(topic, AsyncBilling.class, Advice.class).start()) {
 			assertThat(DeadLetter.await(topic, 5)).extracting(DeadLetter::reason).containsOnly("retries_exhausted");
-			assertThat(app.bean(Advice.class).calls).hasValue(15);
+			assertThat(app.bean(Advice.class).calls).hasValue(50);
 		}
 	}
 

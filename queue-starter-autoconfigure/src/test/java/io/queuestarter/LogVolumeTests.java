@@ -44,7 +44,7 @@ class LogVolumeTests {
 	void thousandDeadLettersLogAHandfulOfLines() {
 		String topic = Broker.newTopic("log-letters", 1);
 
-		try (QueueApp app = QueueApp.of(Failing.class).with("topic", topic).with("attempts", "3").start();
+		try (QueueApp app = QueueApp.of(Failing.class).with("topic", topic).with("attempts", "10").start();
 				LogLines lines = LogLines.of("io.queuestarter", Level.INFO)) {
 			Broker.sendNumbers(topic, 1, 2000);
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 2000);
@@ -54,7 +54,7 @@ class LogVolumeTests {
 				.filteredOn((line) -> !line.contains("RECORDS_FAILING of queue 'failing'"))
 				.allSatisfy(
 						(line) -> assertThat(line).contains("Queue 'failing': ", "java.lang.IllegalStateException at "))
-				.anySatisfy((line) -> assertThat(line).contains("moved to '" + topic + "-dlq' after 3 attempts"));
+				.anySatisfy((line) -> assertThat(line).contains("moved to '" + topic + "-dlq' after 10 attempts"));
 			assertThat(lines.stacks(Level.WARN)).isZero();
 		}
 	}

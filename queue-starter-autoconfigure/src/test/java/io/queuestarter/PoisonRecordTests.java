@@ -209,7 +209,7 @@ class PoisonRecordTests {
 
 			assertThat(letter.value()).isEqualTo("secret");
 			assertThat(letter.record().key()).isEqualTo(ONE);
-			assertThat(app.bean(InPlace.class).seen).containsExactly("secret", "secret", "secret");
+			assertThat(app.bean(InPlace.class).seen).hasSize(10).containsOnly("secret");
 		}
 	}
 

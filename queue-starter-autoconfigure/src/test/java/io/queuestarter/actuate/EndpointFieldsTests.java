@@ -66,7 +66,7 @@ class EndpointFieldsTests {
 	void eachFieldIsListedWithItsRight() {
 		Set<String> fields = new TreeSet<>();
 		new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
-			.importPackagesOf(QueuesEndpoint.class)
+			.importPackages(QueuesEndpoint.class.getPackageName(), "io.queuestarter.internal.actuate")
 			.stream()
 			.map(JavaClass::reflect)
 			.filter((type) -> Modifier.isPublic(type.getModifiers()) && !NEVER_ANSWERED.contains(type))

@@ -97,14 +97,11 @@ class LiveLimitTests {
 			Answer paused = http.post(QUEUE, Map.of("action", "pause", "reason", "INC-7", "duration", "15 mins"));
 			assertThat(Instant.parse(paused.at("/pauses/0/until"))).isBetween(Instant.now().plusSeconds(14 * 60),
 					Instant.now().plusSeconds(15 * 60));
-			assertThat(paused.at("/command/detail")).doesNotContain("unit");
 
-			Answer bare = http.post(QUEUE, Map.of("action", "pause", "reason", "INC-7", "duration", "360000"));
-			assertThat(Instant.parse(bare.at("/pauses/0/until"))).isBefore(Instant.now().plusSeconds(361));
-			assertThat(bare.at("/command/detail")).startsWith(
-					"'duration' has no unit, so 360000 means milliseconds, and this ends after 360 s. For seconds, send 360000s.");
-			assertThat(http.post(QUEUE + "/rate", Map.of("value", 5, "reason", "INC-7", "duration", 3600))
-				.at("/command/detail")).contains("ends after 3.6 s");
+			assertThat(http.post(QUEUE, Map.of("action", "pause", "reason", "INC-7", "duration", "360000")).status())
+				.isEqualTo(400);
+			assertThat(http.post(QUEUE + "/rate", Map.of("value", 5, "reason", "INC-7", "duration", 3600)).status())
+				.isEqualTo(400);
 		}
 	}
 

@@ -42,7 +42,8 @@ class LongWaitTests {
 		world.finish(MINUTE);
 
 		assertThat(trip.letter).isNotNull();
-		assertThat(trip.starts).extracting((start) -> start / MINUTE).containsExactly(0L, 20L, 40L, 60L, 80L, 100L, 120L, 140L, 160L, 180L);
+		assertThat(trip.starts).extracting((start) -> start / MINUTE)
+			.containsExactly(0L, 20L, 40L, 60L, 80L, 100L, 120L, 140L, 160L, 180L);
 	}
 
 	@ParameterizedTest

@@ -20,7 +20,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("simulation")
 class SlowFailureTests {
 
-	/** The service takes about a second whatever its load is, and declines 14 records. Over 150 slow failures in a row would lower the limit. */
+	/**
+	 * The service takes about a second whatever its load is, and declines 14 records.
+	 * Over 150 slow failures in a row would lower the limit.
+	 */
 	@ParameterizedTest
 	@CsvSource({ "1, 0, 1000, 0", "1, 100, 1000, 0", "1, 300, 1000, 0", "1, 0, 1400, 100", "50, 0, 3000, 0",
 			"50, 100, 1000, 0" })

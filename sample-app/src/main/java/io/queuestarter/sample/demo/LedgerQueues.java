@@ -17,7 +17,8 @@ import org.springframework.util.backoff.FixedBackOff;
 import io.queuestarter.QueueListener;
 
 /**
- * A plain listener and a queue that book the same entries with strict order. <em>Thread-safe.</em>
+ * A plain listener and a queue that book the same entries with strict order.
+ * <em>Thread-safe.</em>
  */
 @Component
 @Profile("ledger")

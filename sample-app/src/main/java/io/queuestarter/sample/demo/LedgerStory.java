@@ -17,7 +17,8 @@ import org.springframework.stereotype.Component;
 
 /**
  * Demo {@code --ledger}. One account always fails, and another imports more entries than
- * a window holds. The other accounts continue in the queue, but not in the plain listener.
+ * a window holds. The other accounts continue in the queue, but not in the plain
+ * listener.
  */
 @Component
 @Profile("ledger")
@@ -62,10 +63,10 @@ final class LedgerStory {
 	/** Runs the demo, and returns whether the promises were kept. */
 	boolean tell() throws InterruptedException {
 		this.console.title("A ledger with strict order");
-		this.console.say(
-				"%d entries a second go to one partition, for %d accounts. One account is locked, so its entries always fail. "
-						+ "A plain listener and a queue book all entries, each account in order. The table counts the entries that wait.",
-				this.demo.rate(), ACCOUNTS);
+		this.console
+			.say("%d entries a second go to one partition, for %d accounts. One account is locked, so its entries always fail. "
+					+ "A plain listener and a queue book all entries, each account in order. The table counts the entries that wait.",
+					this.demo.rate(), ACCOUNTS);
 		this.console.gap();
 		QUEUES.forEach((id) -> Objects.requireNonNull(this.listeners.getListenerContainer(id)).start());
 		this.console.ledgerColumns();

@@ -31,7 +31,8 @@ class LedgerStoryTests {
 			.isZero();
 		assertThat(book.outOfOrder()).isZero();
 		await().atMost(Duration.ofSeconds(30))
-			.until(() -> queues.of(LedgerQueues.PLAIN).waiting(Map.of(LedgerQueues.LOCKED, 5L), (account) -> true) == 0);
+			.until(() -> queues.of(LedgerQueues.PLAIN)
+				.waiting(Map.of(LedgerQueues.LOCKED, 5L), (account) -> true) == 0);
 		assertThat(queues.of(LedgerQueues.PLAIN).outOfOrder()).isZero();
 	}
 

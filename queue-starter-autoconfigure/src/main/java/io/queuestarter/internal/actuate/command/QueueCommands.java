@@ -1,6 +1,5 @@
 package io.queuestarter.internal.actuate.command;
 
-import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,8 +14,6 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.StringUtils;
 
@@ -52,8 +49,6 @@ import io.queuestarter.internal.view.report.verdict.Group;
  * for their confirmations
  */
 public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
-
-	private static final Logger LOGGER = LoggerFactory.getLogger(QueueCommands.class);
 
 	private static final String RESUME = "resume";
 
@@ -126,8 +121,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		requirePauseTarget(queue, target);
 		audited(() -> QueueControl.of(queue).commands().give(pause), () -> this.audit.publishCommand("QUEUE_PAUSED",
 				queue.id(), target, request.by(), reason, request.duration()));
-		return new WebEndpointResponse<>(answer
-			.apply(warnOfMissingUnit(queue, request, this.groupCommands.awaitConfirmation(queue, target, pause))));
+		return new WebEndpointResponse<>(answer.apply(this.groupCommands.awaitConfirmation(queue, target, pause)));
 	}
 
 	/**
@@ -243,26 +237,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 				: () -> QueueControl.of(queue).commands().end(target),
 				() -> this.audit.publishLimitChange(queue.id(), setting.id(), (change != null) ? change.value() : null,
 						request));
-		CommandResult result = this.groupCommands.awaitConfirmation(queue, target, change);
-		return (change != null) ? warnOfMissingUnit(queue, request, result) : result;
-	}
-
-	/**
-	 * Warns in the result and the log if the duration of a command is a bare number. It
-	 * stays milliseconds, because scripts may rely on that, but seconds are more likely
-	 * meant.
-	 */
-	private static CommandResult warnOfMissingUnit(Queue queue, Request request, CommandResult result) {
-		Long millis = (request.duration() != null) ? ValueParser.tryParse(request.duration(), Long.class).orElse(null)
-				: null;
-		if (millis == null) {
-			return result;
-		}
-		String warning = "'duration' has no unit, so " + millis + " means milliseconds, and this ends after "
-				+ BigDecimal.valueOf(millis, 3).stripTrailingZeros().toPlainString() + " s. For seconds, send " + millis
-				+ "s.";
-		LOGGER.warn("Command for queue '{}': {}", queue.id(), warning);
-		return new CommandResult(result.carriedOut(), warning + " " + result.detail());
+		return this.groupCommands.awaitConfirmation(queue, target, change);
 	}
 
 	/**
