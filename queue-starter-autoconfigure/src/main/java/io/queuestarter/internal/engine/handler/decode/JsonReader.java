@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.handler.decode;
 
 import java.lang.reflect.Type;
-import java.math.BigDecimal;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
