@@ -75,7 +75,8 @@ class OutageTests {
 			Broker.send(topic, null, "hangs " + number);
 		}
 
-		try (QueueApp app = app(topic).start()) {
+		// Ten timeouts would take over five minutes; OverloadTests simulates them.
+		try (QueueApp app = app(topic).with("kafka-queue.defaults.retry.max-attempts", 3).start()) {
 			Services services = app.bean(Services.class);
 			QueueApp.eventually().until(() -> app.queue("charges").figures().inFlight() == 60);
 			int sent = send(topic, MINUTE.plusSeconds(35), (number) -> "visa " + number);

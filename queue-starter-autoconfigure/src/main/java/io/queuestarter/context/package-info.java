@@ -1,5 +1,5 @@
 /**
- * Public types for lanes and zones.
+ * The interceptor that passes lane and zone on to the records that a handler sends.
  */
 @NullMarked
 package io.queuestarter.context;

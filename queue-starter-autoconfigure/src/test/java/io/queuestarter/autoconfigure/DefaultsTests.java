@@ -125,6 +125,28 @@ class DefaultsTests {
 			});
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "defaults.reports.exception-messages", "defaults.dlq.exception-details",
+			"listeners.billing.reports.exception-messages", "listeners.billing.dlq.exception-details",
+			"defaults.lanes.named.test.dlq.exception-details" })
+	void deadLetterListenerReportsNoMessagesIfItsQueueDoesNot(String key) {
+		this.billing
+			.withPropertyValues("kafka-queue." + key + "=false", "kafka-queue.defaults.lanes.header=lane",
+					"kafka-queue.defaults.lanes.named.test.values=test")
+			.run((context) -> assertThat(
+					settings(context, "billing-letters").properties().reports().exceptionMessages())
+				.isFalse());
+	}
+
+	@Test
+	void oneDefaultReportsAllSuccessesOfEachKindOfQueue() {
+		this.billing.withBean(Plain.class)
+			.withPropertyValues("kafka-queue.adopt=plain",
+					"kafka-queue.defaults.circuit-breaker.report-all-successes=true")
+			.run((context) -> assertThat(List.of("billing", "billing-letters", "plain"))
+				.allMatch((id) -> settings(context, id).outage().reportsAllSuccesses()));
+	}
+
 	@Test
 	void adoptedListenerCanAskForATakeoverTimeAndAWait() {
 		this.billing.withBean(Plain.class)
@@ -176,9 +198,10 @@ class DefaultsTests {
 	private static void assertHasTheSafeValues(QueueSettings queue) {
 		Map.of("retry.max-attempts", "10", "retry.initial-interval", "PT0.2S", "retry.multiplier", "1.5",
 				"retry.jitter", "0.3", "startup.ready-timeout", "PT1M", "takeover-time", "PT8S",
-				"reports.exception-messages", "true", "circuit-breaker.report-all-successes", "false")
+				"circuit-breaker.report-all-successes", "false")
 			.forEach(
 					(key, value) -> assertThat(queue.origins()).containsEntry(key, new Origin(value, Origin.BUILT_IN)));
+		assertThat(queue.properties().reports().exceptionMessages()).isTrue();
 	}
 
 	private static QueueSettings settings(ApplicationContext context, String id) {

@@ -87,10 +87,11 @@ class ReleasedApiTests {
 
 	/**
 	 * An underscore counts as a dot, so that one name covers a meter in Prometheus, too.
+	 * A field continues the path of its endpoint.
 	 */
 	private static boolean has(String text, String name) {
 		return Pattern.compile("(?<![\\w-])" + Pattern.quote(name.replace('_', '.')) + "(?![\\w-])")
-			.matcher(text.replace('_', '.'))
+			.matcher(text.replace('_', '.').replace(" .", "."))
 			.find();
 	}
 

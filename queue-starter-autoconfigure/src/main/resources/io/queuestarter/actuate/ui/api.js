@@ -3,8 +3,8 @@
 import { withCsrfToken } from './csrf.js';
 import { offerLogin, withLogin } from './login.js';
 
-/** The second type asks for the documented JSON, whatever the application's mapper would write. */
-const ACCEPT = 'application/json';
+// The second type asks an instance of release 7 behind the same balancer for the documented JSON.
+const ACCEPT = 'application/json, application/vnd.queue-starter.page';
 
 const JSON_BODY = { 'Content-Type': 'application/json' };
 

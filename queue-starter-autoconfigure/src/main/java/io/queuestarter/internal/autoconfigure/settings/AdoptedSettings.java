@@ -33,7 +33,8 @@ final class AdoptedSettings {
 	 * The keys of {@code kafka-queue.defaults} that apply. The other defaults are meant
 	 * for ordinary queues, and would change what the listener does.
 	 */
-	private static final Pattern INHERITED_KEYS = Pattern.compile("(buffer|dlq|ledger|reports|retry)\\..*");
+	private static final Pattern INHERITED_KEYS = Pattern
+		.compile("(buffer|dlq|ledger|reports|retry)\\..*|circuit-breaker.report-all-successes");
 
 	/**
 	 * Finds a UUID in the name of a group. Such a group is new at each start and would

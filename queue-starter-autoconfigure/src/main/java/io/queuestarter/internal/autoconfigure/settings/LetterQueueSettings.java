@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ record LetterQueueSettings(Queue mainQueue) {
 	 * delay, reorder or limit the letters.
 	 */
 	private static final Pattern INHERITED_KEYS = Pattern.compile(
-			"(buffer|ledger|startup|shutdown)\\..*|takeover-time|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|jitter|outage-for|crash-search)");
+			"(buffer|ledger|startup|shutdown)\\..*|takeover-time|circuit-breaker.report-all-successes|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|jitter|outage-for|crash-search)");
 
 	private static final int MAX_SLOTS = 16;
 
@@ -60,11 +61,19 @@ record LetterQueueSettings(Queue mainQueue) {
 			case "inbox" -> (this.mainQueue.settings().inbox() != null) ? IdentityRule.RECORD : "none";
 			case "reports.topic" ->
 				values.reports().topic().replace("{group}", TopicState.toLegalName(this.mainQueue.group()));
+			case "reports.exception-messages" -> values.reports().exceptionMessages() && storesExceptionDetails();
 			case "zone.header" -> values.zone().header();
 			case "zone.own" -> values.zone().own();
 			case "zone.mode" -> QueueProperties.ZoneMode.PREFER;
 			default -> null;
 		};
+	}
+
+	/** Whether the main queue and each of its lanes store exception messages. */
+	private boolean storesExceptionDetails() {
+		QueueSettings main = this.mainQueue.settings();
+		return Stream.concat(Stream.of(main), main.lanes().served().values().stream())
+			.allMatch((lane) -> lane.properties().dlq().exceptionDetails());
 	}
 
 	/**

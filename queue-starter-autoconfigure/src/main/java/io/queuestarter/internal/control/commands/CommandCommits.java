@@ -122,11 +122,16 @@ final class CommandCommits {
 				&& (last.commit().offset() > 0 || !this.commandPartitions.isOnSource(partition, last.metadata()))));
 	}
 
-	/** Whether a commit shows that a topic has had records, by an offset above 0. */
+	/**
+	 * Whether a commit shows that a topic has had records: by an offset above 0 or, as
+	 * early formats stored it, by empty metadata.
+	 */
 	boolean showsRecords(String topic) {
 		return this.stored.entrySet()
 			.stream()
-			.anyMatch((entry) -> entry.getKey().topic().equals(topic) && entry.getValue().commit().offset() > 0);
+			.filter((entry) -> entry.getKey().topic().equals(topic))
+			.map((entry) -> entry.getValue().commit())
+			.anyMatch((commit) -> commit.offset() > 0 || commit.metadata().isEmpty());
 	}
 
 	/** Reads the ends of those partitions whose leader answers. */

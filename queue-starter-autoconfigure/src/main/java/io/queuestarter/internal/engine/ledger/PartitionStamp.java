@@ -26,8 +26,8 @@ public record PartitionStamp(int value) {
 	private static final int COUNT_BITS = 30;
 
 	/**
-	 * The count uses only half of its value range, because version 1 may lower the number
-	 * and write it again. The stamp can then still be read.
+	 * The count uses only half of its value range, so that a stamp whose number format
+	 * version 1 has lowered can still be read.
 	 */
 	private static final long MAX_STARTED_COUNT = (1L << (COUNT_BITS - 1)) - 1;
 

@@ -16,14 +16,13 @@ record DeploymentCase(By by, int slowSeconds) {
 
 	static final List<DeploymentCase> ALL = List.of(new DeploymentCase(By.QUEUE, 0), new DeploymentCase(By.QUEUE, 8),
 			new DeploymentCase(By.QUEUE, 25), new DeploymentCase(By.LONG_DRAIN, 25),
-			new DeploymentCase(By.NEW_PROTOCOL, 0), new DeploymentCase(By.NEW_PROTOCOL, 8),
-			new DeploymentCase(By.NEW_PROTOCOL, 25), new DeploymentCase(By.NO_HANDOVER, 8),
-			new DeploymentCase(By.LISTENER, 8), new DeploymentCase(By.PARALLEL, 8), new DeploymentCase(By.SHARE, 8),
-			new DeploymentCase(By.SHORT_GROUP, 8), new DeploymentCase(By.ORDERED, 8));
+			new DeploymentCase(By.NEW_PROTOCOL, 8), new DeploymentCase(By.NEW_PROTOCOL, 25),
+			new DeploymentCase(By.SHORT_GROUP, 8), new DeploymentCase(By.ORDERED, 8),
+			new DeploymentCase(By.NO_HANDOVER, 8), new DeploymentCase(By.LISTENER, 8),
+			new DeploymentCase(By.PARALLEL, 8), new DeploymentCase(By.SHARE, 8));
 
 	/** The cases that run together. More would need more than two processors. */
-	static final List<List<DeploymentCase>> ROUNDS = List.of(ALL.subList(0, 4), ALL.subList(4, 7), ALL.subList(7, 11),
-			ALL.subList(11, 13));
+	static final List<List<DeploymentCase>> ROUNDS = List.of(ALL.subList(0, 4), ALL.subList(4, 8), ALL.subList(8, 12));
 
 	/** Also the name of its group. */
 	String topic() {
