@@ -51,11 +51,16 @@ public final class TestRecord {
 	}
 
 	/**
-	 * Waits until an attempt has failed and another one will follow.
+	 * Waits until an attempt has failed and another one will follow. After a timeout, it
+	 * waits for the end of that next attempt, too.
 	 * @return this record
 	 */
 	public TestRecord awaitRetried() {
-		await("retried", () -> outcomes().contains(AttemptOutcome.RETRIED));
+		await("retried", () -> {
+			List<AttemptOutcome> all = outcomes();
+			return all.contains(AttemptOutcome.RETRIED)
+					|| (all.size() > 1 && all.subList(0, all.size() - 1).contains(AttemptOutcome.TIMED_OUT));
+		});
 		return this;
 	}
 

@@ -17,10 +17,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 class OrderedWindowTests {
 
 	@ParameterizedTest
-	@Cases(value = { "500, false", "2000, true" }, variants = "60000, true")
+	@Cases(value = { "500, false", "2000, true" }, variants = "60000, false")
 	void findingExplainsWhyThePartitionHasStopped(int records, boolean stops) {
 		Setup setup = new Setup().withReports().with("ordering", "key");
-		// Only the variant fills a window of the default size.
+		// With a capacity, no key is deferred. The variant has none, and so does not
+		// stop.
 		World world = ((records < 10_000) ? setup.with("ledger.capacity", 1_000) : setup).start();
 		world.isWatched = false;
 		world.step = 1_000;

@@ -81,7 +81,7 @@ class QueueSimulatorTests {
 
 			queue.advance(Duration.ofMinutes(1));
 
-			assertThat(trip.awaitProcessed().attempts()).isEqualTo(2);
+			assertThat(trip.awaitRetried().awaitProcessed().attempts()).isEqualTo(2);
 		}
 	}
 

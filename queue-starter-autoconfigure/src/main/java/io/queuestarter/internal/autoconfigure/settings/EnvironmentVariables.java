@@ -117,7 +117,7 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 				&& !OF_KUBERNETES.matcher(variable).matches()) {
 			throw new QueueConfigurationException(
 					"Environment variable " + variable + " is set, but there is no such setting.",
-					"Correct or remove it." + advice);
+					KeySuggestion.ADVICE + suggestion);
 		}
 		LOGGER.warn("Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it.{}",
 				variable, advice);

@@ -26,6 +26,9 @@ import io.queuestarter.setting.QueueProperties;
  */
 record KeySuggestion(List<String> words, boolean isVariable) {
 
+	/** A removed key may be similar to a setting that means something else. */
+	static final String ADVICE = "Correct or remove it. If an upgrade has removed it, CHANGELOG.md has the step.";
+
 	private static final String ROOT = VariableNames.PREFIX + ".";
 
 	/** A question with a leading space, or an empty string if no setting is close. */
@@ -121,16 +124,17 @@ record KeySuggestion(List<String> words, boolean isVariable) {
 	}
 
 	/**
-	 * The name of a queue or lane with its separators, from words that may end in a wrong
-	 * group.
+	 * The name of a queue or lane with its separators, from words that may continue with
+	 * a wrong group or setting.
 	 */
 	private String nameIn(List<String> before, String placeholder) {
 		if (before.isEmpty()) {
 			return "." + placeholder + ".";
 		}
-		int end = this.isVariable ? before.size() : 1;
-		while (end > 1 && isGroup(before.get(end - 1))) {
-			end--;
+		int end = 1;
+		while (this.isVariable && end < before.size() && !isGroup(before.get(end))
+				&& !Level.QUEUE.settings.contains(before.get(end))) {
+			end++;
 		}
 		String name = String.join("-", before.subList(0, end));
 		return name.matches("[\\p{Alnum}-]+") ? "." + name + "." : "[" + name + "].";

@@ -80,9 +80,9 @@ public final class UnknownQueuePropertyFailureAnalyzer
 		return new FailureAnalysis(
 				property.getName() + " is set to '" + property.getValue() + "' (" + property.getOrigin()
 						+ "), but there is no such setting" + (ofLane.matches() ? " of a lane." : "."),
-				(!isOfQueue && !suggestion.isEmpty()) ? "Correct or remove it." + suggestion
-						: "Correct or remove it." + suggestion + " Settings of a "
-								+ (ofLane.matches() ? "lane" : "queue") + " are: " + String.join(", ", known)
+				(!isOfQueue && !suggestion.isEmpty()) ? KeySuggestion.ADVICE + suggestion
+						: KeySuggestion.ADVICE + suggestion + " Settings of a " + (ofLane.matches() ? "lane" : "queue")
+								+ " are: " + String.join(", ", known)
 								+ ". A queue id with other characters than letters, digits and '-' needs brackets: "
 								+ "\"[orders.v1]\".",
 				cause);

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.QueueApp;
@@ -92,14 +93,37 @@ class GroupChangeTests {
 		assertThatThrownBy(() -> withGroupFromFile(group).start()).hasMessageContainingAll(
 				"kafka-queue.listeners.charges.group", code, "no commits", "Remove that character");
 
+		// Kafka's consumer trims its group.
 		Broker.cluster(Map.of())
 			.groups()
-			.commit(group, Map.of(new TopicPartition(this.topic, 0), new OffsetAndMetadata(1)));
+			.commit(group.trim(), Map.of(new TopicPartition(this.topic, 0), new OffsetAndMetadata(1)));
 
 		try (QueueApp app = withGroupFromFile(group).start()) {
-			QueueApp.eventually().until(() -> Broker.committedOffset(group, this.topic, 0) == 2);
+			QueueApp.eventually().until(() -> Broker.committedOffset(group.trim(), this.topic, 0) == 2);
 			assertThat(Charges.handled(app)).containsExactly("new");
+			awaitReportTopic(app);
 		}
+		try (QueueApp app = withGroupFromFile(group).start()) {
+			assertThat(app.queue(Charges.ID).group()).isEqualTo(group);
+		}
+	}
+
+	@Test
+	void spaceThatIsAddedToAGroupInUseIsRefused() {
+		Broker.send(this.topic, null, "done");
+		try (QueueApp app = app(this.topic).start()) {
+			QueueApp.eventually().until(() -> Broker.committedOffset(this.topic, this.topic, 0) == 1);
+			awaitReportTopic(app);
+		}
+
+		assertThatThrownBy(() -> withGroupFromFile(this.topic + " ").start()).hasMessageContainingAll("U+0020",
+				"no commits under that name");
+	}
+
+	private static void awaitReportTopic(QueueApp app) {
+		Queue queue = app.queue(Charges.ID);
+		QueueApp.eventually()
+			.until(() -> queue.cluster().topics().state(queue.settings().reportTopicOf(queue.group())).exists());
 	}
 
 	private QueueApp.Builder withGroupFromFile(String group) {

@@ -47,7 +47,8 @@ final class GroupNames {
 
 	/**
 	 * Refuses a name with an invisible character, or a space at either end, unless that
-	 * group is known to have commits.
+	 * group is known to have commits. Kafka's consumer trims the name, so it commits
+	 * without a space at either end, whereas the queue stores its state with it.
 	 */
 	private static void checkInvisible(String name, int index, @Nullable String source, Queue queue) {
 		String problem = String.format(Locale.ROOT,
@@ -62,9 +63,9 @@ final class GroupNames {
 			return;
 		}
 		try {
-			if (!hasCommits(queue.group(), queue)) {
-				throw new QueueConfigurationException(
-						problem + ", and no commits. So the queue would store its state under another name.",
+			if (!hasCommits(queue.group(), queue) && !hasRunWithTrimmedName(queue)) {
+				throw new QueueConfigurationException(problem
+						+ ", and no commits under that name. So the queue would store its state under another name.",
 						fix + unlessUsed + ", and set that group's offsets with kafka-consumer-groups.");
 			}
 		}
@@ -98,6 +99,21 @@ final class GroupNames {
 		catch (ClusterException ex) {
 			LOGGER.warn("{} They are kept, because that group may have commits. {}", problem, ex.getMessage());
 		}
+	}
+
+	/**
+	 * Whether the commits under the trimmed name can be this queue's. They are not if
+	 * only the trimmed name has a report topic, because the space is then new.
+	 */
+	private static boolean hasRunWithTrimmedName(Queue queue) {
+		String trimmed = queue.group().trim();
+		return !trimmed.isEmpty() && hasCommits(trimmed, queue)
+				&& (hasReports(queue.group(), queue) || !hasReports(trimmed, queue));
+	}
+
+	private static boolean hasReports(String group, Queue queue) {
+		String topic = queue.settings().reportTopicOf(group);
+		return topic != null && queue.cluster().topics().state(topic).exists();
 	}
 
 	private static boolean hasCommits(String group, Queue queue) {
