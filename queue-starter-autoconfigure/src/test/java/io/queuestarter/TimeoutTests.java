@@ -140,10 +140,7 @@ class TimeoutTests {
 		Broker.send(topic, null, "lost");
 		Broker.sendNumbers(topic, 1, 94);
 
-		try (QueueApp app = QueueApp.of(NeverAcknowledging.class)
-			.with("topic", topic)
-			.with("kafka-queue.defaults.timeout", "1s")
-			.start()) {
+		try (QueueApp app = withThreeTimeouts(NeverAcknowledging.class, topic).start()) {
 			Queue queue = app.queue("timeout");
 			QueueApp.eventually().until(() -> queue.outcomes().acknowledgedCount() == 99);
 			// The view is a snapshot, which may be older than the last acknowledgments.
