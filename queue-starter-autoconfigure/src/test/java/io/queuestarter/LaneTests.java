@@ -40,7 +40,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 class LaneTests {
 
 	@Test
-	void processThatServesProductionAloneSkipsAllOthersAndGoesOn() {
+	void processThatServesProductionAloneSkipsOtherLanesAndKeepsUnknownOnes() {
 		String topic = Broker.newTopic("lane-skip", 3);
 		String[] lanes = { "prod", "test", null, "nobody-knows" };
 		for (int number = 0; number < 1_000; number++) {
@@ -53,8 +53,8 @@ class LaneTests {
 
 			assertThat(handler.handled).hasSize(500).allMatch((value) -> Integer.parseInt(value.substring(6)) % 2 == 0);
 			assertThat(handler.lanes).containsOnly("prod");
-			assertThat(app.queue("lanes").admission().skipped()).isEqualTo(500);
-			assertThat(app.queue("lanes").copyWriter().counts().published()).isZero();
+			assertThat(app.queue("lanes").admission().skipped()).isEqualTo(250);
+			assertThat(app.queue("lanes").copyWriter().counts().published()).isEqualTo(250);
 		}
 	}
 

@@ -466,8 +466,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param serve Lanes that this instance processes. Defaults to the named lanes and
 	 * the default lane.
 	 * @param onForeign Action for records of lanes that are not served. Defaults to
-	 * 'skip' if 'serve' is set. Otherwise, defaults to 'dead_letter', or to 'hold'
-	 * without dead letters.
+	 * 'skip' if 'serve' is set, but the group of the default lane then dead-letters the
+	 * lane 'unknown'. Otherwise, defaults to 'dead_letter', or to 'hold' without dead
+	 * letters.
 	 * @param forwardTopic Name of the topic for 'on-foreign: forward'. '{topic}' is
 	 * replaced by the source topic, '{lane}' by the lane.
 	 */

@@ -67,16 +67,12 @@ class TypedRecordTests {
 	}
 
 	@Test
-	void laneIsFoundAndAnUnknownOneIsLogged() {
-		try (LogLines lines = LogLines.of("io.queuestarter.internal.engine.admission", Level.WARN)) {
-			send("laned", "Tenancy ", "\"LOAD_TEST\"").awaitProcessed();
-			send("laned", "tenancy", "tset");
+	void laneIsFoundAndAnUnknownOneIsDeadLettered() {
+		send("laned", "Tenancy ", "\"LOAD_TEST\"").awaitProcessed();
 
-			assertThat(this.billing.runs).containsExactly("load-test");
-			assertThat(lines.texts(Level.WARN)).singleElement()
-				.asString()
-				.contains("skips laned-0@1", "header 'tenancy' is 'tset'");
-		}
+		assertThat(send("laned", "tenancy", "tset").awaitDeadLettered().exceptionMessage())
+			.contains("header 'tenancy' is 'tset'");
+		assertThat(this.billing.runs).containsExactly("load-test");
 	}
 
 	@Test

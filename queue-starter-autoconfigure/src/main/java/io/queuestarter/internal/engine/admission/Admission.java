@@ -71,7 +71,7 @@ public final class Admission {
 		add(admissionSettings.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(admissionSettings.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
-		add(new ForeignLaneRule(admissionSettings.group(), settings.lanes(), admissionSettings.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
+		add(new ForeignLaneRule(admissionSettings.group(), settings.lanes(), admissionSettings.onUnknownLane(), admissionSettings.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
 		if (admissionSettings.followsSchedules()) {
 			add(this.secondCopies,                                               Kind.SIDE);
 		}

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.admission;
 
 import java.util.function.BooleanSupplier;
 
+import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.setting.QueueProperties;
 
@@ -10,6 +11,7 @@ import io.queuestarter.setting.QueueProperties;
  *
  * @param group consumer group of the queue
  * @param settings properties of the queue
+ * @param onUnknownLane what happens to a record whose header names no lane
  * @param foreignRoutes dead-letter topic of the records of lanes that this instance does
  * not serve
  * @param hasNoRate whether this instance has no share of the group's rate limit now
@@ -20,6 +22,7 @@ import io.queuestarter.setting.QueueProperties;
  * their header
  * @param maySeek whether the application can seek, in order to run records again
  */
-public record AdmissionSettings(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
-		NeighbourRule neighbours, int defaultLane, boolean followsSchedules, boolean maySeek) {
+public record AdmissionSettings(String group, QueueProperties settings, Foreign onUnknownLane, Routes foreignRoutes,
+		BooleanSupplier hasNoRate, NeighbourRule neighbours, int defaultLane, boolean followsSchedules,
+		boolean maySeek) {
 }

@@ -29,10 +29,12 @@ import io.queuestarter.setting.QueueProperties.Lanes;
  *
  * @param group consumer group of the queue, for the log
  * @param lanes the lane settings of the queue
+ * @param onUnknown replaces {@code lanes.on-foreign} for header values that name no lane
  * @param routes has the dead-letter topic of such records
  * @param unknownLaneLogLimit limits the warnings about header values that name no lane
  */
-record ForeignLaneRule(String group, Lanes lanes, Routes routes, LogLimit unknownLaneLogLimit) implements Rule {
+record ForeignLaneRule(String group, Lanes lanes, Foreign onUnknown, Routes routes,
+		LogLimit unknownLaneLogLimit) implements Rule {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ForeignLaneRule.class);
 
@@ -43,13 +45,13 @@ record ForeignLaneRule(String group, Lanes lanes, Routes routes, LogLimit unknow
 			return null;
 		}
 		boolean isUnknown = context.lane().equals(ContextRules.UNKNOWN_LANE);
-		if (isUnknown && (this.lanes.onForeign() == Foreign.SKIP || this.lanes.onForeign() == Foreign.HOLD)) {
+		Foreign action = isUnknown ? this.onUnknown : this.lanes.onForeign();
+		if (isUnknown && (action == Foreign.SKIP || action == Foreign.HOLD)) {
 			this.unknownLaneLogLimit.warn(LOGGER,
-					"Group '{}' {} {}: {}. Add the value to a lane, or serve the lane 'unknown' in one deployment, unless another does",
-					this.group, (this.lanes.onForeign() == Foreign.SKIP) ? "skips" : "holds", delivery,
-					valueIn(record));
+					"Group '{}' {} {}: {}. Add the value to a lane, or correct the producer", this.group,
+					(action == Foreign.SKIP) ? "skips" : "holds", delivery, valueIn(record));
 		}
-		return switch (this.lanes.onForeign()) {
+		return switch (action) {
 			case SKIP -> new AdmissionDecision.Skip();
 			case HOLD -> new AdmissionDecision.Keep(WaitReason.FOREIGN_LANE);
 			case DEAD_LETTER, FORWARD -> move(delivery, context.lane(), isUnknown ? ": " + valueIn(record) : "");

@@ -113,9 +113,9 @@ public final class QueueLanes {
 		}
 		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
-				new AdmissionSettings(group, settings.properties(), routes(settings, sideTopics),
-						this.rates::hasNoShare, neighbours, defaultLane, settings.followsSchedules(),
-						settings.adopted() != null),
+				new AdmissionSettings(group, settings.properties(), settings.onUnknownLane(),
+						routes(settings, sideTopics), this.rates::hasNoShare, neighbours, defaultLane,
+						settings.followsSchedules(), settings.adopted() != null),
 				copyWriter, time);
 		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), copyWriter.journal());
 	}
@@ -126,7 +126,7 @@ public final class QueueLanes {
 
 	/** Dead-letter topics of all lanes and of records whose lane is not served. */
 	public Stream<String> deadLetterTopics(String source) {
-		Stream<QueueSettings> foreign = (this.settings.lanes().foreign() == Foreign.DEAD_LETTER)
+		Stream<QueueSettings> foreign = (this.settings.onUnknownLane() == Foreign.DEAD_LETTER)
 				? Stream.of(this.settings) : Stream.empty();
 		return Stream.concat(this.engines.stream().map(LaneEngine::settings), foreign)
 			.map((lane) -> lane.properties().dlq())

@@ -37,6 +37,7 @@ class LaneObservationTests {
 		send(topic, "nobody-knows", "order", 2);
 
 		try (QueueApp app = app(topic).with("kafka-queue.listeners.lanes.lanes.serve", "prod,test")
+			.with("kafka-queue.listeners.lanes.lanes.on-foreign", "skip")
 			.with("kafka-queue.listeners.lanes.dispatch.max-in-flight", 4)
 			.with("kafka-queue.listeners.lanes.lanes.named.test.dispatch.max-in-flight", 2)
 			.start()) {

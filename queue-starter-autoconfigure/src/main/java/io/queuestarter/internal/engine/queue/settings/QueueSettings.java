@@ -10,6 +10,7 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.failure.FailureRule;
@@ -124,6 +125,17 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 		String ofLane = "." + key;
 		return origin != null && origin.source().equals(Origin.BUILT_IN)
 				&& this.origins.keySet().stream().noneMatch((other) -> other.endsWith(ofLane));
+	}
+
+	/**
+	 * What happens to a record whose header names no lane, unless this instance serves
+	 * the lane {@code unknown}. By default, every group skips the lanes of the others. No
+	 * group would then keep such a record, so that of the default lane dead-letters it.
+	 */
+	public Foreign onUnknownLane() {
+		boolean keeps = this.lanes.served().containsKey(this.lanes.defaultLane()) && isDefault("lanes.on-foreign")
+				&& this.properties.dlq().enabled();
+		return keeps ? Foreign.DEAD_LETTER : this.properties.lanes().onForeign();
 	}
 
 	public boolean isLoweredByPool(String key) {

@@ -167,7 +167,7 @@ public final class QueueChecks {
 		List<QueueSettings> writing = new ArrayList<>(settings.lanes().settings(settings).values());
 		// The queue also dead-letters the records of lanes that this instance does not
 		// serve.
-		if (settings.lanes().foreign() == Foreign.DEAD_LETTER) {
+		if (settings.onUnknownLane() == Foreign.DEAD_LETTER) {
 			writing.add(settings);
 		}
 		for (QueueSettings lane : writing) {
