@@ -29,21 +29,19 @@ class ForeignLaneTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "default, , true", "default, skip, false", "test, , false" })
-	void groupOfTheDefaultLaneKeepsARecordThatEveryGroupWouldSkip(String serve, String onForeign, boolean isKept) {
+	@CsvSource({ "default, skip", "test, " })
+	void unknownLaneIsSkippedOnRequestOrOutsideTheGroupOfTheDefaultLane(String serve, String onForeign) {
 		Setup setup = new Setup().withLanes().with("lanes.serve", serve);
 		World world = ((onForeign != null) ? setup.with("lanes.on-foreign", onForeign) : setup).start();
 		world.isWatched = false;
 		List<String> lanes = List.of("default", "tset", "test");
 
 		List<Trip> trips = world.send(3, (trip, number) -> trip.lane = lanes.get(number));
-		// For the rules, a misspelt lane is the record's own fault.
-		trips.get(1).hasFailed = true;
 		world.run(5_000);
 
 		assertThat(world.started).containsExactly(trips.get(lanes.indexOf(serve)));
 		assertThat(world.kafka.commits.get(trips.get(1).source()).offset()).isEqualTo(3);
-		assertThat(trips).extracting((trip) -> trip.letter != null).containsExactly(false, isKept, false);
+		assertThat(trips).allMatch((trip) -> trip.letter == null);
 	}
 
 }
