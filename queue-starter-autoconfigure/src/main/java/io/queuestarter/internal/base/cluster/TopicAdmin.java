@@ -255,6 +255,24 @@ public final class TopicAdmin {
 		}
 	}
 
+	/** The timestamp of the first record of each partition that has one. */
+	public Map<TopicPartition, Instant> firstTimestamps(Collection<TopicPartition> partitions) {
+		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
+		partitions.forEach((partition) -> specs.put(partition, OffsetSpec.forTimestamp(0)));
+		Map<TopicPartition, Instant> timestamps = new HashMap<>();
+		this.requests
+			.sendAndAwait("read the first timestamps",
+					(admin) -> admin
+						.listOffsets(specs, new ListOffsetsOptions().timeoutMs(this.requests.timeoutMillis()))
+						.all())
+			.forEach((partition, first) -> {
+				if (first.offset() >= 0) {
+					timestamps.put(partition, Instant.ofEpochMilli(first.timestamp()));
+				}
+			});
+		return timestamps;
+	}
+
 	private Map<TopicPartition, Long> offsets(Collection<TopicPartition> partitions, OffsetSpec which,
 			IsolationLevel isolation, Consumer<ClusterException> failed) {
 		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();

@@ -70,11 +70,11 @@ public final class DeadLetterWatch {
 	/**
 	 * Creates a watch.
 	 * @param interval time between two counts
-	 * @param inboxRetention how long an inbox keeps ids; dead letters that are kept
-	 * longer cause a finding
+	 * @param inboxRetention how long an inbox keeps ids, or {@code null} if as long as
+	 * they are needed; an older dead letter causes a finding
 	 */
-	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval, Duration inboxRetention,
-			TimeSource time) {
+	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval,
+			@Nullable Duration inboxRetention, TimeSource time) {
 		this.inbox = new InboxCheck(inboxRetention);
 		this.queues = queues;
 		this.browser = browser;

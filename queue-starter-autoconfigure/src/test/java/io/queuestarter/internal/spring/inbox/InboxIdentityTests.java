@@ -15,7 +15,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
 
@@ -117,14 +116,13 @@ class InboxIdentityTests {
 		}
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "1h, the topic keeps letters", "1ms, the oldest letter is from" })
-	void deadLettersThatOutliveTheIdsAreAFinding(String retention, String reason) {
+	@Test
+	void deadLetterThatOutlivesTheIdsIsAFinding() {
 		send("declined");
-		try (QueueApp app = app().with("kafka-queue.inbox.retention", retention)
+		try (QueueApp app = app().with("kafka-queue.inbox.retention", "1ms")
 			.with("kafka-queue.metrics.dlq-depth-interval", "1s")
 			.start()) {
-			Charges.awaitFinding(app, "INBOX_OUTLIVED", reason, "kafka-queue.inbox.retention");
+			Charges.awaitFinding(app, "INBOX_OUTLIVED", "the oldest letter is from", "kafka-queue.inbox.retention");
 		}
 	}
 
