@@ -106,6 +106,9 @@ public final class Queue {
 	/** Volatile; set before the queue starts. */
 	private volatile IsolationLevel isolation = IsolationLevel.READ_COMMITTED;
 
+	/** Volatile; set before the queue starts. */
+	private volatile Duration configuredSession = Duration.ofSeconds(45);
+
 	private volatile boolean isClosed;
 
 	/**
@@ -273,6 +276,18 @@ public final class Queue {
 
 	public void setIsolation(IsolationLevel level) {
 		this.isolation = level;
+	}
+
+	/**
+	 * The {@code session.timeout.ms} of the application, or else Kafka's default. Members
+	 * of the queue's groups fall back to it if the broker refuses their own choice.
+	 */
+	public Duration configuredSession() {
+		return this.configuredSession;
+	}
+
+	public void setConfiguredSession(Duration timeout) {
+		this.configuredSession = timeout;
 	}
 
 	public Handovers handovers() {

@@ -22,9 +22,10 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 
 /**
- * Skips the old copies in side and schedule topics when their source topic starts at its
- * end, under an explicit {@code auto.offset.reset=latest}. Otherwise old records would be
- * skipped in the source, but would run from these topics. <em>Consumer thread only.</em>
+ * Skips the old copies in side and schedule topics when their source topic skips its old
+ * records, under an explicit {@code auto.offset.reset} of {@code latest} or
+ * {@code by_duration}. Otherwise old records would be skipped in the source, but would
+ * run from these topics. <em>Consumer thread only.</em>
  */
 /*
  * Copies are skipped only while the group has no commit for their source. A copy that
@@ -84,7 +85,7 @@ final class SideTopicReset {
 	private void skip(SkippedCopies copies) {
 		this.consumer.commitSync(copies.commits(), TIMEOUT);
 		LOGGER.warn(
-				"Queue '{}' has no commit for '{}', and auto.offset.reset is 'latest'. So it also skips {} copies in the side and schedule topics, whether they have run or not. Records that wait for their time and still run: {}",
+				"Queue '{}' has no commit for '{}', and auto.offset.reset skips its old records. So it also skips {} copies in the side and schedule topics, whether they have run or not. Records that wait for their time and still run: {}",
 				this.queue.id(), copies.source(), copies.skipped(), copies.kept());
 	}
 

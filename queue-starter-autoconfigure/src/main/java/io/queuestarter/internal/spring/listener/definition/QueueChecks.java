@@ -65,8 +65,7 @@ public final class QueueChecks {
 	 */
 	public String resolveGroup(QueueSettings settings) {
 		Origin origin = settings.origins().get("group");
-		// Only the prefix is compared, since an id with dots is written in brackets.
-		boolean isOwn = origin != null && origin.source().startsWith("kafka-queue.listeners");
+		boolean isOwn = hasGroupUnderId(settings);
 		String annotated = this.endpoint.getGroupId();
 		String group = (StringUtils.hasText(settings.properties().group())
 				&& (isOwn || !StringUtils.hasText(annotated))) ? settings.properties().group() : annotated;
@@ -86,6 +85,13 @@ public final class QueueChecks {
 		}
 		this.groupSource = isInherited ? null : source;
 		return group;
+	}
+
+	/** Whether {@code kafka-queue.listeners.<id>.group} is set. */
+	public static boolean hasGroupUnderId(QueueSettings settings) {
+		Origin origin = settings.origins().get("group");
+		// Only the prefix is compared, since an id with dots is written in brackets.
+		return origin != null && origin.source().startsWith("kafka-queue.listeners");
 	}
 
 	/**
