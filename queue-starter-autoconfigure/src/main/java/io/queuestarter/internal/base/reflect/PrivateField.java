@@ -39,6 +39,9 @@ public enum PrivateField {
 	/** The deserializer inside an {@code ErrorHandlingDeserializer}. */
 	WRAPPED_DESERIALIZER("kafka.support.serializer.ErrorHandlingDeserializer", "delegate"),
 
+	/** The source of the connection of a transaction. */
+	CONNECTION_HANDLE("jdbc.datasource.ConnectionHolder", "connectionHandle"),
+
 	/** The container factory that Spring wraps for a listener with retry topics. */
 	DECORATED_FACTORY("kafka.retrytopic.ListenerContainerFactoryConfigurer$RetryTopicListenerContainerFactoryDecorator",
 			"delegate"),
