@@ -7,8 +7,9 @@ import org.apache.kafka.server.policy.CreateTopicPolicy;
 
 /**
  * The rig's rule for new topics: those named "restricted" may not set their size limit.
- * Those of a managed service may set it up to 8 MiB, and no segment.ms. Those named
- * "uncompacted" may not be compacted, and the service "forbidden" gets no report topic.
+ * Those of a managed service may set it up to 8 MiB, and neither segment.ms nor
+ * delete.retention.ms. Those named "uncompacted" may not be compacted, and the service
+ * "forbidden" gets no report topic.
  */
 public final class RigPolicy implements CreateTopicPolicy {
 
@@ -26,8 +27,9 @@ public final class RigPolicy implements CreateTopicPolicy {
 				&& settings.getOrDefault("cleanup.policy", "").contains("compact"))) {
 			throw new PolicyViolationException("No further topic of this kind is allowed");
 		}
-		if (request.topic().contains(RigService.MANAGED) && (settings.containsKey("segment.ms")
-				|| Long.parseLong(settings.getOrDefault("max.message.bytes", "0")) > 8 << 20)) {
+		if (request.topic().contains(RigService.MANAGED)
+				&& (settings.containsKey("segment.ms") || settings.containsKey("delete.retention.ms")
+						|| Long.parseLong(settings.getOrDefault("max.message.bytes", "0")) > 8 << 20)) {
 			throw new PolicyViolationException("The service does not allow " + settings);
 		}
 	}

@@ -84,7 +84,8 @@ public record KafkaScripts(String server) {
 		return script("topics") + " --delete --topic " + quoted(topic.replace(".", "\\."));
 	}
 
-	String configure(String topic, Map<String, String> settings) {
+	/** Command that changes settings of a topic. */
+	public String configure(String topic, Map<String, String> settings) {
 		return script("configs") + " --alter --entity-type topics --entity-name " + topic + " --add-config "
 				+ join(settings, ",");
 	}

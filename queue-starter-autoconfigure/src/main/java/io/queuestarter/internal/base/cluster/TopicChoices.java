@@ -38,8 +38,18 @@ public final class TopicChoices {
 	 * @param values its values, the best first
 	 */
 	public TopicChoices then(String name, String... values) {
+		return thenOneOf(Stream.of(values)
+			.map((value) -> value.equals(DEFAULT) ? Map.<String, String>of() : Map.of(name, value))
+			.toList());
+	}
+
+	/**
+	 * Adds settings that belong together, and are less important than the earlier ones.
+	 * @param alternatives their combinations, the best first
+	 */
+	TopicChoices thenOneOf(List<Map<String, String>> alternatives) {
 		return new TopicChoices(this.combinations.stream()
-			.flatMap((earlier) -> Stream.of(values).distinct().map((value) -> with(earlier, name, value)))
+			.flatMap((earlier) -> alternatives.stream().distinct().map((added) -> union(earlier, added)))
 			.toList());
 	}
 
@@ -51,11 +61,9 @@ public final class TopicChoices {
 		return then(REPLICAS, Integer.toString(model.replicas()), DEFAULT);
 	}
 
-	private static Map<String, String> with(Map<String, String> earlier, String name, String value) {
+	static Map<String, String> union(Map<String, String> earlier, Map<String, String> added) {
 		Map<String, String> settings = new TreeMap<>(earlier);
-		if (!value.equals(DEFAULT)) {
-			settings.put(name, value);
-		}
+		settings.putAll(added);
 		return Collections.unmodifiableMap(settings);
 	}
 

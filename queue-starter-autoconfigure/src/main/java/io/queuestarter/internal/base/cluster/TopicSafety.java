@@ -1,5 +1,6 @@
 package io.queuestarter.internal.base.cluster;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -7,6 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -17,11 +20,13 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.QueueSchedule;
+
 /**
- * Derives the replicas and settings that a dead-letter or side topic needs, so that
- * copies are as safe there as the records in their source topics. They are used to create
- * such a topic, and to report an existing one that is weaker. With several source topics,
- * the safest value of each setting counts. <em>Immutable.</em>
+ * Derives the replicas and settings that a topic for copies needs, so that they are as
+ * safe there as the records in their source topics. They are used to create such a topic,
+ * and to report an existing one that is weaker. With several source topics, the safest
+ * value of each setting counts. <em>Immutable.</em>
  */
 public final class TopicSafety {
 
@@ -29,18 +34,23 @@ public final class TopicSafety {
 	private static final long HEADERS_BYTES = 64 * 1024;
 
 	/**
-	 * Minimum retention of a new topic. It gives people time to merge records, even if
-	 * the source deletes records sooner.
+	 * Minimum retention of a new topic. It gives people time to react, even if the source
+	 * deletes records sooner.
 	 */
-	private static final long MIN_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
+	public static final long MIN_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
 
 	/**
-	 * A shorter retention is reported even if somebody set it on the topic, because a
-	 * scheduled record may wait there for half of this time.
+	 * A shorter retention is reported even if somebody set it on the topic. It is also
+	 * the longest retry delay.
 	 */
 	private static final long SHORT_RETENTION_MS = TimeUnit.DAYS.toMillis(1);
 
 	private static final long UNLIMITED = Long.MAX_VALUE;
+
+	/** The value of a local retention that stands for the topic's whole retention. */
+	private static final String WHOLE_RETENTION = "-2";
+
+	private final Content content;
 
 	private final List<TopicState> sources;
 
@@ -52,7 +62,8 @@ public final class TopicSafety {
 	 * @param sources source topics that exist
 	 * @param configs settings by topic, as far as they are known
 	 */
-	public TopicSafety(Collection<TopicState> sources, Map<String, Config> configs) {
+	public TopicSafety(Content content, Collection<TopicState> sources, Map<String, Config> configs) {
+		this.content = content;
 		this.sources = List.copyOf(sources);
 		this.configs = sources.stream().map((source) -> configs.get(source.name())).filter(Objects::nonNull).toList();
 	}
@@ -67,11 +78,16 @@ public final class TopicSafety {
 	 * in sync.
 	 */
 	Map<String, String> settings() {
-		boolean isKnown = this.configs.size() == this.sources.size();
+		boolean isKnown = isKnown();
 		Map<String, String> settings = new TreeMap<>();
 		settings.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE);
-		settings.put(TopicConfig.RETENTION_MS_CONFIG,
-				text(isKnown ? Math.max(MIN_RETENTION_MS, highest(TopicConfig.RETENTION_MS_CONFIG)) : UNLIMITED));
+		settings.put(TopicConfig.RETENTION_MS_CONFIG, text(switch (this.content) {
+			case LETTERS -> UNLIMITED;
+			case SCHEDULED -> afterLongestSchedule(usualRetention());
+			case RETRIES, FORWARDED -> usualRetention();
+		}));
+		settings.putAll(mark());
+		settings.putAll(tiering());
 		// No size limit, because one partition may receive the records of all partitions
 		// of the source.
 		settings.put(TopicConfig.RETENTION_BYTES_CONFIG, text(UNLIMITED));
@@ -94,6 +110,73 @@ public final class TopicSafety {
 		return settings;
 	}
 
+	private boolean isKnown() {
+		return this.configs.size() == this.sources.size();
+	}
+
+	/** How long a copy is kept from the time at which it can run. */
+	private long usualRetention() {
+		return isKnown() ? Math.max(MIN_RETENTION_MS, sourceRetention()) : UNLIMITED;
+	}
+
+	/**
+	 * The longest retention of a source, or 0 if it is unknown. If a source is a
+	 * dead-letter topic, the time in its mark counts.
+	 */
+	private long sourceRetention() {
+		return this.configs.stream().mapToLong((config) -> {
+			Duration marked = TopicRetention.of(config).ofResolved();
+			return (marked != null) ? marked.toMillis()
+					: entry(config, TopicConfig.RETENTION_MS_CONFIG).map(TopicSafety::number).orElse(0L);
+		}).max().orElse(0);
+	}
+
+	/** While no instance runs, nobody renews the copy of a scheduled record. */
+	private static long afterLongestSchedule(long retention) {
+		return (retention != UNLIMITED) ? QueueSchedule.MAX_DELAY.toMillis() + retention : UNLIMITED;
+	}
+
+	/** The setting that has resolved letters deleted, unless they stay for ever. */
+	private Map<String, String> mark() {
+		return (this.content == Content.LETTERS && usualRetention() != UNLIMITED)
+				? TopicRetention.mark(usualRetention()) : Map.of();
+	}
+
+	/**
+	 * The settings for remote storage, if a source uses it. The copies then take no more
+	 * of the brokers' disks than their originals.
+	 */
+	private Map<String, String> tiering() {
+		List<Config> tiered = this.configs.stream()
+			.filter((config) -> entry(config, TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG)
+				.filter((entry) -> Boolean.parseBoolean(entry.value()))
+				.isPresent())
+			.toList();
+		Map<String, String> settings = new TreeMap<>();
+		if (!tiered.isEmpty()) {
+			settings.put(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG, "true");
+			lowestLocal(tiered, TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, TopicConfig.RETENTION_MS_CONFIG)
+				.ifPresent((millis) -> settings.put(TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, text(millis)));
+			lowestLocal(tiered, TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, TopicConfig.RETENTION_BYTES_CONFIG)
+				.ifPresent((bytes) -> settings.put(TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, text(bytes)));
+		}
+		return settings;
+	}
+
+	/**
+	 * The lowest local limit of some sources. Where it is the source's whole retention,
+	 * that number counts, because the new topic may have no limit.
+	 */
+	private static OptionalLong lowestLocal(List<Config> tiered, String local, String whole) {
+		return tiered.stream()
+			.flatMap((config) -> entry(config, local).filter((entry) -> !entry.value().equals(WHOLE_RETENTION))
+				.or(() -> entry(config, whole))
+				.stream())
+			.mapToLong(TopicSafety::number)
+			.filter(TopicRetention::isLimit)
+			.min();
+	}
+
 	/**
 	 * Returns the settings with fallbacks for values that the cluster refuses, the most
 	 * important setting first.
@@ -105,24 +188,35 @@ public final class TopicSafety {
 		// Compaction would delete records. So the cleanup policy may be left to the
 		// broker only if a source shows that its default does not compact.
 		boolean deletesByDefault = entries(TopicConfig.CLEANUP_POLICY_CONFIG)
-			.anyMatch((entry) -> !isSetOnTopic(entry) && !isWeak(entry));
+			.anyMatch((entry) -> !isSetOnTopic(entry) && !entry.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT));
 		String delete = TopicConfig.CLEANUP_POLICY_DELETE;
-		long retention = highest(TopicConfig.RETENTION_MS_CONFIG);
+		long retention = sourceRetention();
 		long size = highest(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
-		TopicChoices choices = TopicChoices.NONE
+		Map<String, String> tiering = tiering();
+		return TopicChoices.NONE
 			.then(TopicChoices.REPLICAS, (replicas() > 0) ? text(replicas()) : brokerDefault, brokerDefault)
 			.then(TopicConfig.CLEANUP_POLICY_CONFIG, delete, deletesByDefault ? brokerDefault : delete)
 			.then(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, best.apply(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG),
 					brokerDefault)
-			.then(TopicConfig.RETENTION_MS_CONFIG, best.apply(TopicConfig.RETENTION_MS_CONFIG), text(MIN_RETENTION_MS),
-					(retention >= SHORT_RETENTION_MS) ? text(retention) : brokerDefault, brokerDefault)
+			.then(TopicConfig.RETENTION_MS_CONFIG, best.apply(TopicConfig.RETENTION_MS_CONFIG), text(usualRetention()),
+					text(MIN_RETENTION_MS), (retention >= SHORT_RETENTION_MS) ? text(retention) : brokerDefault,
+					brokerDefault)
 			.then(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, best.apply(TopicConfig.MAX_MESSAGE_BYTES_CONFIG),
-					(size > 0) ? text(size) : brokerDefault, brokerDefault);
-		for (String name : List.of(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
-				TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.COMPRESSION_TYPE_CONFIG)) {
-			choices = choices.then(name, best.apply(name), brokerDefault);
-		}
-		return choices;
+					(size > 0) ? text(size) : brokerDefault, brokerDefault)
+			.then(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
+					best.apply(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG), brokerDefault)
+			.thenOneOf(sizesAndMarks())
+			.thenOneOf(tiering.isEmpty() ? List.of(tiering)
+					: List.of(tiering, Map.of(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG, "true"), Map.of()))
+			.then(TopicConfig.COMPRESSION_TYPE_CONFIG, best.apply(TopicConfig.COMPRESSION_TYPE_CONFIG), brokerDefault);
+	}
+
+	/** The ways to have no size limit and the mark, or at least one of them. */
+	private List<Map<String, String>> sizesAndMarks() {
+		Map<String, String> anySize = Map.of(TopicConfig.RETENTION_BYTES_CONFIG, text(UNLIMITED));
+		Map<String, String> mark = mark();
+		return List.of(TopicChoices.union(anySize, mark),
+				mark.isEmpty() ? anySize : TopicRetention.markInSize(usualRetention()), anySize, mark, Map.of());
 	}
 
 	/**
@@ -146,6 +240,11 @@ public final class TopicSafety {
 			repairs.keySet().removeIf((name) -> !isWeak(config.get(name)));
 			repairs.forEach(
 					(name, value) -> faults.add(name + " is " + config.get(name).value() + " instead of " + value));
+			if (repairs.containsKey(TopicConfig.RETENTION_MS_CONFIG)) {
+				// Without these, the longer retention could fill the disks.
+				repairs.putAll(mark());
+				repairs.putAll(tiering());
+			}
 			if (!repairs.isEmpty()) {
 				commands.add(scripts.configure(topic.name(), repairs));
 			}
@@ -154,23 +253,36 @@ public final class TopicSafety {
 	}
 
 	/**
-	 * Whether a setting of a topic puts copies at risk: it compacts them, allows unclean
-	 * leader elections, or is lower than in a source. The retention must also be at least
-	 * seven days, or one day if somebody has set it on the topic.
+	 * Whether a setting of a topic puts copies at risk: it allows unclean leader
+	 * elections, deletes copies early, or is lower than in a source.
 	 */
 	private boolean isWeak(@Nullable ConfigEntry entry) {
 		if (entry == null || entry.value() == null) {
 			return false;
 		}
 		return switch (entry.name()) {
-			case TopicConfig.CLEANUP_POLICY_CONFIG -> entry.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT);
-			case TopicConfig.RETENTION_MS_CONFIG -> number(entry) < Math.max(highest(entry.name()),
-					isSetOnTopic(entry) ? SHORT_RETENTION_MS : MIN_RETENTION_MS);
-			case TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.MAX_MESSAGE_BYTES_CONFIG ->
-				number(entry) < highest(entry.name());
+			case TopicConfig.RETENTION_MS_CONFIG -> number(entry) < shortestRetention(isSetOnTopic(entry));
+			// One schedule partition gets the records of all partitions, again and again.
+			case TopicConfig.RETENTION_BYTES_CONFIG ->
+				number(entry) < ((this.content == Content.SCHEDULED) ? UNLIMITED : highest(entry.name()));
+			case TopicConfig.MAX_MESSAGE_BYTES_CONFIG -> number(entry) < highest(entry.name());
 			case TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG -> number(entry) < minInSyncReplicas();
 			case TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG -> Boolean.parseBoolean(entry.value());
 			default -> false;
+		};
+	}
+
+	/**
+	 * The shortest retention that is not reported: that of the sources, and seven days,
+	 * or one day if somebody has chosen it. The time for which a copy may wait comes on
+	 * top.
+	 */
+	private long shortestRetention(boolean isChosen) {
+		long shortest = Math.max(sourceRetention(), isChosen ? SHORT_RETENTION_MS : MIN_RETENTION_MS);
+		return switch (this.content) {
+			case SCHEDULED -> afterLongestSchedule(shortest);
+			case RETRIES -> Math.max(shortest, 2 * SHORT_RETENTION_MS);
+			case LETTERS, FORWARDED -> shortest;
 		};
 	}
 
@@ -190,9 +302,11 @@ public final class TopicSafety {
 	}
 
 	private Stream<ConfigEntry> entries(String name) {
-		return this.configs.stream()
-			.map((config) -> config.get(name))
-			.filter((entry) -> entry != null && entry.value() != null);
+		return this.configs.stream().flatMap((config) -> entry(config, name).stream());
+	}
+
+	private static Optional<ConfigEntry> entry(Config config, String name) {
+		return Optional.ofNullable(config.get(name)).filter((entry) -> entry.value() != null);
 	}
 
 	/** Whether a value is set on the topic itself, and not a default. */
@@ -202,11 +316,30 @@ public final class TopicSafety {
 
 	private static long number(ConfigEntry entry) {
 		long value = Long.parseLong(entry.value());
-		return (value < 0) ? UNLIMITED : value;
+		return TopicRetention.isLimit(value) ? value : UNLIMITED;
 	}
 
 	private static String text(long value) {
 		return Long.toString((value != UNLIMITED) ? value : -1);
+	}
+
+	/**
+	 * What a topic holds, which decides how long it must keep that.
+	 */
+	public enum Content {
+
+		/** Dead letters, which stay until they are resolved. */
+		LETTERS,
+
+		/** Records that are due within a day. */
+		RETRIES,
+
+		/** Records that are due within {@link QueueSchedule#MAX_DELAY}. */
+		SCHEDULED,
+
+		/** Records of another lane. */
+		FORWARDED
+
 	}
 
 }

@@ -23,7 +23,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.LogSpan;
-import io.queuestarter.internal.base.cluster.TopicSafety;
+import io.queuestarter.internal.base.cluster.TopicRetention;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
@@ -316,7 +316,8 @@ final class TopicSurvey {
 		}
 		if (target.kind() == Destination.Kind.DEAD_LETTER) {
 			this.grants.needed(topic, AclOperation.READ, NOT_BROWSED);
-			this.grants.optional(topic, AclOperation.DELETE, "a purge cannot delete all dead letters at once");
+			this.grants.optional(topic, AclOperation.DELETE,
+					"resolved dead letters are not deleted, neither with time nor by a purge");
 		}
 		this.grants.optional(topic, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
 	}
@@ -325,8 +326,14 @@ final class TopicSurvey {
 		Map<String, Config> configs = this.cluster.topics().configs(this.states.values());
 		for (TargetTopic target : this.targets) {
 			TopicState topic = state(target.name());
-			String weakness = (topic.description() != null) ? new TopicSafety(visibleSources(target), configs)
-				.weakness(topic, configs.get(target.name()), this.cluster.scripts()) : null;
+			Config config = configs.get(target.name());
+			if (config != null && TopicRetention.of(config).isCompacted()) {
+				this.findings.add(Finding.of(Finding.Kind.TOPIC_UNUSABLE, target.name(), this.cluster.time().now(),
+						target.consequence() + ": " + target.describeCompaction(this.cluster.scripts())));
+			}
+			String weakness = (topic.description() != null)
+					? target.safety(visibleSources(target), configs).weakness(topic, config, this.cluster.scripts())
+					: null;
 			String text = Stream
 				.of((weakness != null) ? target + " can lose or refuse records: " + weakness : null,
 						(topic.description() != null) ? describeTooFewPartitions(target, topic) : null)

@@ -2,10 +2,9 @@ package io.queuestarter.internal.engine.copies;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -76,6 +75,9 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(KafkaCopyWriter.class);
 
+	/** A copy relies on a check of its topic for at most this long. */
+	private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
+
 	private final CopySettings settings;
 
 	private final CopyProducers producers;
@@ -103,10 +105,10 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	private final Map<String, TopicBacklog> backlogs = new ConcurrentHashMap<>();
 
 	/**
-	 * The topics that were checked or created, and have not failed since. Writer thread
-	 * only.
+	 * When each topic was last checked or created, unless it has failed since. Writer
+	 * thread only.
 	 */
-	private final Set<String> ensured = new HashSet<>();
+	private final Map<String, Long> ensured = new HashMap<>();
 
 	private final ProducerRenewal renewal;
 
@@ -537,10 +539,15 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	}
 
 	private void ensure(String source, String topic, Destination.Kind kind) throws Exception {
-		if (!this.ensured.contains(topic)) {
-			this.topics.ensure(source, topic, kind);
-			this.ensured.add(topic);
+		Long checkedNanos = this.ensured.get(topic);
+		if (checkedNanos != null && this.time.nanoTime() - checkedNanos < RECHECK_NANOS) {
+			return;
 		}
+		if (checkedNanos == null || this.topics.hasChanged(topic)) {
+			this.ensured.remove(topic);
+			this.topics.ensure(source, topic, kind);
+		}
+		this.ensured.put(topic, this.time.nanoTime());
 	}
 
 	private void execute(Runnable task, @Nullable PendingCopy copy) {

@@ -1,7 +1,11 @@
 package io.queuestarter.internal.engine.copies;
 
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
@@ -9,6 +13,8 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.KafkaScripts;
+import io.queuestarter.internal.base.cluster.TopicRetention;
 import io.queuestarter.internal.base.cluster.TopicSafety;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.cluster.WrittenTopics;
@@ -70,7 +76,7 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 			case DEAD_LETTER, SIDE, FORWARD ->
 				models.stream().mapToInt((source) -> source.partitions().size()).max().orElseThrow();
 		};
-		TopicSafety safety = new TopicSafety(models, cluster.topics().configs(models));
+		TopicSafety safety = safety(models, cluster.topics().configs(models));
 		String advice = "Set another topic with " + this.kind.alternative + ". Or create it:\n"
 				+ cluster.scripts().create(this.name, partitions, safety);
 		if (creator == null) {
@@ -85,6 +91,31 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 							: StringUtils.trimTrailingCharacter(String.valueOf(ex.getCause()), '.'))
 					+ ". " + advice, ex);
 		}
+	}
+
+	/**
+	 * What the topic needs to be as safe as its sources.
+	 * @param models those sources that exist
+	 * @param configs settings by topic, as far as they are known
+	 */
+	public TopicSafety safety(List<TopicState> models, Map<String, Config> configs) {
+		return new TopicSafety(switch (this.kind) {
+			case DEAD_LETTER -> TopicSafety.Content.LETTERS;
+			case SIDE -> TopicSafety.Content.RETRIES;
+			case SCHEDULED -> TopicSafety.Content.SCHEDULED;
+			case FORWARD -> TopicSafety.Content.FORWARDED;
+		}, models, configs);
+	}
+
+	/** Says why the topic gets no copy while it is compacted, and names the cure. */
+	public String describeCompaction(KafkaScripts scripts) {
+		// With the new policy, a retention would apply to the letters that the topic has.
+		Map<String, String> cure = new TreeMap<>(
+				(this.kind == Destination.Kind.DEAD_LETTER) ? TopicRetention.UNLIMITED : Map.of());
+		cure.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE);
+		return this + " is compacted, so it would keep only the last record of each key. Set another topic with "
+				+ this.kind.alternative + ". Or change its cleanup.policy, which needs no restart:\n"
+				+ scripts.configure(this.name, cure);
 	}
 
 	/** Describes for operators what happens while the topic cannot be written. */

@@ -43,7 +43,6 @@ import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
-import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
@@ -128,7 +127,7 @@ public final class Queue {
 		this.findings = new ActiveFindings(settings.id(), runtime.time());
 		this.lifecycle = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
-		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
+		ClusterAccess access = runtime.accessTo(this.cluster, QueueTopics.checks(this::topics, this::cluster));
 		KafkaCopyWriter copyWriter = runtime.newCopyWriter(settings, group,
 				(delivery) -> admission().deadLetterOf(delivery), sideTopics::markWritten, access, this.time);
 		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
@@ -143,10 +142,6 @@ public final class Queue {
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))
 					.toList();
-	}
-
-	private void ensure(String source, String topic, Destination.Kind kind) {
-		this.topics.ensure(source, topic, kind, cluster());
 	}
 
 	/** Ends the current wait of each consumer thread. */

@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,6 +28,8 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.cluster.WrittenTopics;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
+import io.queuestarter.internal.engine.copies.CompactionGuard;
+import io.queuestarter.internal.engine.copies.CopyTopics;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.copies.TargetTopic;
 import io.queuestarter.internal.engine.copies.WriterLabel;
@@ -58,6 +61,8 @@ public final class QueueTopics {
 	private final QueueLanes lanes;
 
 	private final Consumer<Throwable> fatal;
+
+	private final CompactionGuard compaction = new CompactionGuard();
 
 	/** Source topics of all subscriptions since the start. */
 	private final Set<String> seenSources = ConcurrentHashMap.newKeySet();
@@ -301,6 +306,7 @@ public final class QueueTopics {
 		if (state.isDenied()) {
 			state.require(AclOperation.WRITE);
 		}
+		boolean isNew = !state.exists();
 		state = target.ensure(state, cluster, createsTargets() ? written : null);
 		// The list of permissions may be incomplete. A write shows whether it works, but
 		// not whether the record can be read again.
@@ -308,6 +314,27 @@ public final class QueueTopics {
 			state.require(AclOperation.READ);
 		}
 		found(target, state);
+		// A queue creates no compacted topic, and not every broker knows a new topic yet.
+		if (!isNew) {
+			this.compaction.check(target, state, cluster);
+		}
+	}
+
+	/** The checks for the writer of copies. */
+	static CopyTopics checks(Supplier<QueueTopics> topics, Supplier<KafkaCluster> cluster) {
+		return new CopyTopics() {
+
+			@Override
+			public void ensure(String source, String topic, Destination.Kind kind) {
+				topics.get().ensure(source, topic, kind, cluster.get());
+			}
+
+			@Override
+			public boolean hasChanged(String topic) {
+				return topics.get().compaction.hasChanged(topic, cluster.get());
+			}
+
+		};
 	}
 
 	/**

@@ -82,6 +82,7 @@ class ClusterLimitTests {
 			assertThat(Charges.findings(app)).isEmpty();
 		}
 		assertThat(this.rig.config(service.deadLetters(), "max.message.bytes")).isEqualTo(largest);
+		assertThat(this.rig.config(service.deadLetters(), "retention.bytes")).isEqualTo("1000000000604800451");
 		assertThat(Stream.of("retention.ms", "message.timestamp.type", "cleanup.policy")
 			.map((name) -> this.rig.config(reports, name)))
 			.containsExactly("604800000", "LogAppendTime", "compact,delete");

@@ -60,8 +60,10 @@ class ReplicatedClusterTests {
 				assertThat(this.rig.partitions(topic))
 					.allSatisfy((partition) -> assertThat(partition.replicas()).hasSize(3));
 				assertThat(this.rig.config(topic, "min.insync.replicas")).isEqualTo("2");
-				assertThat(this.rig.config(topic, "retention.ms")).isEqualTo("604800000");
 			}
+			assertThat(List.of(service.deadLetters(), service.side(), service.scheduled()))
+				.map((topic) -> this.rig.config(topic, "retention.ms"))
+				.containsExactly("-1", "604800000", "3196800000");
 			Charges.pause(app, "");
 			service.send("later", 10, (record) -> QueueSchedule.at(Instant.now().plusSeconds(30), record));
 			service.awaitCommitted(42);

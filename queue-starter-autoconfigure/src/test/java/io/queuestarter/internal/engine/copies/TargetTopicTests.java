@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.copies.Destination.Kind;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Variant;
@@ -97,17 +98,34 @@ class TargetTopicTests {
 
 	@ParameterizedTest
 	@CsvSource({ "-1, -1", "8640000000, 8640000000", "1000, 604800000" })
-	void createdTopicKeepsRecordsAsLongAsTheirSourceAndAtLeastAWeek(String source, String expected) throws Exception {
+	void sideTopicKeepsRecordsAsLongAsTheirSourceAndAtLeastAWeek(String source, String expected) throws Exception {
 		String topic = Broker.newTopic("kept", 1, Map.of(TopicConfig.RETENTION_MS_CONFIG, source));
 
-		topics(true).ensure(topic, topic + "-dlq", Kind.DEAD_LETTER);
+		topics(true).ensure(topic, topic + "-retry", Kind.SIDE);
 
-		Broker.awaitLeaders(topic + "-dlq", 1);
-		ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic + "-dlq");
+		Broker.awaitLeaders(topic + "-retry", 1);
+		ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic + "-retry");
 		ConfigEntry retention = Objects
 			.requireNonNull(Broker.await(Broker.admin().describeConfigs(List.of(resource)).all()).get(resource))
 			.get(TopicConfig.RETENTION_MS_CONFIG);
 		assertThat(retention.value()).isEqualTo(expected);
+	}
+
+	/* This broker has no remote storage. */
+	@Test
+	void topicIsCreatedIfTheBrokerRefusesTheTieringOfItsSource() {
+		KafkaCluster cluster = Broker.cluster(Map.of());
+		String source = Broker.newTopic("tiered", 1);
+		Config tiered = new Config(List.of(new ConfigEntry("remote.storage.enable", "true"),
+				new ConfigEntry("local.retention.ms", "3600000"), new ConfigEntry("retention.ms", "-1")));
+		TargetTopic side = new TargetTopic(source + "-retry", Kind.SIDE, List.of(source));
+
+		TopicState created = cluster.writtenTopics()
+			.create(side.name(), 1, side.safety(List.of(cluster.topics().state(source)), Map.of(source, tiered)));
+
+		Config config = cluster.topics().configs(List.of(created)).get(side.name());
+		assertThat(List.of("remote.storage.enable", "retention.ms")).map((name) -> config.get(name).value())
+			.containsExactly("false", "-1");
 	}
 
 	private static CopyTopics topics(boolean create) {

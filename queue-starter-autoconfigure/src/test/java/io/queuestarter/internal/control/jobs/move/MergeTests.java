@@ -353,10 +353,9 @@ class MergeTests {
 	void purgeOfACompactedTopicIsRefusedAndChangesNothing() {
 		String topic = Broker.newTopic("merge-m4", 1);
 		Broker.createTopic(topic + "-dlq", 2, Map.of("cleanup.policy", "compact"));
-		Broker.send(topic, "key", "bad");
+		Broker.send(topic + "-dlq", "key", "bad");
 
 		try (QueueApp app = app(topic).start()) {
-			DeadLetter.await(topic, 1);
 			JobView job = await(app, purge(app, LetterFilter.NONE).id());
 
 			assertThat(job.status()).isEqualTo(JobStatus.FAILED);
