@@ -447,6 +447,21 @@ tests:
           - { labels: '{alertname="QueueFinding", job="i"}', value: 1 }
           - { labels: '{alertname="QueueBrokerUnreachable", job="j"}', value: 1 }
 
+  - name: a letter that is about to expire opens one ticket, at once
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_findings{queue="billing", kind="letters_expiring", instance="a"}', values: 0x9 1x70 }
+      - { series: 'kafka_queue_findings{queue="billing", kind="letters_expiring", instance="b"}', values: 0x9 1x70 }
+      - { series: 'kafka_queue_findings{queue="ratings", kind="letters_expiring", instance="a"}', values: 0x80 }
+    promql_expr_test:
+      - expr: &expiring count by (alertname, queue, severity) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: &expiring_ticket
+          - { labels: '{alertname="QueueDeadLettersExpiring", queue="billing", severity="ticket"}', value: 1 }
+      - expr: *expiring
+        eval_time: 60m
+        exp_samples: *expiring_ticket
+
   # DashboardTests checks that grafana.json has this query.
   - name: the dashboard shows the records that a recoverer takes
     interval: 1m

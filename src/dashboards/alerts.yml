@@ -177,6 +177,14 @@ groups:
         annotations:
           summary: "{{ $labels.queue }} has dead-lettered more than ten records in ten minutes"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
+      - alert: QueueDeadLettersExpiring
+        expr: sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="letters_expiring"}) > 0
+        for: 0m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Kafka will soon delete unresolved dead letters of {{ $labels.queue }}"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/dead-letters.md#how-long-letters-stay
       - alert: QueueFetchTooWide
         expr: sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="fetch_too_wide"}) > 0
         for: 5m
@@ -205,7 +213,7 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/operate/alerts.md#alerts
       - alert: QueueFinding
         expr: |
-          sum by (cluster, namespace, job, app, application, queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind|outbox_stranded"}) > 0
+          sum by (cluster, namespace, job, app, application, queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind|outbox_stranded|letters_expiring"}) > 0
           unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 10m
         labels:

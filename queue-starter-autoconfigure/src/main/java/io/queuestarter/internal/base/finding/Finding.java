@@ -130,8 +130,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		PERMISSION_MISSING,
 
 		/**
-		 * A topic that the queue writes to cannot be created, or has too few partitions.
-		 * Its records stay in memory.
+		 * A topic that the queue writes to cannot be created, is compacted, or has too
+		 * few partitions. Its records stay in memory.
 		 * <p>
 		 * Follow the text of the finding.
 		 */
@@ -140,7 +140,7 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/**
 		 * A topic that the queue writes to has
 		 * <a href="operate/clusters.md#topic-settings">weaker settings</a> than its
-		 * source, is compacted, deletes records early, or is a side topic with
+		 * source, deletes records early, or is a side topic with
 		 * <a href="maintainers/engine.md#making-room">too few partitions</a>.
 		 * <p>
 		 * Run the commands in the finding.
@@ -379,7 +379,16 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * <p>
 		 * Check these keys, and send their current state again if necessary.
 		 */
-		MERGES_REPEATED;
+		MERGES_REPEATED,
+
+		/**
+		 * Kafka will soon delete an unresolved dead letter, because it has reached three
+		 * quarters of the topic's {@code retention.ms} or {@code retention.bytes}.
+		 * <p>
+		 * Merge or purge the letters, or run the command in the finding, which
+		 * <a href="operate/dead-letters.md#how-long-letters-stay">removes the limits</a>.
+		 */
+		LETTERS_EXPIRING;
 
 		/** Value of the meter tag {@code kind}. */
 		public String tag() {

@@ -26,11 +26,13 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.count.SourceOverview;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.control.jobs.LetterCleanup;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Counts the unresolved dead letters of each queue at regular intervals. Reading the
- * latest count sends no request to the broker. <em>Thread-safe.</em>
+ * Counts the unresolved dead letters of each queue at regular intervals. After each
+ * count, it checks whether letters are about to expire, and deletes old resolved ones.
+ * Reading the latest count sends no request to the broker. <em>Thread-safe.</em>
  */
 public final class DeadLetterWatch {
 
@@ -58,6 +60,8 @@ public final class DeadLetterWatch {
 
 	private final InboxCheck inbox;
 
+	private final LetterCleanup cleanup;
+
 	private final TimeSource time;
 
 	private final Map<String, SourceOverview> depths = new ConcurrentHashMap<>();
@@ -78,6 +82,7 @@ public final class DeadLetterWatch {
 		this.inbox = new InboxCheck(inboxRetention);
 		this.queues = queues;
 		this.browser = browser;
+		this.cleanup = new LetterCleanup(browser);
 		this.interval = interval;
 		this.time = time;
 		this.countedNanos = time.nanoTime();
@@ -94,6 +99,7 @@ public final class DeadLetterWatch {
 		Predicate<String> isRemoved = (id) -> this.queues.find(id).isEmpty();
 		Stream.of(this.depths.keySet(), this.emptyNanos.keySet(), this.seen).forEach((ids) -> ids.removeIf(isRemoved));
 		this.browser.forgetCounts(isRemoved);
+		this.cleanup.forget(isRemoved);
 	}
 
 	/** The regular time between two counts. It doubles while all queues are idle. */
@@ -181,6 +187,8 @@ public final class DeadLetterWatch {
 			this.depths.put(queue.id(), overview);
 			this.countedNanos = this.time.nanoTime();
 			this.inbox.check(queue, overview);
+			LetterExpiryCheck.report(queue, overview);
+			this.cleanup.run(queue, overview);
 		}
 	}
 

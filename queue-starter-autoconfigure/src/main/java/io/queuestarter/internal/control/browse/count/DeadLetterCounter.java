@@ -73,7 +73,7 @@ public final class DeadLetterCounter {
 			}
 		}
 		catch (QueueException ex) {
-			open.forEach((source) -> found.put(source, new SourceOverview(List.of(), ex)));
+			open.forEach((source) -> found.put(source, SourceOverview.failed(ex)));
 		}
 		return found;
 	}
@@ -96,7 +96,7 @@ public final class DeadLetterCounter {
 						current.put(source, renew(source, logs.of(source, scanner)));
 					}
 					catch (QueueException ex) {
-						found.put(source, new SourceOverview(List.of(), ex));
+						found.put(source, SourceOverview.failed(ex));
 					}
 				}
 				boolean hasAdvanced = scan(current.values(), scanner);
@@ -157,11 +157,13 @@ public final class DeadLetterCounter {
 		Map<String, List<PartitionCount>> byTopic = new HashMap<>();
 		partitions.forEach((partition,
 				count) -> byTopic.computeIfAbsent(partition.topic(), (topic) -> new ArrayList<>()).add(count));
+		Map<TopicPartition, PartitionOverview> overviews = new HashMap<>();
+		partitions.forEach((partition, count) -> overviews.put(partition, count.overview()));
 		return new SourceOverview(source.topics()
 			.stream()
 			.sorted()
 			.map((topic) -> PartitionCount.overview(topic, byTopic.getOrDefault(topic, List.of())))
-			.toList(), null);
+			.toList(), overviews, null);
 	}
 
 }

@@ -7,6 +7,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 
@@ -23,11 +26,19 @@ final class LetterStatistics {
 
 	private final LongSummaryStatistics times = new LongSummaryStatistics();
 
+	/** The sizes of all records, also of other queues. */
+	private final LongSummaryStatistics sizes = new LongSummaryStatistics();
+
+	/** Lowest offset of the queue's letters. */
+	private long firstOffset = Long.MAX_VALUE;
+
 	/** Number of letters that belong to other queues. */
 	private long others;
 
 	void add(DeadLetter letter, LetterSource source, Names names) {
+		this.sizes.accept(sizeOf(letter.record()));
 		if (source.owns(letter)) {
+			this.firstOffset = Math.min(this.firstOffset, letter.offset());
 			this.byException.merge(names.exceptions().of(letter.kind()), 1L, Long::sum);
 			this.byReason.merge(names.reasons().of(Objects.requireNonNullElse(letter.reason(), DeadLetter.UNKNOWN)), 1L,
 					Long::sum);
@@ -36,6 +47,14 @@ final class LetterStatistics {
 		else if (!letter.isNote()) {
 			this.others++;
 		}
+	}
+
+	private static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
+		long size = Math.max(record.serializedKeySize(), 0) + (long) Math.max(record.serializedValueSize(), 0);
+		for (Header header : record.headers()) {
+			size += header.key().length() + ((header.value() != null) ? header.value().length : 0);
+		}
+		return size;
 	}
 
 	/**
@@ -51,7 +70,17 @@ final class LetterStatistics {
 		more.byException.forEach((exception, count) -> this.byException.merge(exception, count, Long::sum));
 		more.byReason.forEach((reason, count) -> this.byReason.merge(reason, count, Long::sum));
 		this.times.combine(more.times);
+		this.sizes.combine(more.sizes);
+		this.firstOffset = Math.min(this.firstOffset, more.firstOffset);
 		this.others += more.others;
+	}
+
+	/**
+	 * For one partition, estimates the size of the records from the queue's first letter
+	 * to an end offset. Resolved letters are not read, so each counts with the average.
+	 */
+	long bytesFromOldest(long end) {
+		return (long) (this.sizes.getAverage() * Math.max(0, end - this.firstOffset));
 	}
 
 	TopicOverview overview(String topic, int partitions, long scanned, long toScan) {

@@ -118,6 +118,12 @@ final class PartitionCount {
 		}
 	}
 
+	PartitionOverview overview() {
+		LetterStatistics all = new LetterStatistics();
+		this.blocks.values().forEach((block) -> all.add(block.statistics));
+		return new PartitionOverview(this.log, all.bytesFromOldest(this.log.span().end()));
+	}
+
 	static TopicOverview overview(String topic, List<PartitionCount> partitions) {
 		LetterStatistics all = new LetterStatistics();
 		long toScan = 0;

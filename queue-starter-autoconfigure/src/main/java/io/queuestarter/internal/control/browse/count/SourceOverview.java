@@ -3,20 +3,45 @@ package io.queuestarter.internal.control.browse.count;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.control.browse.resolved.LetterLog;
 
 /**
  * Summary of the dead-letter topics of a queue.
  *
  * @param topics summaries in order of topic name; none after an error
+ * @param partitions the partitions of these topics
  * @param error why they could not be read, or {@code null}
  */
-public record SourceOverview(List<TopicOverview> topics, @Nullable QueueException error) {
+public record SourceOverview(List<TopicOverview> topics, Map<TopicPartition, PartitionOverview> partitions,
+		@Nullable QueueException error) {
+
+	static SourceOverview failed(QueueException error) {
+		return new SourceOverview(List.of(), Map.of(), error);
+	}
+
+	/** The state of one of the {@link #partitions()} at the time of the count. */
+	public LetterLog logOf(TopicPartition partition) {
+		return Objects.requireNonNull(this.partitions.get(partition)).log();
+	}
+
+	/** The highest {@link PartitionOverview#bytesFromOldest()} in a topic. */
+	public long bytesFromOldest(String topic) {
+		return this.partitions.entrySet()
+			.stream()
+			.filter((partition) -> partition.getKey().topic().equals(topic))
+			.mapToLong((partition) -> partition.getValue().bytesFromOldest())
+			.max()
+			.orElse(0);
+	}
 
 	/** Why the topics could not be read, or {@code null}. */
 	public @Nullable String problem() {

@@ -76,10 +76,7 @@ public final class LetterSelector {
 	 * may need. Call it for each record, in order.
 	 */
 	public boolean keeps(DeadLetter letter) {
-		// In a shared topic, a letter that names no group belongs to the other queue
-		// too.
-		if (this.deletes && (!this.source.mayDelete(letter)
-				|| (letter.group() == null && this.sharedTopics.contains(letter.record().topic())))) {
+		if (this.deletes && !this.source.mayDelete(letter, this.sharedTopics)) {
 			this.firstKept.putIfAbsent(letter.partition(), letter.offset());
 		}
 		return this.firstKept.containsKey(letter.partition());

@@ -50,7 +50,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			Finding.Kind.NO_PARTITIONS, Finding.Kind.RETENTION, Finding.Kind.COMMITS_FAILING,
 			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.STATE_UNKNOWN, Finding.Kind.STATE_UNREADABLE,
 			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK, Finding.Kind.SOURCE_REMOVED, Finding.Kind.CUT_OFF,
-			Finding.Kind.OUTBOX_BEHIND, Finding.Kind.COPIES_MISSING);
+			Finding.Kind.OUTBOX_BEHIND, Finding.Kind.COPIES_MISSING, Finding.Kind.LETTERS_EXPIRING);
 
 	Verdict(Level level, String text, @Nullable String partition) {
 		this(level, text, partition, null);

@@ -80,7 +80,7 @@ class PartitionCountTests {
 			.header(ResolvedNotes.HEADER, "set by a producer")
 			.make();
 
-		assertThat(List.of(this.source.owns(letter), this.source.mayDelete(letter))).containsOnly(isOwn);
+		assertThat(List.of(this.source.owns(letter), this.source.mayDelete(letter, Set.of()))).containsOnly(isOwn);
 	}
 
 	private static DeadLetter letter(long offset) {
