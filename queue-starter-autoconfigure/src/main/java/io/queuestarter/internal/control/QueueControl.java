@@ -117,8 +117,8 @@ public final class QueueControl implements QueueEvents {
 	}
 
 	@Override
-	public List<SkippedCopies> copiesToSkip(Set<String> sources) {
-		return OldCopies.find(this.queue, sources);
+	public List<SkippedCopies> copiesToSkip(Set<String> sources, boolean skipsBacklog) {
+		return OldCopies.find(this.queue, sources, skipsBacklog);
 	}
 
 	@Override

@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.internal.base.cluster.TopicSafety;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.names.ReportPartitions;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
@@ -36,10 +37,10 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
  * Decides which copies in the side and schedule topics of one source are skipped when the
- * group has lost its commits, and starts at the end of the source. Reading all copies
- * would run old records again, and skipping all would lose the records that still wait.
- * The result is a commit for each partition, in which everything is settled except the
- * copies to keep. <em>Not thread-safe.</em>
+ * group has lost its commits. Reading all copies would run old records again, and
+ * skipping all would lose the records that still wait. The result is a commit for each
+ * partition, in which everything is settled except the copies to keep. <em>Not
+ * thread-safe.</em>
  */
 /*
  * A "wait" is one period in which a record waits for a due time: for its schedule, or for
@@ -55,6 +56,11 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * If the latest copy is in the schedule topic, it is kept even if it is overdue, because
  * a record that had run would have a later copy in the side topic. LATE_MILLIS describes
  * the exception.
+ *
+ * Unless the application has asked to skip old records, all copies in the side topic run,
+ * as the records of the source do. Only the schedule topic gets commits then. A copy
+ * there counts as finished without a later copy only if retention can have deleted that
+ * one.
  *
  * Copies that cannot be examined within the limits of time and memory are kept.
  */
@@ -85,6 +91,9 @@ public final class OldCopies {
 
 	private final Queue queue;
 
+	/** Whether copies in the side topic are skipped, too. */
+	private final boolean skipsBacklog;
+
 	private final long nowMillis;
 
 	private final Optional<Instant> lastReport;
@@ -103,10 +112,11 @@ public final class OldCopies {
 
 	private boolean isComplete = true;
 
-	private OldCopies(Queue queue) {
+	private OldCopies(Queue queue, boolean skipsBacklog) {
 		this.queue = queue;
+		this.skipsBacklog = skipsBacklog;
 		this.nowMillis = Math.min(queue.time().now().toEpochMilli(), queue.time().brokerNow().toEpochMilli());
-		this.lastReport = lastReport(queue);
+		this.lastReport = skipsBacklog ? lastReport(queue) : Optional.empty();
 	}
 
 	/**
@@ -130,11 +140,12 @@ public final class OldCopies {
 	/**
 	 * Returns the copies to skip for each source that has such copies and no commit.
 	 * Waits for the broker.
+	 * @param skipsBacklog whether the application has asked to skip old records
 	 */
-	public static List<SkippedCopies> find(Queue queue, Set<String> sources) {
+	public static List<SkippedCopies> find(Queue queue, Set<String> sources, boolean skipsBacklog) {
 		SideTopics sideTopics = queue.topics().sideTopics();
 		List<TopicState> topics = new ArrayList<>(CopyScanner.filledTopics(queue, withoutCommits(queue, sources)));
-		if (topics.isEmpty()) {
+		if (topics.stream().noneMatch((topic) -> skipsBacklog || sideTopics.isScheduleTopic(topic.name()))) {
 			return List.of();
 		}
 		// Schedule topics are read first, because a finished copy in the side topic is
@@ -143,7 +154,7 @@ public final class OldCopies {
 		Map<String, OldCopies> bySource = new TreeMap<>();
 		try (CopyScanner scanner = new CopyScanner(queue.cluster(), CopyScanner.limitForConsumer(queue))) {
 			topics.forEach((topic) -> bySource
-				.computeIfAbsent(sideTopics.role(topic.name()).source(), (source) -> new OldCopies(queue))
+				.computeIfAbsent(sideTopics.role(topic.name()).source(), (source) -> new OldCopies(queue, skipsBacklog))
 				.read(scanner, topic));
 		}
 		// Another member may have begun meanwhile, and written new copies.
@@ -167,13 +178,32 @@ public final class OldCopies {
 
 	private void read(CopyScanner scanner, TopicState topic) {
 		boolean isScheduleTopic = this.queue.topics().sideTopics().isScheduleTopic(topic.name());
-		long finishedUntil = isScheduleTopic ? Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS
-				: Math.min(this.nowMillis, lastRunMillis(topic));
-		scanner
-			.read(topic.partitions(), this.queue.group(), Map.of(),
-					(record) -> note(record, isScheduleTopic, finishedUntil))
-			.forEach(this.ends::putIfAbsent);
+		if (isScheduleTopic || this.skipsBacklog) {
+			long finishedUntil = finishedUntil(topic, isScheduleTopic);
+			scanner
+				.read(topic.partitions(), this.queue.group(), Map.of(),
+						(record) -> note(record, isScheduleTopic, finishedUntil))
+				.forEach(this.ends::putIfAbsent);
+		}
+		else if (!this.latest.isEmpty()) {
+			scanner.read(topic.partitions(), this.queue.group(), Map.of(), this::noteSuccessor);
+		}
 		this.isComplete &= scanner.isComplete();
+	}
+
+	/** Copies that were due up to this time, in epoch milliseconds, count as finished. */
+	private long finishedUntil(TopicState topic, boolean isScheduleTopic) {
+		if (!isScheduleTopic) {
+			return Math.min(this.nowMillis, lastRunMillis(topic));
+		}
+		long overdue = Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS;
+		return this.skipsBacklog ? overdue : Math.min(overdue, this.nowMillis - TopicSafety.MIN_RETENTION_MS);
+	}
+
+	/** A copy in the side topic that runs replaces the earlier copies of its wait. */
+	private void noteSuccessor(ConsumerRecord<byte[], byte[]> record) {
+		this.latest.computeIfPresent(Wait.of(record),
+				(wait, copy) -> (isKnown(record) && copy.timestamp() <= record.timestamp()) ? null : copy);
 	}
 
 	/**
@@ -199,8 +229,7 @@ public final class OldCopies {
 	 */
 	private void note(ConsumerRecord<byte[], byte[]> record, boolean isScheduleTopic, long finishedUntil) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-		Wait wait = new Wait(Origin.ofCopy(record), HeaderHistory.number(record, HeaderHistory.MERGES),
-				HeaderHistory.number(record, HeaderHistory.ATTEMPTS));
+		Wait wait = Wait.of(record);
 		boolean mayRun = Schedule.dueMillis(record, this.queue.time()) > finishedUntil || !isKnown(record);
 		if (mayRun && this.latest.size() >= MAX_RECORDS && !this.latest.containsKey(wait)) {
 			this.ends.putIfAbsent(partition, record.offset());
@@ -271,6 +300,12 @@ public final class OldCopies {
 	 * Identifies a wait. Each attempt or merge of the original record begins a new wait.
 	 */
 	private record Wait(Origin origin, int merges, int attempts) {
+
+		static Wait of(ConsumerRecord<byte[], byte[]> copy) {
+			return new Wait(Origin.ofCopy(copy), HeaderHistory.number(copy, HeaderHistory.MERGES),
+					HeaderHistory.number(copy, HeaderHistory.ATTEMPTS));
+		}
+
 	}
 
 	/**

@@ -440,8 +440,8 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public List<SkippedCopies> copiesToSkip(Set<String> sources) {
-		return this.events.get().copiesToSkip(sources);
+	public List<SkippedCopies> copiesToSkip(Set<String> sources, boolean skipsBacklog) {
+		return this.events.get().copiesToSkip(sources, skipsBacklog);
 	}
 
 	@Override

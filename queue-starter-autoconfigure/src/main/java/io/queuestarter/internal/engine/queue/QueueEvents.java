@@ -34,12 +34,13 @@ public interface QueueEvents {
 	}
 
 	/**
-	 * A consumer asks this when source topics are about to start at their end. The answer
-	 * names the old copies in their side and schedule topics that the consumer skips,
-	 * too. Sources for which the group has a committed offset are left out. Waits for the
-	 * broker.
+	 * A consumer asks this when source topics are about to start without a commit. The
+	 * answer names the old copies in their side and schedule topics that the consumer
+	 * skips. Sources for which the group has a committed offset are left out. Waits for
+	 * the broker.
+	 * @param skipsBacklog whether the application has asked to skip old records
 	 */
-	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
+	default List<SkippedCopies> copiesToSkip(Set<String> sources, boolean skipsBacklog) {
 		return List.of();
 	}
 

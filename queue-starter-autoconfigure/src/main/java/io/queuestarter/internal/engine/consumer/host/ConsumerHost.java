@@ -117,11 +117,12 @@ public interface ConsumerHost {
 
 	/**
 	 * Finds the old copies in side and schedule topics that the consumer must skip,
-	 * because their source topics start at the end under {@code
-	 * auto.offset.reset=latest}. A source is left out if the group has a commit for it.
-	 * Waits for the broker.
+	 * because their source topics start without a commit. A source is left out if the
+	 * group has a commit for it. Waits for the broker.
+	 * @param skipsBacklog whether the application has asked to skip old records; if not,
+	 * only finished copies in schedule topics are skipped
 	 */
-	default List<SkippedCopies> copiesToSkip(Set<String> sources) {
+	default List<SkippedCopies> copiesToSkip(Set<String> sources, boolean skipsBacklog) {
 		return List.of();
 	}
 

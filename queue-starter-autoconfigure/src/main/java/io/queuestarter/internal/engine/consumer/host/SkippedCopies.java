@@ -7,8 +7,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * The commits that skip old copies in the side and schedule topics of a source topic.
- * They are needed when the source has no commit and starts at its end, because of {@code
- * auto.offset.reset=latest}.
+ * They are needed when the source has no commit.
  *
  * @param source the source topic
  * @param commits what to commit for the side and schedule partitions

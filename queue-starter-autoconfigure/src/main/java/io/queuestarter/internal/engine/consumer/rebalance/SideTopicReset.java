@@ -25,7 +25,9 @@ import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
  * Skips the old copies in side and schedule topics when their source topic skips its old
  * records, under an explicit {@code auto.offset.reset} of {@code latest} or
  * {@code by_duration}. Otherwise old records would be skipped in the source, but would
- * run from these topics. <em>Consumer thread only.</em>
+ * run from these topics. With any other start, it skips only the finished copies in
+ * schedule topics, which outlive their originals by a month. <em>Consumer thread
+ * only.</em>
  */
 /*
  * Copies are skipped only while the group has no commit for their source. A copy that
@@ -70,7 +72,7 @@ final class SideTopicReset {
 			// Resolves the lazy seek to the end now, so that records which arrive during
 			// the search for copies still run.
 			partitions.forEach((partition) -> this.consumer.position(partition, TIMEOUT));
-			this.queue.copiesToSkip(sources).forEach(this::skip);
+			this.queue.copiesToSkip(sources, true).forEach(this::skip);
 		}
 		catch (KafkaException | QueueException | IllegalStateException ex) {
 			LOGGER.warn(
@@ -87,6 +89,37 @@ final class SideTopicReset {
 		LOGGER.warn(
 				"Queue '{}' has no commit for '{}', and auto.offset.reset skips its old records. So it also skips {} copies in the side and schedule topics, whether they have run or not. Records that wait for their time and still run: {}",
 				this.queue.id(), copies.source(), copies.skipped(), copies.kept());
+	}
+
+	/**
+	 * Skips the finished copies in schedule topics, if the group has no commit of their
+	 * source. No record has to wait for that, because a new copy never looks finished.
+	 * Waits for the broker.
+	 * @param partitions source partitions without a commit
+	 */
+	void skipFinished(List<TopicPartition> partitions) {
+		Set<String> sources = partitions.stream()
+			.map(TopicPartition::topic)
+			.collect(Collectors.toCollection(TreeSet::new));
+		if (sources.isEmpty()) {
+			return;
+		}
+		try {
+			for (SkippedCopies copies : this.queue.copiesToSkip(sources, false)) {
+				this.consumer.commitSync(copies.commits(), TIMEOUT);
+				LOGGER.info(
+						"Queue '{}' has no commit for '{}'. In the schedule topic, it skips {} copies whose records have moved on, and keeps {}",
+						this.queue.id(), copies.source(), copies.skipped(), copies.kept());
+			}
+		}
+		catch (KafkaException | QueueException | IllegalStateException ex) {
+			LOGGER.info(
+					"Queue '{}' starts {} without offsets, and could not check their schedule topics; any records in those run, perhaps again: {}",
+					this.queue.id(), sources, ex.toString());
+			if (ex instanceof WakeupException) {
+				this.consumer.wakeup();
+			}
+		}
 	}
 
 	/**
