@@ -128,6 +128,7 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 
 	private Config config(ConfigResource topic) {
 		require(this.kafka.ids.containsKey(topic.name()), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+		require(this.kafka.configError == Errors.NONE, this.kafka.configError);
 		Map<String, String> values = new HashMap<>(DEFAULTS);
 		values.putAll(this.kafka.configs.getOrDefault(topic.name(), Map.of()));
 		return new Config(

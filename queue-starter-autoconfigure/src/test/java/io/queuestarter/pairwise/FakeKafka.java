@@ -30,6 +30,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.TimestampType;
 
 import io.queuestarter.internal.base.clock.TimeSource;
@@ -50,6 +51,9 @@ final class FakeKafka {
 
 	/** The settings that were chosen for each topic. */
 	final Map<String, Map<String, String>> configs = new HashMap<>();
+
+	/** The answer to each request for the settings of a topic. */
+	Errors configError = Errors.NONE;
 
 	final List<FakeConsumer> members = new ArrayList<>();
 

@@ -176,11 +176,17 @@ public final class PartitionStarter {
 		}
 		LOGGER.info("Queue '{}' was assigned {}; {} records above the watermark are already settled", this.queue.id(),
 				partitions, restored);
-		if (this.reset == OffsetReset.EXPLICIT_LATEST && this.queue.sideTopics().areConfigured()) {
-			this.sideReset.started(partitions.stream()
+		if (this.queue.sideTopics().areConfigured()) {
+			List<TopicPartition> uncommitted = partitions.stream()
 				.filter((partition) -> committed.get(partition) == null
 						&& this.intake.requirePartition(partition).role().allowsSkipping())
-				.toList(), fromBeginning);
+				.toList();
+			if (this.reset == OffsetReset.EXPLICIT_LATEST) {
+				this.sideReset.started(uncommitted, fromBeginning);
+			}
+			else {
+				this.sideReset.skipFinished(uncommitted);
+			}
 		}
 		return true;
 	}
