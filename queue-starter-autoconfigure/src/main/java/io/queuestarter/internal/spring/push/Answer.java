@@ -1,10 +1,18 @@
 package io.queuestarter.internal.spring.push;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueBusyException;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.push.BadRecordException;
 import io.queuestarter.push.EndpointException;
 import io.queuestarter.push.UnauthorizedException;
@@ -26,21 +34,43 @@ record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 
 	/**
 	 * Replaces the verdict if the service names an action, as services written for
-	 * uForwarder, Uber's Kafka consumer proxy, do.
-	 * @param action value of the header or trailer {@value #ACTION}, or {@code null}
-	 * @param unknown the verdict for any other text
+	 * uForwarder, Uber's Kafka consumer proxy, do. Unknown or contradictory words are a
+	 * failure, because the service may not have processed the record. An empty value
+	 * names no action.
+	 * @param values all values of {@value #ACTION}; a proxy may have joined them with
+	 * commas
 	 */
-	Answer withAction(@Nullable String action, Verdict unknown) {
-		Verdict wanted = switch ((action != null) ? action : "") {
-			case "Retry" -> Verdict.RETRY;
-			case "Stash" -> Verdict.BAD_RECORD;
-			case "Skip" -> Verdict.DONE;
-			case "" -> this.verdict;
-			default -> unknown;
+	Answer withAction(List<String> values) {
+		Set<String> words = wordsIn(values);
+		if (words.isEmpty()) {
+			return this;
+		}
+		String action = String.join(", ", words);
+		Verdict wanted = switch (action) {
+			case "retry" -> Verdict.RETRY;
+			case "stash" -> Verdict.BAD_RECORD;
+			case "skip" -> Verdict.DONE;
+			default -> Verdict.FAILED;
 		};
-		String said = (wanted != this.verdict) ? this.text.replaceFirst(" answered \\w+", "$0 with " + ACTION)
-				: this.text;
-		return new Answer(wanted, said, this.delay);
+		if (wanted == Verdict.FAILED) {
+			return with(wanted, ACTION + " '" + Text.printable(action) + "' instead of Retry, Stash or Skip");
+		}
+		return (wanted != this.verdict) ? with(wanted, ACTION) : this;
+	}
+
+	/** The distinct words in the values of a header, in lower case. */
+	static Set<String> wordsIn(List<String> values) {
+		Set<String> words = new LinkedHashSet<>();
+		for (String value : values) {
+			Collections.addAll(words, StringUtils.tokenizeToStringArray(value.toLowerCase(Locale.ROOT), ","));
+		}
+		return words;
+	}
+
+	/** Returns another verdict, with its reason after the status in the text. */
+	Answer with(Verdict other, String reason) {
+		return new Answer(other,
+				this.text.replaceFirst(" answered \\w+", "$0 with " + Matcher.quoteReplacement(reason)), this.delay);
 	}
 
 	/** Why the attempt has failed, or null if the record is done. */

@@ -1,12 +1,15 @@
 package io.queuestarter.internal.spring.push;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception.HeaderListSizeException;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.spring.push.Answer.Verdict;
 
@@ -37,14 +40,14 @@ final class GrpcAnswers {
 	 * too large, which no retry can fix, and for a connection that was closed after too
 	 * many pings, which says nothing about the record.
 	 * @param call method and host, for the text
-	 * @param hasResponse whether the service has begun a response; "too large" then
-	 * refers to the response, not to the record
+	 * @param headers those of the response, or {@code null} if the service has begun
+	 * none. With a response, "too large" refers to it, not to the record
 	 */
-	static Answer of(String call, Status status, Metadata trailers, boolean hasResponse) {
+	static Answer of(String call, Status status, @Nullable Metadata headers, Metadata trailers) {
 		String wait = trailers.get(PUSHBACK);
 		String description = Objects.toString(status.getDescription(), "")
 				+ ((status.getCause() != null) ? " (" + status.getCause() + ")" : "");
-		boolean isAboutResponse = hasResponse
+		boolean isAboutResponse = headers != null
 				|| (status.getCause() instanceof HeaderListSizeException size && size.duringDecode());
 		boolean isTooLarge = !isAboutResponse && TOO_LARGE.matcher(description).find();
 		Verdict verdict = switch (status.getCode()) {
@@ -60,8 +63,17 @@ final class GrpcAnswers {
 		};
 		String text = call + " answered " + status.getCode() + (description.isEmpty() ? "" : ": " + description);
 		Duration delay = (wait != null && wait.matches("[0-9]{1,9}")) ? Duration.ofMillis(Long.parseLong(wait)) : null;
-		return new Answer(verdict, text, delay).withAction(trailers.get(ACTION),
-				status.isOk() ? verdict : Verdict.FAILED);
+		List<String> actions = new ArrayList<>();
+		addActions(headers, actions);
+		addActions(trailers, actions);
+		return new Answer(verdict, text, delay).withAction(actions);
+	}
+
+	private static void addActions(@Nullable Metadata metadata, List<String> actions) {
+		Iterable<String> values = (metadata != null) ? metadata.getAll(ACTION) : null;
+		if (values != null) {
+			values.forEach(actions::add);
+		}
 	}
 
 }

@@ -26,7 +26,7 @@ import io.queuestarter.internal.spring.push.Answer.Verdict;
 /**
  * Pushes each record to a gRPC service, by calling the method {@code
  * kafka.consumerproxy.<group>/<topic>}. That is the protocol of uForwarder, Uber's Kafka
- * consumer proxy. Only the status and trailers count; the response message is ignored.
+ * consumer proxy. Only the status and metadata count; the response message is ignored.
  */
 final class GrpcEndpoint implements Endpoint {
 
@@ -77,16 +77,17 @@ final class GrpcEndpoint implements Endpoint {
 			.build(), optionsOf(request));
 		CompletableFuture<Answer> answer = new CompletableFuture<>();
 		call.start(new ClientCall.Listener<>() {
-			private boolean hasResponse;
+			private @Nullable Metadata responseHeaders;
 
 			@Override
 			public void onHeaders(Metadata headers) {
-				this.hasResponse = true;
+				this.responseHeaders = headers;
 			}
 
 			@Override
 			public void onClose(Status status, Metadata trailers) {
-				Answer given = GrpcAnswers.of(name + " on " + channel.authority(), status, trailers, this.hasResponse);
+				Answer given = GrpcAnswers.of(name + " on " + channel.authority(), status, this.responseHeaders,
+						trailers);
 				boolean isLate = request.attempt().remaining().compareTo(ROUNDING) < 0;
 				if (isLate && (given.verdict() == Verdict.RETRY || given.verdict() == Verdict.FAILED)) {
 					// Give no answer, so that the attempt times out by itself. The

@@ -164,9 +164,13 @@ final class HttpEndpoint implements Endpoint {
 			case 400, 413, 415, 422, 431 -> Verdict.BAD_RECORD;
 			default -> (status >= 200 && status < 300) ? Verdict.DONE : Verdict.FAILED;
 		};
-		return new Answer(verdict, this.text + " answered " + status + (body.isBlank() ? "" : ": " + body),
-				(wait != null) ? RetryAfter.of(wait, TimeSource.SYSTEM.now()) : null)
-			.withAction(head.headers().firstValue(Answer.ACTION).orElse(null), verdict);
+		Answer answer = new Answer(verdict, this.text + " answered " + status + (body.isBlank() ? "" : ": " + body),
+				(wait != null) ? RetryAfter.of(wait, TimeSource.SYSTEM.now()) : null);
+		// The client does not pass trailers on, and this one may ask for a retry.
+		if (Answer.wordsIn(head.headers().allValues("Trailer")).contains(Answer.ACTION)) {
+			return answer.with(Verdict.FAILED, "a trailer " + Answer.ACTION + ", which it must send as a header");
+		}
+		return answer.withAction(head.headers().allValues(Answer.ACTION));
 	}
 
 	@Override

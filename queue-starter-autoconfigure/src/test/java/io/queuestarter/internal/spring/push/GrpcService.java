@@ -86,11 +86,12 @@ public final class GrpcService implements AutoCloseable {
 			public void onMessage(byte[] value) {
 				Call received = new Call(call.getMethodDescriptor().getFullMethodName(), headers,
 						new String(value, StandardCharsets.UTF_8), Context.current().getDeadline(),
-						call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION), new Metadata(), Instant.now());
+						call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION), new Metadata(), new Metadata(),
+						Instant.now());
 				GrpcService.this.calls.add(received);
 				Status status = GrpcService.this.answer.apply(received);
 				if (status != null && status.isOk()) {
-					call.sendHeaders(new Metadata());
+					call.sendHeaders(received.responseHeaders());
 					call.sendMessage(new byte[0]);
 				}
 				if (status != null) {
@@ -129,7 +130,7 @@ public final class GrpcService implements AutoCloseable {
 	}
 
 	public record Call(String method, Metadata headers, String value, Deadline deadline, SSLSession tls,
-			Metadata trailers, Instant time) {
+			Metadata responseHeaders, Metadata trailers, Instant time) {
 
 		public String header(String name) {
 			return this.headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
@@ -141,6 +142,11 @@ public final class GrpcService implements AutoCloseable {
 
 		public int retries() {
 			return Integer.parseInt(header("kafka-retrycount"));
+		}
+
+		public Status withHeader(String name, String text, Status status) {
+			this.responseHeaders.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), text);
+			return status;
 		}
 
 		public Status with(String trailer, String text, Status status) {
