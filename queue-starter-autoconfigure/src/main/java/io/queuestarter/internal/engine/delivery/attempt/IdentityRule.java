@@ -123,8 +123,8 @@ public record IdentityRule(String group, String part, String lane) {
 	}
 
 	/**
-	 * The key or header value that identifies a record, or null if none is configured or
-	 * present.
+	 * The key or header value that identifies a record, or null if none is configured, or
+	 * if it is absent or blank.
 	 */
 	private byte @Nullable [] identifyingPart(ConsumerRecord<byte[], byte[]> record) {
 		byte[] named = null;
@@ -135,7 +135,7 @@ public record IdentityRule(String group, String part, String lane) {
 			Header header = LenientHeaders.last(record.headers(), this.part.substring(HEADER.length()));
 			named = (header != null) ? header.value() : null;
 		}
-		return (named != null && named.length > 0) ? named : null;
+		return (named != null && !BlankIds.isBlank(named)) ? named : null;
 	}
 
 	private String hash(String what, byte @Nullable [] first, byte @Nullable [] second) {

@@ -12,6 +12,8 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.engine.delivery.headers.Origin;
@@ -107,6 +109,35 @@ class IdentityRuleTests {
 			.of(record(1, 5, null, "a", null), record(2, 5, null, "a", null), record(1, 5, "", "a", null),
 					record(2, 5, "", "a", null))
 			.map((record) -> byKey.of(record, SOURCE))).doesNotHaveDuplicates();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { " ", " \t\r\n", "\u00a0\u2003\u3000", "\ufeff\u200b", "\"\"", "\"  \"", " \"\" ", "null",
+			" null\n", "\"null\"", "\"\\t\\u0020\\u00A0\"", "{}", "[null, \"\"]", "{\"tenant\": \" \", \"id\": null}" })
+	void blankOrNullIdIsMissing(String id) {
+		ConsumerRecord<byte[], byte[]> record = record(1, 5, id, "payment", id);
+
+		assertThat(List.of(IdentityRule.KEY, IdentityRule.HEADER + Origin.HEADER))
+			.map((part) -> new IdentityRule("billing", part).of(record, SOURCE))
+			.containsOnly(BILLING.of(record, SOURCE));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "0", " 7 ", "\"7\"", "nullable", "null null", "\"", ",", "{", "\0\0\0 ", "\"\\u0041\"",
+			"{\"tenant\": null, \"id\": 7}", "[\"\", \"a\"]", "{\"id\": \":\"}", "[\"a\", \":\"]" })
+	void anyOtherIdCounts(String id) {
+		IdentityRule byKey = new IdentityRule("billing", IdentityRule.KEY);
+
+		assertThat(byKey.of(record(1, 5, id, "first", null), SOURCE))
+			.isEqualTo(byKey.of(record(2, 6, id, "again", null), SOURCE))
+			.isNotEqualTo(byKey.of(record(2, 6, id + " ", "again", null), SOURCE));
+	}
+
+	@Test
+	void longBlankIdNeedsNoDeepStack() {
+		String id = "[" + "\" \\t\", ".repeat(100_000) + "\"" + " ".repeat(100_000) + "\"]";
+
+		assertThat(new IdentityRule("billing", IdentityRule.KEY).needsValue(record(1, 5, id, "a", null))).isTrue();
 	}
 
 	private static ConsumerRecord<byte[], byte[]> record(long offset, long timestamp, @Nullable String key,
