@@ -9,7 +9,8 @@ import java.util.Set;
  * <p>
  * By default, the starter uses a table in the database of the application. Define a bean
  * of this type to use another store. It must take part in the transactions of the
- * application's transaction manager.
+ * application's transaction manager. If a handler commits such a store on the way and
+ * then fails, its record is dead-lettered with a {@link QueuePartialCommitException}.
  *
  * @since 0.1.0
  */

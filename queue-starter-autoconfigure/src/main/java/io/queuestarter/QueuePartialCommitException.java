@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The exception of a dead letter whose handler has committed its database work together
  * with the inbox, but whose later work may be missing. That work is a Kafka transaction,
- * a reply, or a callback after the commit.
+ * a reply, a callback after the commit, or the rest of a handler that has committed a
+ * custom {@link QueueInbox} on the way.
  * <p>
  * The handler cannot run again without repeating its database work. So a merge
  * dead-letters the record again. Do the missing work yourself, and purge the letter. A

@@ -63,7 +63,7 @@ public final class QueueInboxAutoConfiguration {
 		DataSource database = (store instanceof JdbcInbox) ? databases.getIfUnique() : null;
 		Inbox inbox = new Inbox(store, managerOf(database, managers), properties.inbox().validRetention(),
 				runtime.time());
-		tasks.startInbox(inbox, queues::all);
+		tasks.startInbox(inbox);
 		return inbox;
 	}
 

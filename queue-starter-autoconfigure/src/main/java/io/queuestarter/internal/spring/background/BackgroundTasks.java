@@ -1,9 +1,7 @@
 package io.queuestarter.internal.spring.background;
 
 import java.time.Duration;
-import java.util.Collection;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,13 +112,12 @@ public final class BackgroundTasks implements AutoCloseable {
 	}
 
 	/**
-	 * Starts the removal of old ids, and the check of its grant. The first run comes
-	 * soon, because an instance may not live long. The tasks are never interrupted,
-	 * because that could close an embedded database.
+	 * Starts the removal of old ids. The first run comes soon, because an instance may
+	 * not live long. The task is never interrupted, because that could close an embedded
+	 * database.
 	 */
-	public void startInbox(Inbox inbox, Supplier<? extends Collection<Queue>> queues) {
+	public void startInbox(Inbox inbox) {
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.cleanupTask());
-		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.grantCheck(queues));
 	}
 
 	/** Starts the removal of queues whose container the application has unregistered. */

@@ -1,7 +1,6 @@
 package io.queuestarter.internal.spring.inbox;
 
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +10,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,12 +18,10 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueInbox;
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
-import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Calls a handler in a database transaction that also stores the ids of its records, and
@@ -73,11 +69,8 @@ public final class Inbox implements AutoCloseable {
 		InboxCall call = new InboxCall(this.store, this.manager, this.running, this::warn, known, records);
 		if (this.store instanceof JdbcInbox table) {
 			table.checkIfUnchecked(this.manager);
-			this.running.runAlone(records, () -> call.run(handler));
 		}
-		else {
-			call.run(handler);
-		}
+		this.running.runAlone(records, () -> call.run(handler));
 	}
 
 	/**
@@ -126,31 +119,6 @@ public final class Inbox implements AutoCloseable {
 	 */
 	public static void failTransaction(RuntimeException error) {
 		InboxTransaction.current().ifPresent((transaction) -> transaction.fail(error));
-	}
-
-	/** Gives each queue with an inbox a finding while ids cannot be deleted. */
-	public RecurringTask grantCheck(Supplier<? extends Collection<Queue>> queues) {
-		return new RecurringTask(() -> {
-			reportMissingDelete(queues.get());
-			return Duration.ofSeconds(2);
-		}, this.cleaner::isClosed);
-	}
-
-	private void reportMissingDelete(Collection<Queue> queues) {
-		if (this.store instanceof JdbcInbox table) {
-			List<Finding> findings = table.tableWithoutDelete()
-				.stream()
-				.map((name) -> Finding
-					.of(Finding.Kind.PERMISSION_MISSING, null, this.time.now(), "the inbox cannot delete from table "
-							+ name
-							+ ". So the table grows, and a record is lost if its handler commits on the way and then fails. "
-							+ "Run GRANT DELETE ON " + name
-							+ " TO <role>, or remove the policy, rule or trigger that keeps its rows"))
-				.toList();
-			queues.stream()
-				.filter((queue) -> queue.settings().inbox() != null && !queue.settings().readsLetters())
-				.forEach((queue) -> queue.findings().report("inbox-delete", findings));
-		}
 	}
 
 	@Override

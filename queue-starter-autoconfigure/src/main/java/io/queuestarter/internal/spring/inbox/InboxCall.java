@@ -41,12 +41,17 @@ import io.queuestarter.internal.spring.jdbc.TableCheck;
  * is stored already. The record's "unfinished id" notes that, and a record that has it is
  * dead-lettered instead of skipped. If sends are pending, that id commits with the
  * handler's work and is deleted after them, so that it also covers a crash. Otherwise,
- * and where ids cannot be deleted, it is added after the failure.
+ * and in a store of the application, it is added after the failure.
  *
  * A handler may leave its connection in a state in which the inbox cannot write, for
  * example read-only. Its later calls store the ids before the handler, together with the
  * unfinished ids. So if such a call commits on the way and then fails, its record is
  * dead-lettered instead of skipped.
+ *
+ * A store of the application cannot delete ids, so it gets them before the handler. If
+ * they survive a rollback, the handler has committed on the way, and the unfinished ids
+ * are added. The ids might also be those of a duplicate that has just succeeded on
+ * another instance, so the record must not simply run again.
  */
 final class InboxCall {
 
@@ -69,8 +74,12 @@ final class InboxCall {
 	/** Records to look up before the next transaction, because an id was not new. */
 	private final List<InboxRecord> suspects = new ArrayList<>();
 
-	/** Null if the ids are stored before the handler, because they cannot be deleted. */
+	/** Null with a store of the application. */
 	private @Nullable Reservation reservation;
+
+	private boolean isCalled;
+
+	private boolean hasSucceeded;
 
 	private boolean areIdsStored;
 
@@ -118,14 +127,18 @@ final class InboxCall {
 			if (transaction.isRolledBack() && this.reservation != null && !this.areIdsStored) {
 				abandon(this.reservation);
 			}
+			else if (this.reservation == null && this.isCalled && (transaction.isRolledBack() || !this.hasSucceeded)) {
+				noteSurvivingIds();
+			}
 		}
 	}
 
 	/** If they are missing, the handler has rolled back the ids that preceded it. */
 	private void deleteUnfinishedIds() {
 		AtomicBoolean wereStored = new AtomicBoolean(true);
-		afterwards("note that all work is done; if the record comes again, it is dead-lettered", () -> wereStored
-			.set(Objects.requireNonNull(this.reservation).rows().delete(unfinishedIdsOf(this.records))));
+		afterwards("note that all work is done; if the record comes again, it is dead-lettered",
+				() -> inTransaction(() -> wereStored
+					.set(Objects.requireNonNull(this.reservation).rows().delete(unfinishedIdsOf(this.records)))));
 		if (this.areIdsStoredFirst && !wereStored.get()) {
 			throw HiddenRollback.failure();
 		}
@@ -139,9 +152,11 @@ final class InboxCall {
 			store(this.reservation, true);
 			this.areIdsStoredFirst = true;
 		}
+		this.isCalled = true;
 		if (!handler.getAsBoolean()) {
 			return End.ROLLBACK;
 		}
+		this.hasSucceeded = true;
 		transaction.justBeforeCommit(() -> storeIds(transaction.hasPendingSends()));
 		return End.COMMIT;
 	}
@@ -170,8 +185,11 @@ final class InboxCall {
 	 */
 	private boolean addToOwnStore() {
 		Set<String> added = Set.copyOf(this.store.add(idsOf(this.records)));
-		for (InboxRecord record : this.records.stream().filter((each) -> !added.containsAll(each.ids())).toList()) {
-			if (record.hasFailedBefore()) {
+		for (InboxRecord record : List.copyOf(this.records)) {
+			if (added.containsAll(record.ids())) {
+				this.known.setInDoubt(record, false);
+			}
+			else if (record.hasFailedBefore() || this.known.isInDoubt(record)) {
 				this.suspects.add(record);
 			}
 			else {
@@ -190,11 +208,7 @@ final class InboxCall {
 		else if (this.reservation != null) {
 			storeAfterHandler(this.reservation, hasPendingSends);
 		}
-		else if (this.store instanceof JdbcInbox table) {
-			// Check the record's own id, because another transaction may have added an id
-			// that it shares.
-			table.requireAdded(this.records.get(0).ids().get(0));
-		}
+
 	}
 
 	private void storeAfterHandler(Reservation made, boolean hasPendingSends) {
@@ -238,8 +252,7 @@ final class InboxCall {
 
 	private void leaveOutKnownSuspects() {
 		if (!(this.store instanceof JdbcInbox table)) {
-			this.suspects.forEach((record) -> leaveOut(record,
-					lookUp(() -> this.store.add(Set.of(record.unfinishedId())).isEmpty())));
+			this.suspects.forEach((record) -> leaveOut(record, isUnfinishedInOwnStore(record)));
 		}
 		else if (!this.suspects.isEmpty()) {
 			Set<String> ids = idsOf(this.suspects);
@@ -255,6 +268,45 @@ final class InboxCall {
 			this.suspects.forEach((record) -> leaveOut(record, found.contains(record.unfinishedId())));
 		}
 		this.suspects.clear();
+	}
+
+	/**
+	 * Whether a record with a stored id has committed only a part of its work. A stuck
+	 * call can have stored the id only by committing on the way.
+	 */
+	private boolean isUnfinishedInOwnStore(InboxRecord record) {
+		Set<String> id = Set.of(record.unfinishedId());
+		boolean isUnfinished = lookUp(() -> this.store.add(id).isEmpty());
+		if (!isUnfinished && (this.known.isInDoubt(record) || this.running.stuckCallFor(List.of(record)).isPresent())) {
+			inTransaction(() -> this.store.add(id));
+			isUnfinished = true;
+		}
+		this.known.setInDoubt(record, false);
+		return isUnfinished;
+	}
+
+	/**
+	 * Finds out whether a failed handler has committed the ids in a store of the
+	 * application. If that store is down, the records stay in doubt.
+	 */
+	private void noteSurvivingIds() {
+		this.records.forEach((record) -> this.known.setInDoubt(record, true));
+		afterwards("check whether the failed handler has committed a part of its work", () -> {
+			Set<String> absent = lookUp(() -> this.store.add(idsOf(this.records)));
+			List<InboxRecord> stored = new ArrayList<>();
+			for (InboxRecord record : this.records) {
+				if (absent.contains(record.ids().get(0))) {
+					this.known.setInDoubt(record, false);
+				}
+				else {
+					stored.add(record);
+				}
+			}
+			if (!stored.isEmpty()) {
+				warnOfEarlyCommit("the record is dead-lettered, because the QueueInbox has its id");
+				inTransaction(() -> this.store.add(unfinishedIdsOf(stored)));
+			}
+		});
 	}
 
 	/** Runs a query in a transaction that is rolled back. */
@@ -278,7 +330,7 @@ final class InboxCall {
 	private void failAfterCommit(Throwable error) {
 		if (!this.areUnfinishedIdsStored) {
 			afterwards("note that work is missing; a merge would skip the record",
-					() -> this.store.add(unfinishedIdsOf(this.records)));
+					() -> inTransaction(() -> this.store.add(unfinishedIdsOf(this.records))));
 		}
 		this.records.forEach((record) -> reject(record, error));
 	}
@@ -291,25 +343,31 @@ final class InboxCall {
 	}
 
 	private void abandon(Reservation unused) {
-		afterwards("check whether the failed handler has committed a part of its work", () -> {
+		afterwards("check whether the failed handler has committed a part of its work", () -> inTransaction(() -> {
 			if (unused.abandon()) {
-				this.warnings
-					.warn("The handler of {} committed the inbox's transaction itself, and then failed; a retry repeats the committed work. "
-							+ "Leave the commit to Spring: call no commit(), run no DDL such as TRUNCATE, and give jOOQ Spring's TransactionProvider",
-							this.records.get(0).toString());
+				warnOfEarlyCommit("a retry repeats the committed work");
 			}
-		});
+		}));
+	}
+
+	private void warnOfEarlyCommit(String result) {
+		this.warnings.warn("The handler of {} committed the inbox's transaction itself, and then failed; {}. "
+				+ "Leave the commit to Spring: call no commit(), run no DDL such as TRUNCATE, and give jOOQ Spring's TransactionProvider",
+				this.records.get(0).toString(), result);
+	}
+
+	private void inTransaction(Runnable statements) {
+		new TransactionTemplate(this.manager).executeWithoutResult((transaction) -> statements.run());
 	}
 
 	/**
-	 * Runs statements in a new transaction, even if the attempt has timed out. A failure
-	 * is only logged, because it must not replace the result of the call.
+	 * Runs new transactions, even if the attempt has timed out. A failure is only logged,
+	 * because it must not replace the result of the call.
 	 */
-	private void afterwards(String purpose, Runnable statements) {
+	private void afterwards(String purpose, Runnable transactions) {
 		boolean isInterrupted = Thread.interrupted();
 		try {
-			TransactionGuard.runUnguarded(() -> new TransactionTemplate(this.manager)
-				.executeWithoutResult((transaction) -> statements.run()));
+			TransactionGuard.runUnguarded(transactions);
 		}
 		catch (RuntimeException ex) {
 			this.warnings.warn("For {}, the inbox could not {}: {}", this.records.get(0).toString(), purpose,

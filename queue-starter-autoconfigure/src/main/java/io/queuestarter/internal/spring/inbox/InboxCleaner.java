@@ -63,9 +63,7 @@ final class InboxCleaner {
 	 * database's clock.
 	 */
 	private Duration clean() {
-		if (this.store instanceof JdbcInbox table) {
-			table.checkDeleteAgain();
-		}
+
 		Instant limit = this.time.now().minus(this.retention);
 		long start = this.time.nanoTime();
 		while (!this.isClosed && removeBatch(limit)) {
@@ -90,10 +88,6 @@ final class InboxCleaner {
 			this.failing = true;
 			return false;
 		}
-	}
-
-	boolean isClosed() {
-		return this.isClosed;
 	}
 
 	void close() {

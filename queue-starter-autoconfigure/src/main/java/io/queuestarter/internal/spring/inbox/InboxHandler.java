@@ -1,5 +1,8 @@
 package io.queuestarter.internal.spring.inbox;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
 /**
  * What the inbox knows about the transactions of one handler. <em>Thread-safe.</em>
  */
@@ -9,6 +12,12 @@ public final class InboxHandler {
 
 	/** Volatile; never reset. */
 	private volatile boolean needsIdsFirst;
+
+	/**
+	 * The unfinished ids of records whose failed call may have committed their ids to a
+	 * store of the application. The next attempt removes the entry.
+	 */
+	private final Set<String> inDoubt = ConcurrentHashMap.newKeySet();
 
 	/**
 	 * Describes a handler.
@@ -32,6 +41,19 @@ public final class InboxHandler {
 
 	void storeIdsFirst() {
 		this.needsIdsFirst = true;
+	}
+
+	boolean isInDoubt(InboxRecord record) {
+		return !this.inDoubt.isEmpty() && this.inDoubt.contains(record.unfinishedId());
+	}
+
+	void setInDoubt(InboxRecord record, boolean isInDoubt) {
+		if (isInDoubt) {
+			this.inDoubt.add(record.unfinishedId());
+		}
+		else if (!this.inDoubt.isEmpty()) {
+			this.inDoubt.remove(record.unfinishedId());
+		}
 	}
 
 }

@@ -21,7 +21,7 @@ public interface InboxRecord {
 	 */
 	String unfinishedId();
 
-	/** Whether this is a retry or a merge. */
+	/** Whether this is a retry or a merge, or a former owner may have run it. */
 	boolean hasFailedBefore();
 
 	/** Whether its attempt has timed out or was cancelled. */

@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -51,12 +50,6 @@ public final class InboxTable {
 
 	/** Volatile; null until the table is checked. */
 	private volatile @Nullable String qualifiedName;
-
-	/** Volatile; runs the transactions of the checks. Null until the first check. */
-	private volatile @Nullable PlatformTransactionManager checks;
-
-	/** The qualified names of the tables from which ids cannot be deleted. */
-	private final Set<String> withoutDelete = new ConcurrentSkipListSet<>();
 
 	/** Volatile; whether a {@link PostgresReservation} works. */
 	private volatile boolean isPostgres;
@@ -110,21 +103,17 @@ public final class InboxTable {
 		// A pool for JTA may forbid other transactions.
 		PlatformTransactionManager used = (manager instanceof JtaTransactionManager) ? manager
 				: new DataSourceTransactionManager(this.database);
-		this.checks = used;
-		check(name).requireForInserts(used);
+		check(name).require(used);
 		checkReservations(name, used);
 		this.qualifiedName = name;
 	}
 
 	/**
-	 * Tries a reservation, because grants are not all: a trigger may keep rows, and a
-	 * view or a server that only imitates PostgreSQL has no row addresses.
+	 * Tries a reservation, because a view or a server that only imitates PostgreSQL has
+	 * no row addresses.
 	 */
 	private void checkReservations(String name, PlatformTransactionManager manager) {
-		if (!check(name).canDelete(manager)) {
-			this.withoutDelete.add(name);
-			return;
-		}
+
 		Set<String> ids = Set.of(UUID.randomUUID().toString(), UUID.randomUUID().toString());
 		this.isPostgres = withConnection(
 				(connection) -> connection.getMetaData().getDatabaseProductName().equals("PostgreSQL"))
@@ -132,43 +121,10 @@ public final class InboxTable {
 					PostgresReservation.of(new IdRows(this.jdbc, name), ids).store(ids);
 					return true;
 				});
-		this.withoutDelete.remove(name);
 	}
 
 	Reservation reserve(IdRows rows, Set<String> ids) {
 		return this.isPostgres ? PostgresReservation.of(rows, ids) : new StandardReservation(this, rows, ids);
-	}
-
-	/** The name of a table from which ids cannot be deleted. */
-	Optional<String> withoutDelete() {
-		return this.withoutDelete.stream().findFirst();
-	}
-
-	/** The plain name stands for the table of the default schema. */
-	boolean canDeleteFrom(String name) {
-		return !this.withoutDelete.contains(name.equals(NAME) ? qualifiedName() : name);
-	}
-
-	/** Notes that the grant was revoked, or that the table of a tenant lacks it. */
-	void deleteDenied(String name) {
-		this.withoutDelete.add(name);
-	}
-
-	/** Notes that a denial may have been that of the {@code INSERT}. */
-	void insertDenied(String name) {
-		this.withoutDelete.remove(name);
-	}
-
-	void checkDeleteAgain() {
-		for (String name : this.withoutDelete) {
-			PlatformTransactionManager manager = Objects.requireNonNull(this.checks);
-			if (name.equals(qualifiedName())) {
-				checkReservations(name, manager);
-			}
-			else if (!Tables.isReadable(this.jdbc, name) || check(name).canDelete(manager)) {
-				this.withoutDelete.remove(name);
-			}
-		}
 	}
 
 	/** Treats a {@code DELETE} that a policy has ignored like one that was denied. */

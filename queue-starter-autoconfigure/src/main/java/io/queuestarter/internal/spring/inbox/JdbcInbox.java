@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -19,7 +18,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.BadSqlGrammarException;
-import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -28,7 +26,6 @@ import org.springframework.transaction.TransactionException;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
 import io.queuestarter.internal.spring.jdbc.SharedConnection;
 import io.queuestarter.internal.spring.jdbc.TableCheck;
 import io.queuestarter.internal.spring.jdbc.Tables;
@@ -145,41 +142,32 @@ public final class JdbcInbox implements QueueInbox {
 	}
 
 	/**
-	 * Reserves ids. If ids cannot be deleted, it stores them at once instead.
-	 * @param reservations gets the reservation, if there is one
+	 * Reserves ids.
+	 * @param reservations gets the reservation
 	 * @return false if the caller must try again in a new transaction
 	 * @throws DuplicateKeyException if an id is not new
 	 */
 	boolean tryReserve(Set<String> ids, Consumer<Reservation> reservations) {
 		boolean wasResolving = this.resolvesTableName;
 		IdRows rows = rows();
-		boolean canDelete = this.table.canDeleteFrom(rows.table());
 		try {
-			if (canDelete) {
-				reservations.accept(this.table.reserve(rows, ids));
-			}
-			else {
-				rows.insert(ids);
-			}
+			reservations.accept(this.table.reserve(rows, ids));
 			return true;
 		}
 		catch (DataAccessException ex) {
 			if (!(ex instanceof BadSqlGrammarException) && !TableCheck.isDenied(ex)) {
 				throw ex;
 			}
-			if (!wasResolving) {
-				LOGGER.debug("From now on, each transaction of the inbox looks for its table", ex);
-				this.resolvesTableName = true;
-			}
-			else if (canDelete && TableCheck.isDenied(ex)) {
-				this.table.deleteDenied(rows.table());
-			}
-			else {
-				this.table.insertDenied(rows.table());
+			if (wasResolving) {
 				// A missing table or grant is no fault of the record.
 				throw new CannotCreateTransactionException(
-						"The handler has not run, because the inbox cannot use its table", ex);
+						"The handler has not run, because the inbox cannot use its table. Run GRANT SELECT, INSERT, DELETE ON "
+								+ rows.table()
+								+ " TO <role>, and check that the table exists, and that no policy, rule or trigger keeps its rows",
+						ex);
 			}
+			LOGGER.debug("From now on, each transaction of the inbox looks for its table", ex);
+			this.resolvesTableName = true;
 			return false;
 		}
 	}
@@ -189,40 +177,12 @@ public final class JdbcInbox implements QueueInbox {
 		return rows().find(ids);
 	}
 
-	Optional<String> tableWithoutDelete() {
-		return this.table.withoutDelete();
-	}
-
-	/** Notices a grant that was missing. Call it outside of a transaction. */
-	void checkDeleteAgain() {
-		try {
-			this.table.checkDeleteAgain();
-		}
-		catch (DataAccessException | TransactionException ex) {
-			LOGGER.debug("The inbox could not check its grant, so its finding stays", ex);
-		}
-	}
-
 	private IdRows rows() {
 		return new IdRows(this.jdbc, this.resolvesTableName ? resolvedName() : InboxTable.NAME);
 	}
 
 	private String resolvedName() {
 		return Tables.qualifiedName(this.jdbc, InboxTable.NAME).orElseGet(this.table::qualifiedName);
-	}
-
-	/**
-	 * Throws if the database has rolled back the transaction that added an id. For
-	 * example, after a deadlock MariaDB rolls back and runs further statements in a new
-	 * transaction.
-	 */
-	void requireAdded(String id) {
-		// Ask PostgreSQL's driver if possible, because a query would cause conflicts
-		// between serializable transactions.
-		boolean isChecked = Boolean.TRUE.equals(this.jdbc.execute((ConnectionCallback<Boolean>) HiddenRollback::check));
-		if (!isChecked && this.table.ownOrDefault(rows(), (each) -> !each.find(Set.of(id)).isEmpty()).isEmpty()) {
-			throw HiddenRollback.failure();
-		}
 	}
 
 	/**

@@ -16,6 +16,7 @@ import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessage
 import org.springframework.kafka.support.Acknowledgment;
 
 import io.queuestarter.QueuePartialCommitException;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
@@ -111,7 +112,9 @@ public record LaneInbox(Inbox inbox, InboxIds ids, InboxHandler known, BiConsume
 
 		@Override
 		public boolean hasFailedBefore() {
-			return this.attempt.attempt() > 1 || this.attempt.mergeCount() > 0;
+			Delivery delivery = this.attempt.delivery();
+			return this.attempt.attempt() > 1 || this.attempt.mergeCount() > 0
+					|| delivery.range().isBegunBefore(delivery.offset());
 		}
 
 		@Override

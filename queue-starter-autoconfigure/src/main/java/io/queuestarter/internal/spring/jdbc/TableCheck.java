@@ -45,30 +45,20 @@ public record TableCheck(DataSource database, String table, String values) {
 	 * @param updatedColumn a column that the role must be able to update
 	 */
 	public void require(PlatformTransactionManager manager, String updatedColumn) {
-		requireGrant(manager, "SELECT", select());
-		requireGrant(manager, "DELETE", delete());
-
+		require(manager);
 		requireGrant(manager, "UPDATE",
 				"UPDATE " + this.table + " SET " + updatedColumn + " = " + updatedColumn + " WHERE id = ?");
-		requireTransactions(() -> followsTransactionsOf(manager, true));
 	}
 
-	/** Checks a table from which the role need not be able to delete. */
-	public void requireForInserts(PlatformTransactionManager manager) {
+	/** Checks a table whose rows are never updated. */
+	public void require(PlatformTransactionManager manager) {
 		requireGrant(manager, "SELECT", select());
-		// Commit no test row that would have to stay.
-		requireTransactions(
-				() -> canDelete(manager) ? followsTransactionsOf(manager, true) : !isStored(manager, false, false));
-	}
-
-	/** Whether a row can be inserted and deleted. */
-	public boolean canDelete(PlatformTransactionManager manager) {
-		String id = UUID.randomUUID().toString();
-		JdbcTemplate jdbc = new JdbcTemplate(this.database);
-		return isPossible(manager, () -> {
-			jdbc.update(insert(), id);
-			return jdbc.update(delete(), id) > 0;
-		});
+		requireGrant(manager, "DELETE", delete());
+		if (!withGrant("INSERT", () -> followsTransactionsOf(manager))) {
+			throw new QueueConfigurationException(
+					"A test row in table " + this.table + " did not commit and roll back with its transaction.",
+					"On MySQL and MariaDB, use ENGINE = InnoDB. With JTA, use a DataSource that enlists its connections. Remove any policy, rule or trigger that hides rows of this table.");
+		}
 	}
 
 	/**
@@ -95,14 +85,6 @@ public record TableCheck(DataSource database, String table, String values) {
 						|| DENIED_CODES.contains(cause.getErrorCode()));
 	}
 
-	private void requireTransactions(BooleanSupplier test) {
-		if (!withGrant("INSERT", test)) {
-			throw new QueueConfigurationException(
-					"A test row in table " + this.table + " did not commit and roll back with its transaction.",
-					"On MySQL and MariaDB, use ENGINE = InnoDB. With JTA, use a DataSource that enlists its connections. Remove any policy, rule or trigger that hides rows of this table.");
-		}
-	}
-
 	private void requireGrant(PlatformTransactionManager manager, String grant, String sql) {
 		withGrant(grant, () -> run(manager, sql, UUID.randomUUID().toString(), false));
 	}
@@ -124,23 +106,18 @@ public record TableCheck(DataSource database, String table, String values) {
 
 	/** Whether a row is gone after a rollback, and is there after a commit. */
 	boolean followsTransactionsOf(PlatformTransactionManager manager) {
-		return followsTransactionsOf(manager, canDelete(manager));
-	}
-
-	private boolean followsTransactionsOf(PlatformTransactionManager manager, boolean deletes) {
-		return !isStored(manager, false, deletes) && isStored(manager, true, deletes);
+		return !isStored(manager, false) && isStored(manager, true);
 	}
 
 	/**
-	 * Inserts a test row, commits or rolls back, and returns whether the row exists.
-	 * @param deletes whether to delete the row afterwards
+	 * Inserts a test row, commits or rolls back, and returns whether the row exists. It
+	 * then deletes the row.
 	 */
-	private boolean isStored(PlatformTransactionManager manager, boolean commits, boolean deletes) {
+	private boolean isStored(PlatformTransactionManager manager, boolean commits) {
 		String id = UUID.randomUUID().toString();
 		run(manager, insert(), id, commits);
-		boolean exists = run(manager, select(), id, true);
-		if (!exists || !deletes) {
-			return exists;
+		if (!run(manager, select(), id, true)) {
+			return false;
 		}
 		run(manager, delete(), id, true);
 		if (run(manager, select(), id, true)) {

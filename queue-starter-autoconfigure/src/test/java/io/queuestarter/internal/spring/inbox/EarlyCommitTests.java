@@ -28,10 +28,12 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
+import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.LogLines;
@@ -166,21 +168,17 @@ class EarlyCommitTests {
 	@OnEachDatabase
 	void handlerSeesWhatWasCommittedBeforeItsFirstQuery(String product) {
 		open(product);
-		for (DataSource database : List.of(this.pool, withoutDelete(product))) {
-			InboxCalls instance = instance(database);
-			JdbcTemplate own = new JdbcTemplate(database);
-			String prefix = booked().size() + "-";
-			for (String keys : List.of("a", "b c", "a c d e")) {
-				AtomicBoolean hasCounted = new AtomicBoolean();
-				instance.deliverBatch((key) -> {
-					if (!hasCounted.getAndSet(true)) {
-						this.outside.update("INSERT INTO booking VALUES ('seat')");
-						assertThat(own.queryForList("SELECT * FROM booking")).as(keys).hasSameSizeAs(booked());
-					}
-				}, Stream.of(keys.split(" ")).map(prefix::concat).toArray(String[]::new));
-			}
+		for (String keys : List.of("a", "b c", "a c d e")) {
+			AtomicBoolean hasCounted = new AtomicBoolean();
+			this.calls.deliverBatch((key) -> {
+				if (!hasCounted.getAndSet(true)) {
+					this.outside.update("INSERT INTO booking VALUES ('seat')");
+					assertThat(this.jdbc.queryForList("SELECT * FROM booking")).as(keys).hasSameSizeAs(booked());
+				}
+			}, keys.split(" "));
 		}
-		assertThat(booked()).hasSize(6);
+
+		assertThat(booked()).hasSize(3);
 	}
 
 	@OnEachDatabase
@@ -289,13 +287,20 @@ class EarlyCommitTests {
 		assertThat(this.calls.results).containsExactly("failed a", "failed b");
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = {
-			"ALTER TABLE kafka_queue_inbox RENAME TO ids; CREATE VIEW kafka_queue_inbox AS SELECT * FROM ids",
-			"CREATE RULE keep AS ON DELETE TO kafka_queue_inbox DO INSTEAD NOTHING" })
-	void unusualTableOnPostgresWorks(String change) {
+	@Test
+	void tableThatKeepsDeletedRowsFailsStartup() {
 		open("postgresql");
-		this.jdbc.execute(change);
+		this.jdbc.execute("CREATE RULE keep AS ON DELETE TO kafka_queue_inbox DO INSTEAD NOTHING");
+
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> prepared(this.pool))
+			.withMessageContaining("rule or trigger that keeps rows");
+	}
+
+	@Test
+	void viewOnPostgresWorks() {
+		open("postgresql");
+		this.jdbc
+			.execute("ALTER TABLE kafka_queue_inbox RENAME TO ids; CREATE VIEW kafka_queue_inbox AS SELECT * FROM ids");
 		InboxCalls restarted = instance(this.pool);
 
 		restarted.deliverBatch(this::book, "a");
@@ -306,25 +311,26 @@ class EarlyCommitTests {
 	}
 
 	@OnEachDatabase
-	void inboxFollowsTheGrantOfDelete(String product) {
+	void noHandlerRunsWithoutTheGrantOfDelete(String product) {
 		open(product);
 		DataSource limited = withoutDelete(product);
-		JdbcInbox inbox = prepared(limited);
-		InboxCalls clerk = new InboxCalls(inbox, new JdbcTransactionManager(limited));
+		String grant = "GRANT DELETE ON kafka_queue_inbox TO " + role(product);
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> prepared(limited))
+			.withMessageContaining("GRANT DELETE");
+		this.jdbc.execute(grant);
+		InboxCalls clerk = instance(limited);
 		clerk.deliverBatch(this::book, "a");
-		assertThat(inbox.tableWithoutDelete()).isPresent();
-
-		this.jdbc.execute("GRANT DELETE ON kafka_queue_inbox TO " + role(product));
-		inbox.checkDeleteAgain();
-		clerk.deliverBatch(this::book, "a", "b");
-		assertThat(inbox.tableWithoutDelete()).isEmpty();
 
 		this.jdbc.execute("REVOKE DELETE ON kafka_queue_inbox FROM " + role(product));
-		clerk.deliverBatch(this::book, "a", "b", "c");
-		assertThat(inbox.tableWithoutDelete()).isPresent();
+		assertThatExceptionOfType(CannotCreateTransactionException.class)
+			.isThrownBy(() -> clerk.deliverBatch(this::book, "b"))
+			.withMessageContaining("DELETE ON");
+		assertThat(booked()).containsExactly("a");
+		this.jdbc.execute(grant);
+		clerk.deliverBatch(this::book, "a", "b");
 
-		assertThat(booked()).containsExactly("a", "b", "c");
-		assertThat(ids()).hasSize(3);
+		assertThat(booked()).containsExactly("a", "b");
+		assertThat(ids()).hasSize(2);
 	}
 
 	private void open(String product) {

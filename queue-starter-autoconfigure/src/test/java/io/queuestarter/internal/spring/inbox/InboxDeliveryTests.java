@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -22,6 +24,8 @@ import io.queuestarter.testkit.LogLines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.Mockito.mock;
 
 /** Which records reach the handler, and which ids commit with its work. */
 class InboxDeliveryTests {
@@ -149,6 +153,47 @@ class InboxDeliveryTests {
 		own.deliverBatch(this.database::book, "a", "b");
 
 		assertThat(own.results).containsExactly("failed a", "failed a", "duplicate b");
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void storeOfTheApplicationNeverSkipsARecordThatCommittedOnTheWayAndFailed(boolean losesDatabase) {
+		InboxCalls own = callsOfOwnTable();
+
+		assertThatIllegalStateException().isThrownBy(() -> own.deliver("a", (attempt) -> {
+			this.database.jdbc.execute("COMMIT");
+			this.database.isDown = losesDatabase;
+			throw new IllegalStateException("Declined");
+		}));
+		this.database.isDown = false;
+		own.results.clear();
+		own.attemptNumber = 2;
+		own.deliverBatch(this.database::book, "a");
+
+		assertThat(own.results).containsExactly("failed a");
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void storeOfTheApplicationRetriesARecordThatWasRolledBack(boolean losesDatabase) {
+		InboxCalls own = callsOfOwnTable();
+
+		assertThatIllegalStateException().isThrownBy(() -> own.deliver("a", (attempt) -> {
+			this.database.isDown = losesDatabase;
+			bookAndThrow("first");
+		}));
+		this.database.isDown = false;
+		own.attemptNumber = 2;
+		own.deliverBatch(this.database::book, "a");
+		own.deliverBatch(this.database::book, "a");
+
+		assertThat(this.database.booked()).containsExactly("a");
+		assertThat(own.results).containsExactly("duplicate a");
+	}
+
+	private InboxCalls callsOfOwnTable() {
+		return new InboxCalls(mock(QueueInbox.class, delegatesTo(this.database.preparedInbox())),
+				this.database.manager);
 	}
 
 	/** What another instance finds during the send is what a crash would leave. */

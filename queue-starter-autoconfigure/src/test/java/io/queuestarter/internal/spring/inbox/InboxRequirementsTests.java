@@ -9,6 +9,8 @@ import javax.sql.DataSource;
 import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -66,16 +68,18 @@ class InboxRequirementsTests {
 		}
 	}
 
-	@Test
-	void missingGrantFailsStartup() {
+	@ParameterizedTest
+	@CsvSource({ "INSERT, DELETE", "DELETE, INSERT" })
+	void missingGrantFailsStartup(String missing, String granted) {
 		this.database.createInboxTable();
-		this.database.jdbc.execute("CREATE USER clerk PASSWORD ''; GRANT SELECT, DELETE ON kafka_queue_inbox TO clerk");
+		this.database.jdbc
+			.execute("CREATE USER clerk PASSWORD ''; GRANT SELECT, " + granted + " ON kafka_queue_inbox TO clerk");
 		DataSource limited = new DriverManagerDataSource(this.database.getUrl().split(";")[0], "clerk", "");
 
 		assertThatExceptionOfType(QueueConfigurationException.class)
 			.isThrownBy(
 					() -> new JdbcInbox(limited).prepare(this.scripts::add, () -> new JdbcTransactionManager(limited)))
-			.withMessageContaining("lacks INSERT");
+			.withMessageContainingAll("lacks " + missing, "GRANT " + missing);
 	}
 
 	@Test

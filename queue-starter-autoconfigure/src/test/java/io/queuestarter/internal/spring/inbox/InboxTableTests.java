@@ -26,9 +26,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.springframework.transaction.support.TransactionTemplate;
 
-import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClientFactory;
 import io.queuestarter.internal.base.thread.QueueThreads;
@@ -42,7 +40,6 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * The scripts and the removal of old ids, on each database that has a script.
@@ -111,23 +108,6 @@ class InboxTableTests {
 		removeOnlyOldIds(database);
 	}
 
-	/**
-	 * A deadlock ends a transaction in the same way.
-	 */
-	@Test
-	void transactionThatMariaDbRolledBackIsNoticed() {
-		DataSource database = new DriverManagerDataSource(Database.mariadb());
-		create(database);
-		JdbcInbox inbox = new JdbcInbox(database);
-
-		new TransactionTemplate(new JdbcTransactionManager(database)).executeWithoutResult((transaction) -> {
-			inbox.add(Set.of("id"));
-			inbox.requireAdded("id");
-			new JdbcTemplate(database).execute("ROLLBACK");
-			assertThatExceptionOfType(RolledBackException.class).isThrownBy(() -> inbox.requireAdded("id"));
-		});
-	}
-
 	private static void create(DataSource database) {
 		new InboxTable(database)
 			.prepare((script) -> new ResourceDatabasePopulator(new ClassPathResource(script)).execute(database));
@@ -150,7 +130,7 @@ class InboxTableTests {
 		try (inbox;
 				BackgroundTasks tasks = new BackgroundTasks(
 						new ManualRuntime(new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM), timer, timer))) {
-			tasks.startInbox(inbox, List::of);
+			tasks.startInbox(inbox);
 			clock.advance(Duration.ofSeconds(2));
 			timer.runDue();
 			assertThat(jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id LIKE 'old%'")).isEmpty();

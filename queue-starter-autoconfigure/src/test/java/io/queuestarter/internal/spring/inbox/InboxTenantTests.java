@@ -64,20 +64,18 @@ class InboxTenantTests {
 		InboxCalls clerk = new InboxCalls(inbox, manager);
 		limited.setSchema("TENANT");
 
-		assertThatExceptionOfType(CannotCreateTransactionException.class)
-			.isThrownBy(() -> clerk.deliverBatch(this.database::book, "a"));
-		assertThat(inbox.tableWithoutDelete()).isEmpty();
-
-		this.database.jdbc.execute("GRANT INSERT ON tenant.kafka_queue_inbox TO clerk");
+		for (String missing : List.of("INSERT", "DELETE")) {
+			assertThatExceptionOfType(CannotCreateTransactionException.class)
+				.isThrownBy(() -> clerk.deliverBatch(this.database::book, "a"))
+				.withMessageContainingAll("TENANT", missing);
+			limited.setSchema("PUBLIC");
+			clerk.deliverBatch(this.database::book, "while " + missing + " is missing");
+			limited.setSchema("TENANT");
+			this.database.jdbc.execute("GRANT " + missing + " ON tenant.kafka_queue_inbox TO clerk");
+		}
 		clerk.deliverBatch(this.database::book, "a");
-		inbox.checkDeleteAgain();
-		assertThat(inbox.tableWithoutDelete()).get().asString().contains("TENANT");
 
-		limited.setSchema("PUBLIC");
-		clerk.deliver("b", (attempt) -> assertThat(inbox.find(Set.of(clerk.idOf("b")))).as("stored early").isEmpty());
-		this.database.jdbc.execute("DROP SCHEMA tenant CASCADE");
-		inbox.checkDeleteAgain();
-		assertThat(inbox.tableWithoutDelete()).isEmpty();
+		assertThat(this.database.booked()).containsExactly("while INSERT is missing", "while DELETE is missing", "a");
 	}
 
 	@ParameterizedTest

@@ -180,7 +180,7 @@ class OutboxDatabaseTests {
 				() -> startInbox(limited));
 
 		startups.forEach((table, startup) -> {
-			String grants = table.endsWith("inbox") ? "SELECT, INSERT" : "SELECT, INSERT, UPDATE, DELETE";
+			String grants = table.endsWith("inbox") ? "SELECT, INSERT, DELETE" : "SELECT, INSERT, UPDATE, DELETE";
 			jdbc.execute("GRANT " + grants + " ON " + table + " TO " + role);
 			startup.run();
 			for (String grant : grants.split(", ")) {
