@@ -181,15 +181,16 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 *
 	 * @param initializeSchema When to create the table 'kafka_queue_inbox'. With
 	 * 'embedded', only in an in-memory database.
-	 * @param retention Time after which ids of processed records are deleted. Must be
-	 * longer than the retention of dead letters.
+	 * @param retention Time after which ids of processed records are deleted. By default,
+	 * they are kept as long as their records can come again, and for at least 14 days.
 	 */
-	public record Inbox(@DefaultValue("embedded") InitializeSchema initializeSchema,
-			@DefaultValue("14d") Duration retention) {
+	public record Inbox(@DefaultValue("embedded") InitializeSchema initializeSchema, @Nullable Duration retention) {
 
-		Duration validRetention() {
-			require(!this.retention.isNegative() && !this.retention.isZero(), "inbox.retention", this.retention,
-					"Set a duration above 0.");
+		@Nullable Duration validRetention() {
+			if (this.retention != null) {
+				require(!this.retention.isNegative() && !this.retention.isZero(), "inbox.retention", this.retention,
+						"Set a duration above 0.");
+			}
 			return this.retention;
 		}
 

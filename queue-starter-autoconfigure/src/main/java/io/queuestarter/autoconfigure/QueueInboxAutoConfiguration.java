@@ -32,6 +32,7 @@ import io.queuestarter.QueueInbox;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
+import io.queuestarter.internal.spring.inbox.IdLifetimes;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.inbox.IsolationGuard;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;
@@ -61,8 +62,8 @@ public final class QueueInboxAutoConfiguration {
 			QueueRuntime runtime, BackgroundTasks tasks, IsolationGuard isolation, Queues queues) {
 		isolation.enable();
 		DataSource database = (store instanceof JdbcInbox) ? databases.getIfUnique() : null;
-		Inbox inbox = new Inbox(store, managerOf(database, managers), properties.inbox().validRetention(),
-				runtime.time());
+		Inbox inbox = new Inbox(store, managerOf(database, managers),
+				new IdLifetimes(queues::all, properties.inbox().validRetention()), runtime.time());
 		tasks.startInbox(inbox);
 		return inbox;
 	}

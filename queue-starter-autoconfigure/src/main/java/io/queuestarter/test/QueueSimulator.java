@@ -156,7 +156,7 @@ public final class QueueSimulator implements AutoCloseable {
 		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterBackgroundTasks"));
 		created.registerBean(Inbox.class, () -> {
 			SimulatedInbox inbox = new SimulatedInbox();
-			return new Inbox(inbox, inbox, MAX_WAIT, this.clock);
+			return new Inbox(inbox, inbox, List::of, this.clock);
 		});
 		for (Object bean : beans) {
 			register(created, bean);

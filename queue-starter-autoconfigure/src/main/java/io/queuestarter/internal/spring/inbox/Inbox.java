@@ -1,6 +1,5 @@
 package io.queuestarter.internal.spring.inbox;
 
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,12 +47,14 @@ public final class Inbox implements AutoCloseable {
 
 	/**
 	 * Creates an inbox.
-	 * @param retention age at which ids are removed
+	 * @param lifetimes returns how long the queues need their ids; nothing while that is
+	 * unknown
 	 */
-	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention, TimeSource time) {
+	public Inbox(QueueInbox store, PlatformTransactionManager manager, Supplier<List<IdLifetime>> lifetimes,
+			TimeSource time) {
 		this.store = store;
 		this.manager = manager;
-		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention, time);
+		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), lifetimes, time);
 		this.time = time;
 	}
 

@@ -2,9 +2,16 @@ package io.queuestarter.internal.spring.inbox;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.dao.DuplicateKeyException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueInbox;
@@ -12,10 +19,10 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.thread.RecurringTask;
 
 /**
- * Removes the ids that are older than the retention from the inbox. An id must outlive
- * the commit of its offset, because its record can still arrive again: an operator may
- * reset the offsets, or another group may send its dead letter back to the shared source
- * topic. <em>Thread-safe.</em>
+ * Removes the ids that no queue needs any more from the inbox. An id must outlive the
+ * commit of its offset, because its record can still arrive again: an operator may reset
+ * the offsets, or another group may send its dead letter back to the shared source topic.
+ * <em>Thread-safe.</em>
  */
 final class InboxCleaner {
 
@@ -36,7 +43,7 @@ final class InboxCleaner {
 
 	private final TransactionTemplate transactions;
 
-	private final Duration retention;
+	private final Supplier<List<IdLifetime>> lifetimes;
 
 	private final TimeSource time;
 
@@ -46,10 +53,14 @@ final class InboxCleaner {
 	/** Confined to the task; whether the last removal failed. */
 	private boolean failing;
 
-	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Duration retention, TimeSource time) {
+	/** Confined to the task; the age of ids that the log has last named. */
+	private Duration loggedAge = IdLifetime.USUAL;
+
+	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Supplier<List<IdLifetime>> lifetimes,
+			TimeSource time) {
 		this.store = store;
 		this.transactions = transactions;
-		this.retention = retention;
+		this.lifetimes = lifetimes;
 		this.time = time;
 	}
 
@@ -64,21 +75,15 @@ final class InboxCleaner {
 	 */
 	private Duration clean() {
 
-		Instant limit = this.time.now().minus(this.retention);
-		long start = this.time.nanoTime();
-		while (!this.isClosed && removeBatch(limit)) {
-			start = this.time.nanoTime();
-		}
-		long pauseNanos = this.failing ? 0 : PAUSE_FACTOR * (this.time.nanoTime() - start);
-		return Duration.ofNanos(Math.min(Math.max(pauseNanos, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos()));
-	}
-
-	/** Returns whether more old ids may be left. */
-	private boolean removeBatch(Instant time) {
 		try {
-			Integer removed = this.transactions.execute((transaction) -> this.store.removeBefore(time));
+			Duration age = longestLifetime();
+			long searchNanos = age.equals(IdLifetime.UNLIMITED) ? 0 : removeBefore(this.time.now().minus(age));
 			this.failing = false;
-			return removed != null && removed > 0;
+			return Duration.ofNanos(
+					Math.min(Math.max(PAUSE_FACTOR * searchNanos, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos()));
+		}
+		catch (DuplicateKeyException ex) {
+			LOGGER.debug("Another instance has just noted how long ids are needed", ex);
 		}
 		catch (RuntimeException ex) {
 			if (!this.failing && !this.isClosed) {
@@ -86,8 +91,39 @@ final class InboxCleaner {
 						INTERVAL.toSeconds(), ex.toString());
 			}
 			this.failing = true;
-			return false;
 		}
+		return INTERVAL;
+	}
+
+	/** There is no limit until the queues know what they need. */
+	private Duration longestLifetime() {
+		List<IdLifetime> own = this.lifetimes.get();
+		if (own.isEmpty()) {
+			return IdLifetime.UNLIMITED;
+		}
+		List<IdLifetime> all = new ArrayList<>(own);
+		if (this.store instanceof JdbcInbox table) {
+			all.addAll(Objects.requireNonNull(this.transactions.execute((transaction) -> table.exchange(own))));
+		}
+		IdLifetime longest = Collections.max(all, Comparator.comparing(IdLifetime::age));
+		if (!longest.isConfigured() && !longest.age().equals(this.loggedAge)) {
+			LOGGER.info("The inbox keeps its ids {}, because {}", longest.age().equals(IdLifetime.UNLIMITED)
+					? "without a limit" : "for " + longest.age().toDays() + " days", longest.reason());
+			this.loggedAge = longest.age();
+		}
+		return longest.age();
+	}
+
+	/** Returns the duration of the last search, in nanoseconds. */
+	private long removeBefore(Instant limit) {
+		long start;
+		Integer removed;
+		do {
+			start = this.time.nanoTime();
+			removed = this.transactions.execute((transaction) -> this.store.removeBefore(limit));
+		}
+		while (!this.isClosed && removed != null && removed > 0);
+		return this.time.nanoTime() - start;
 	}
 
 	void close() {

@@ -192,19 +192,32 @@ public final class JdbcInbox implements QueueInbox {
 		return Objects.requireNonNull(this.jdbc.execute(Connection::getTransactionIsolation));
 	}
 
+	/**
+	 * Tells the other users of the table how long this application needs its ids, and
+	 * returns what they need.
+	 */
+	List<IdLifetime> exchange(List<IdLifetime> own) {
+		return new KeepRows(this.jdbc, this.table.qualifiedName()).exchange(own, databaseTime());
+	}
+
+	/** The database has written the times, with its own clock and time zone. */
+	private Instant databaseTime() {
+		return Objects.requireNonNull(this.jdbc.queryForObject(
+				"SELECT CURRENT_TIMESTAMP, COUNT(*) FROM " + this.table.qualifiedName() + " WHERE 1 = 0",
+				(row, number) -> row.getTimestamp(1)))
+			.toInstant();
+	}
+
 	@Override
 	public int removeBefore(Instant time) {
 		// A pool may hand out a connection that still has the schema of a tenant.
 		String name = this.table.qualifiedName();
-		// The database has written the times, with its own clock and time zone.
-		Timestamp now = this.jdbc.queryForObject("SELECT CURRENT_TIMESTAMP, COUNT(*) FROM " + name + " WHERE 1 = 0",
-				(row, number) -> row.getTimestamp(1));
-		Timestamp limit = Timestamp
-			.from(Objects.requireNonNull(now).toInstant().minus(Duration.between(time, TimeSource.SYSTEM.now())));
+		Timestamp limit = Timestamp.from(databaseTime().minus(Duration.between(time, TimeSource.SYSTEM.now())));
 		// Select first and delete by id, because MySQL would lock all rows that a DELETE
 		// reads, and so block handlers.
 		List<Object[]> rows = this.removalJdbc
-			.queryForList("SELECT id FROM " + name + " WHERE processed_at < ?", String.class, limit)
+			.queryForList("SELECT id FROM " + name + " WHERE processed_at < ? AND NOT (" + KeepRows.CONDITION + ")",
+					String.class, limit)
 			.stream()
 			.map(Objects::requireNonNull)
 			.sorted()

@@ -3,7 +3,6 @@ package io.queuestarter.internal.spring.inbox;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +55,7 @@ final class InboxCalls {
 	private final Map<Integer, InboxHandler> handlers = new ConcurrentHashMap<>();
 
 	InboxCalls(QueueInbox store, PlatformTransactionManager manager) {
-		this.inbox = new Inbox(store, manager, Duration.ofDays(14), this.clock);
+		this.inbox = new Inbox(store, manager, List::of, this.clock);
 	}
 
 	static ConsumerRecord<byte[], byte[]> record(long offset, String key) {

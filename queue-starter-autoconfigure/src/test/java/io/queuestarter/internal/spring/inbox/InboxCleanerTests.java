@@ -39,7 +39,8 @@ class InboxCleanerTests {
 
 	private final Store store = new Store(new ArrayDeque<>(), new ArrayList<>());
 
-	private final Inbox inbox = new Inbox(this.store, this.database.manager, RETENTION, this.clock);
+	private final Inbox inbox = new Inbox(this.store, this.database.manager,
+			() -> List.of(new IdLifetime("billing", RETENTION, false, "")), this.clock);
 
 	@BeforeEach
 	void start() {

@@ -106,6 +106,11 @@ class InboxTableTests {
 		create(database);
 
 		removeOnlyOldIds(database);
+
+		JdbcInbox store = new JdbcInbox(database);
+		store.exchange(List.of(new IdLifetime("refunds", IdLifetime.UNLIMITED, false, "")));
+		assertThat(store.removeBefore(Instant.now().plusSeconds(60))).isOne();
+		assertThat(store.exchange(List.of())).map(IdLifetime::age).containsExactly(IdLifetime.UNLIMITED);
 	}
 
 	private static void create(DataSource database) {
@@ -124,7 +129,8 @@ class InboxTableTests {
 		store.add(Set.of("young"));
 
 		assertThat(store.removeBefore(Instant.now().minusSeconds(3600))).isEqualTo(1_000);
-		Inbox inbox = new Inbox(store, new JdbcTransactionManager(database), Duration.ofHours(1), TimeSource.SYSTEM);
+		Inbox inbox = new Inbox(store, new JdbcTransactionManager(database),
+				() -> List.of(new IdLifetime("billing", Duration.ofHours(1), true, "")), TimeSource.SYSTEM);
 		ManualClock clock = new ManualClock();
 		ManualTimer timer = new ManualTimer(clock);
 		try (inbox;

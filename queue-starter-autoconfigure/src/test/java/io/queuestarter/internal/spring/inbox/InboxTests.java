@@ -238,7 +238,9 @@ class InboxTests {
 	}
 
 	private static int rows(QueueApp app) {
-		return app.bean(JdbcTemplate.class).queryForList("SELECT id FROM kafka_queue_inbox").size();
+		return app.bean(JdbcTemplate.class)
+			.queryForList("SELECT id FROM kafka_queue_inbox WHERE id NOT LIKE 'keep%'")
+			.size();
 	}
 
 	/** Each payment goes wrong once as it says. */

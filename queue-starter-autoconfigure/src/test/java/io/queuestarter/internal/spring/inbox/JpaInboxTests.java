@@ -146,8 +146,8 @@ class JpaInboxTests {
 			assertThat(queue.figures().circuitStates().get(0).reason()).contains("CannotCreateTransactionException");
 			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
 			assertThat(app.bean(Payments.class).calls).hasValue(0);
-			assertThat(new JdbcTemplate(app.bean(DataSource.class)).queryForList("SELECT id FROM kafka_queue_inbox"))
-				.isEmpty();
+			assertThat(new JdbcTemplate(app.bean(DataSource.class))
+				.queryForList("SELECT id FROM kafka_queue_inbox WHERE id NOT LIKE 'keep%'")).isEmpty();
 		}
 	}
 
