@@ -172,11 +172,13 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		TOPIC_DRAINED,
 
 		/**
-		 * Dead letters are kept longer than the ids of the
+		 * An unresolved dead letter is older than the ids of the
 		 * <a href="start/duplicates.md">inbox</a>, so the inbox may no longer recognize
-		 * an old letter as a duplicate when you merge it.
+		 * that letter as a duplicate when you merge it.
 		 * <p>
-		 * Raise {@code kafka-queue.inbox.retention}.
+		 * Check such letters before you merge them. Remove
+		 * {@code kafka-queue.inbox.retention}, so that ids are kept as long as letters
+		 * need them.
 		 */
 		INBOX_OUTLIVED,
 
