@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
@@ -142,13 +141,14 @@ class LostOffsetsTests {
 		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
 	}
 
-	@Test
-	void finishedRetryIsNotRepeatedAfterAQuickRestart() {
+	@ParameterizedTest
+	@ValueSource(strings = { "latest", "by_duration:PT30S" })
+	void finishedRetryIsNotRepeatedAfterAQuickRestart(String reset) {
 		start(1);
 		List<Trip> finished = this.world.send(4, (trip, number) -> trip.retryAfter = 60_000);
 		this.world.finish(70_000);
 
-		this.world.faults.loseOffsets(OffsetReset.EXPLICIT_LATEST);
+		this.world.faults.loseOffsets(OffsetReset.of(reset));
 		this.world.run(20_000);
 
 		assertThat(finished).allMatch((trip) -> trip.successes == 1);
@@ -170,8 +170,9 @@ class LostOffsetsTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource(names = { "BY_CLIENT", "DEFAULT_LATEST" })
-	void noCopyIsSkippedWithoutAnExplicitLatest(OffsetReset reset) {
+	@ValueSource(booleans = { true, false })
+	void noCopyIsSkippedWithoutAnExplicitLatest(boolean isAdopted) {
+		OffsetReset reset = isAdopted ? OffsetReset.DEFAULT_LATEST : OffsetReset.BY_CLIENT;
 		startWithMovedFlood();
 
 		this.world.faults.loseOffsets(reset);
@@ -204,9 +205,10 @@ class LostOffsetsTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "EXPLICIT_LATEST, 0, lies beyond the end", "DEFAULT_LATEST, 0, lies beyond the end",
-			"BY_CLIENT, 100, no longer reaches" })
-	void commitBeyondTheEndFollowsTheOffsetReset(OffsetReset reset, int repeated, String warning) {
+	@CsvSource({ "latest, 0, lies beyond the end", ", 0, lies beyond the end", "earliest, 100, no longer reaches",
+			"by_duration:PT1S, 100, no longer reaches" })
+	void commitBeyondTheEndFollowsTheOffsetReset(String value, int repeated, String warning) {
+		OffsetReset reset = (value != null) ? OffsetReset.of(value) : OffsetReset.DEFAULT_LATEST;
 		start(1);
 		this.world.send(100, (trip, number) -> trip.partition = 0);
 		this.world.finish(10_000);

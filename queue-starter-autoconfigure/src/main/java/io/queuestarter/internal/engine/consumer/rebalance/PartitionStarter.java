@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.consumer.rebalance;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +13,7 @@ import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -72,6 +74,12 @@ public final class PartitionStarter {
 
 	private final OffsetReset reset;
 
+	/**
+	 * The time from which {@code by_duration} counts back. It is fixed, so that a late or
+	 * repeated start of a partition skips nothing that was sent while the queue ran.
+	 */
+	private final Instant created;
+
 	private final StoredProgress stored;
 
 	private final SideTopicReset sideReset;
@@ -94,6 +102,7 @@ public final class PartitionStarter {
 		this.recreatedTopics = recreatedTopics;
 		this.crashSearch = crashSearch;
 		this.reset = reset;
+		this.created = time.now();
 		this.stored = new StoredProgress(queue, consumer, recreatedTopics, reset);
 		this.sideReset = new SideTopicReset(queue, consumer);
 	}
@@ -105,7 +114,7 @@ public final class PartitionStarter {
 
 	/**
 	 * Whether all polled records must wait until a source partition has its first commit.
-	 * That happens only with an explicit {@code auto.offset.reset=latest}.
+	 * That happens only if the application has asked to skip old records.
 	 */
 	public boolean awaitsFirstCommit() {
 		return this.sideReset.awaitsFirstCommit(this.intake, this.recreatedTopics::mayCommit);
@@ -151,8 +160,10 @@ public final class PartitionStarter {
 
 	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
 		Map<TopicPartition, OffsetAndMetadata> found = readCommits(partitions);
-		Map<TopicPartition, OffsetAndMetadata> committed = (found != null)
-				? requestOrPause(partitions, () -> skipMergedCopies(partitions, found)) : null;
+		Map<TopicPartition, OffsetAndMetadata> committed = (found != null) ? requestOrPause(partitions, () -> {
+			seekByDuration(partitions, found, leaderTimeout);
+			return skipMergedCopies(partitions, found);
+		}) : null;
 		Map<TopicPartition, Progress> progress = (committed != null)
 				? requestOrPause(partitions, () -> this.stored.read(committed, leaderTimeout)) : null;
 		Map<TopicPartition, Long> possiblyRun = (progress != null)
@@ -181,7 +192,7 @@ public final class PartitionStarter {
 				.filter((partition) -> committed.get(partition) == null
 						&& this.intake.requirePartition(partition).role().allowsSkipping())
 				.toList();
-			if (this.reset == OffsetReset.EXPLICIT_LATEST) {
+			if (this.reset.isExplicit()) {
 				this.sideReset.started(uncommitted, fromBeginning);
 			}
 			else {
@@ -189,6 +200,35 @@ public final class PartitionStarter {
 			}
 		}
 		return true;
+	}
+
+	/**
+	 * Moves source partitions without a commit to their first record that is young
+	 * enough, or else to their end. {@link #setPosition} may still overrule that.
+	 */
+	private void seekByDuration(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits,
+			Duration timeout) {
+		Duration maxAge = this.reset.maxAge();
+		if (maxAge == null || maxAge.isZero()) {
+			return;
+		}
+		long since = (maxAge.compareTo(Duration.between(Instant.EPOCH, this.created)) < 0)
+				? this.created.minus(maxAge).toEpochMilli() : 0;
+		Map<TopicPartition, Long> times = new HashMap<>();
+		partitions.stream()
+			.filter((partition) -> commits.get(partition) == null
+					&& this.queue.sideTopics().role(partition.topic()).allowsSkipping())
+			.forEach((partition) -> times.put(partition, since));
+		if (times.isEmpty()) {
+			return;
+		}
+		// The ends come first, so that a record which arrives between the requests runs.
+		Map<TopicPartition, Long> ends = this.consumer.endOffsets(times.keySet(), timeout);
+		Map<TopicPartition, OffsetAndTimestamp> young = this.consumer.offsetsForTimes(times, timeout);
+		ends.forEach((partition, end) -> {
+			OffsetAndTimestamp first = young.get(partition);
+			seek(partition, () -> this.consumer.seek(partition, (first != null) ? first.offset() : end));
+		});
 	}
 
 	/**
@@ -239,7 +279,7 @@ public final class PartitionStarter {
 			if (isNew || holdsCopies || this.reset.isLatest()) {
 				seek(id, isNew || holdsCopies);
 			}
-			if (this.reset.isLatest()) {
+			if (this.reset.skipsOldRecords()) {
 				this.awaitingFirstPosition.add(id);
 			}
 		}
@@ -341,18 +381,18 @@ public final class PartitionStarter {
 		}
 	}
 
+	private void seek(TopicPartition partition, boolean toBeginning) {
+		seek(partition, toBeginning ? () -> this.consumer.seekToBeginning(List.of(partition))
+				: () -> this.consumer.seekToEnd(List.of(partition)));
+	}
+
 	/**
 	 * A failure is ignored: with the consumer protocol, Kafka's client may remove a
 	 * partition at any time on its own thread. The rebalance callback follows.
 	 */
-	private void seek(TopicPartition partition, boolean toBeginning) {
+	private void seek(TopicPartition partition, Runnable seek) {
 		try {
-			if (toBeginning) {
-				this.consumer.seekToBeginning(List.of(partition));
-			}
-			else {
-				this.consumer.seekToEnd(List.of(partition));
-			}
+			seek.run();
 		}
 		catch (IllegalStateException ex) {
 			LOGGER.debug("Queue '{}' could not seek in '{}', which is being revoked", this.queue.id(), partition, ex);

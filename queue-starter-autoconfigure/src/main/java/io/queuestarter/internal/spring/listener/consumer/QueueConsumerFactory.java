@@ -225,11 +225,10 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 	}
 
 	/**
-	 * Sets {@code auto.offset.reset} to {@code earliest} if it is missing or {@code
-	 * latest}, and returns whether the queue must apply {@code latest} itself. With
-	 * {@code latest}, Kafka's client would also skip the rest of a log after retention
-	 * has deleted its position. A missing value means {@code latest} only for an adopted
-	 * listener.
+	 * Sets {@code auto.offset.reset} to {@code earliest} if it is missing, {@code latest}
+	 * or {@code by_duration}, and returns what the queue must apply itself. With these
+	 * two, Kafka's client would also skip the rest of a log after retention has deleted
+	 * its position. A missing value means {@code latest} only for an adopted listener.
 	 */
 	private OffsetReset offsetReset(ConsumerSettings settings, Properties properties) {
 		// These settings include what the code of an adopted listener's factory sets.
@@ -238,12 +237,12 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 			properties.putIfAbsent(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, annotatedReset);
 		}
 		Object configured = settings.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
-		if (configured != null && !configured.toString().trim().equals("latest")) {
-			return OffsetReset.BY_CLIENT;
-		}
-		properties.setProperty(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-		return (configured != null) ? OffsetReset.EXPLICIT_LATEST
+		OffsetReset reset = (configured != null) ? OffsetReset.of(configured.toString().trim())
 				: isAdopted() ? OffsetReset.DEFAULT_LATEST : OffsetReset.BY_CLIENT;
+		if (configured == null || reset.skipsOldRecords()) {
+			properties.setProperty(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+		}
+		return reset;
 	}
 
 	/**
