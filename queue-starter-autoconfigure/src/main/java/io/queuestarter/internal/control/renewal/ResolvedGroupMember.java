@@ -176,23 +176,30 @@ public final class ResolvedGroupMember {
 		Member(KafkaCluster cluster, String group, Set<String> topics) {
 			this.cluster = cluster;
 			this.topics = topics;
-			this.thread = cluster.threads().create("queue-keeper-" + group, () -> pollUntilStopped(group));
+			this.thread = cluster.threads().create("queue-keeper-" + group, () -> run(group));
 		}
 
-		private void pollUntilStopped(String group) {
+		private void run(String group) {
+			try {
+				JobLock.withAcceptedSession(ResolvedGroupMember.this.queue,
+						(session) -> pollUntilStopped(group, session));
+			}
+			catch (KafkaException ex) {
+				// After a wakeup, the next renewal starts another member.
+				this.failure = (ex instanceof WakeupException) ? null : ex;
+			}
+		}
+
+		private void pollUntilStopped(String group, Duration session) {
 			// The queue makes the client id unique.
 			Map<String, Object> settings = JobLock.settings(group, JobLock.KEEPER,
-					ResolvedGroupMember.this.instance + "/" + ResolvedGroupMember.this.queue.id(), 0);
+					ResolvedGroupMember.this.instance + "/" + ResolvedGroupMember.this.queue.id(), 0, session);
 			settings.put(OldestJobAssignor.JOB, OldestJobAssignor.NO_JOB);
 			try (Consumer<byte[], byte[]> consumer = this.cluster.newConsumer(settings)) {
 				consumer.subscribe(this.topics, new PauseOnAssignment(consumer));
 				while (this.isWanted) {
 					consumer.poll(POLL_TIMEOUT);
 				}
-			}
-			catch (KafkaException ex) {
-				// After a wakeup, the next renewal starts another member.
-				this.failure = (ex instanceof WakeupException) ? null : ex;
 			}
 		}
 

@@ -383,7 +383,8 @@ class MergeFaultTests {
 		try (Consumer<byte[], byte[]> other = app.bean(QueueRuntime.class)
 			.clusters()
 			.of(Map.of())
-			.newConsumer(JobLock.settings("fault.dlq", id, "elsewhere", System.currentTimeMillis()))) {
+			.newConsumer(JobLock.settings("fault.dlq", id, "elsewhere", System.currentTimeMillis(),
+					JobLock.SESSION_TIMEOUT))) {
 			other.subscribe(List.of(topic + "-dlq"), lock);
 			QueueApp.eventually().until(() -> {
 				other.poll(Duration.ofMillis(20));

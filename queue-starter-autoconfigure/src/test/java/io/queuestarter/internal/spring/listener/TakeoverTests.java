@@ -18,12 +18,19 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.QueueRejectException;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.renewal.CommitRenewal;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.BrokerProcess;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.DiskJournal;
@@ -58,6 +65,30 @@ class TakeoverTests {
 					.asString()
 					.contains("8000 ms", "built-in default", "45000 ms", "group.min.session.timeout.ms");
 				assertThat(app.queue(Charges.ID).figures().pollProblem()).isNull();
+			}
+		}
+	}
+
+	/** Each broker refuses the ten seconds of a job. */
+	@ParameterizedTest
+	@Cases(value = "30000, 1800000, -", variants = { "1000, 9000, -", "60000, 90000, 70000" })
+	void jobAndKeeperTakeASessionThatTheBrokerAccepts(String lowest, String highest, String configured) {
+		try (Cluster cluster = Cluster.of(1,
+				Map.of("group.min.session.timeout.ms", lowest, "group.max.session.timeout.ms", highest))) {
+			String topic = cluster.newTopic("refused", 1);
+			cluster.send(topic, 1, 1);
+			try (QueueApp app = QueueApp.of(Declining.class)
+				.with("topic", topic)
+				.with("spring.kafka.bootstrap-servers", cluster.bootstrap())
+				.with("session", configured.equals("-") ? "" : "session.timeout.ms=" + configured)
+				.start()) {
+				QueueApp.eventually().until(() -> cluster.committed(topic, topic) == 1);
+
+				assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
+
+				Queue queue = app.queue(Charges.ID);
+				app.bean(CommitRenewal.class).add(queue).run();
+				QueueApp.eventually().until(() -> queue.cluster().groups().members(topic + ".dlq").size() == 1);
 			}
 		}
 	}
@@ -242,6 +273,15 @@ class TakeoverTests {
 			.with("topic", topic)
 			.with("spring.kafka.bootstrap-servers", bootstrap)
 			.with("spring.kafka.consumer.properties.group.protocol", protocol);
+	}
+
+	static class Declining {
+
+		@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}", properties = "${session}")
+		void charge(String value) {
+			throw new QueueRejectException("Declined");
+		}
+
 	}
 
 	static class Crowded {

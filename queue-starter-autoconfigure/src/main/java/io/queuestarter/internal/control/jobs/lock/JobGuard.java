@@ -24,7 +24,8 @@ public final class JobGuard {
 
 	private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
-	private static final Duration ASSIGNMENT_TIMEOUT = Duration.ofSeconds(60);
+	/** The wait for the assignment, beyond the session of a crashed member. */
+	private static final Duration ASSIGNMENT_MARGIN = Duration.ofSeconds(50);
 
 	private final Job job;
 
@@ -70,8 +71,9 @@ public final class JobGuard {
 	 * them.
 	 * @return {@code false} if the job was cancelled
 	 */
-	public boolean await(Consumer<byte[], byte[]> consumer) {
-		long deadlineNanos = this.job.time().nanoTime() + ASSIGNMENT_TIMEOUT.toNanos();
+	public boolean await(Consumer<byte[], byte[]> consumer, Duration session) {
+		Duration timeout = session.plus(ASSIGNMENT_MARGIN);
+		long deadlineNanos = this.job.time().nanoTime() + timeout.toNanos();
 		while (!this.lock.owns(this.partitions)) {
 			if (this.job.isCancelled()) {
 				return false;
@@ -86,8 +88,7 @@ public final class JobGuard {
 			}
 			if (this.job.time().nanoTime() - deadlineNanos > 0) {
 				throw new JobFailedException(
-						"Group '" + this.group + "' did not assign the dead-letter topics within " + ASSIGNMENT_TIMEOUT,
-						null);
+						"Group '" + this.group + "' did not assign the dead-letter topics within " + timeout, null);
 			}
 			consumer.poll(POLL_TIMEOUT);
 			consumer.pause(consumer.assignment());

@@ -8,16 +8,23 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Ensures that only one job at a time works on a dead-letter topic, across all instances.
@@ -27,14 +34,16 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
  */
 public final class JobLock implements ConsumerRebalanceListener {
 
-	/** Time until the group removes a crashed instance. */
-	static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
+	/** Time until the group removes a crashed instance, if the broker accepts it. */
+	public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
 	/**
 	 * Takes the place of the job id for a {@code ResolvedGroupMember}. That member only
 	 * keeps the group's commits from expiring, and never blocks a job.
 	 */
 	public static final String KEEPER = "keeper";
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(JobLock.class);
 
 	private static final String CLIENT_ID_PREFIX = "queue-job-";
 
@@ -72,18 +81,46 @@ public final class JobLock implements ConsumerRebalanceListener {
 	}
 
 	/**
+	 * Runs a member of the group with a session that the broker accepts. The broker does
+	 * not name its bounds, so after a refusal the member runs again with the sessions
+	 * that the queue's own consumers try.
+	 * @param member joins the group with the given session, and returns when it has left
+	 */
+	public static void withAcceptedSession(Queue queue, Consumer<Duration> member) {
+		List<Duration> sessions = Stream
+			.concat(Stream.of(SESSION_TIMEOUT, queue.configuredSession()),
+					Stream.ofNullable(queue.settings().properties().takeoverTime()))
+			.distinct()
+			.toList();
+		for (Duration session : sessions) {
+			try {
+				member.accept(session);
+				return;
+			}
+			catch (InvalidSessionTimeoutException ex) {
+				LOGGER.info("The broker refuses a session of {} ms for the jobs of queue '{}'", session.toMillis(),
+						queue.id());
+			}
+		}
+		throw new InvalidSessionTimeoutException("The broker refuses sessions of "
+				+ sessions.stream().map(Duration::toMillis).toList() + " ms for the jobs of queue '" + queue.id()
+				+ "'. Set its takeover-time between the broker's group.min.session.timeout.ms and group.max.session.timeout.ms");
+	}
+
+	/**
 	 * Consumer properties of a job. The client id names the job and its instance, so that
 	 * {@link #owner} can find both.
 	 */
-	public static Map<String, Object> settings(String group, String job, String instance, long startMillis) {
+	public static Map<String, Object> settings(String group, String job, String instance, long startMillis,
+			Duration session) {
 		Map<String, Object> settings = new HashMap<>();
 		settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
 		settings.put(ConsumerConfig.CLIENT_ID_CONFIG, CLIENT_ID_PREFIX + job + "@" + instance);
 		settings.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "classic");
 		settings.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, OldestJobAssignor.class.getName());
 		settings.put(OldestJobAssignor.JOB, String.format(Locale.ROOT, "%016d %s", startMillis, job));
-		settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, (int) SESSION_TIMEOUT.toMillis());
-		settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 1_000);
+		settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, (int) session.toMillis());
+		settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, (int) Math.min(1_000, session.toMillis() / 3));
 		settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 60_000);
 		return settings;
 	}
@@ -121,8 +158,12 @@ public final class JobLock implements ConsumerRebalanceListener {
 	 * @return the job, or {@code null} if there is none
 	 */
 	public static @Nullable Owner owner(KafkaCluster cluster, String group, @Nullable String except) {
-		return cluster.groups()
-			.members(group)
+		return owner(cluster.groups(), group, except);
+	}
+
+	/** Like {@link #owner(KafkaCluster, String, String)}, with other request options. */
+	public static @Nullable Owner owner(GroupAdmin groups, String group, @Nullable String except) {
+		return groups.members(group)
 			.stream()
 			.map(Owner::of)
 			.filter((owner) -> !owner.job().equals(except) && !owner.job().equals(KEEPER))

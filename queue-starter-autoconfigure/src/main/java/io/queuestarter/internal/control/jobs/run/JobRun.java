@@ -1,5 +1,6 @@
 package io.queuestarter.internal.control.jobs.run;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -95,7 +96,7 @@ public final class JobRun implements Runnable {
 	public void run() {
 		LOGGER.info("{} starts, requested by {}: {}", this.job, this.job.request().by(), describe(this.job.request()));
 		try {
-			work();
+			JobLock.withAcceptedSession(this.queue, this::work);
 			boolean isCancelled = this.job.isCancelled();
 			this.job.end(isCancelled ? JobStatus.CANCELLED : JobStatus.COMPLETED, this.job.time().now(), null);
 			LOGGER.info("{} {}: {}", this.job, isCancelled ? "was cancelled" : "completed", this.job.summary());
@@ -114,17 +115,17 @@ public final class JobRun implements Runnable {
 				+ ((request.rate() > 0) ? ", at most " + request.rate() + " per second" : "");
 	}
 
-	private void work() {
+	private void work(Duration session) {
 		checkTarget();
 		Collection<String> topics = topics();
 		JobGuard guard = new JobGuard(this.job, group(), topics, this.cluster);
 		Map<String, Object> settings = JobLock.settings(group(), this.job.id(), this.instance,
-				this.job.created().toEpochMilli());
+				this.job.created().toEpochMilli(), session);
 		settings.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.queue.isolation().toString());
 		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster, settings)) {
 			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()),
 					guard.lock());
-			if (!guard.await(consumer)) {
+			if (!guard.await(consumer, session)) {
 				return;
 			}
 			guard.checkAll();
@@ -198,7 +199,8 @@ public final class JobRun implements Runnable {
 				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE,
 				this.queue.lanes().heapShare().job());
 		LetterSelector selector = new LetterSelector(this.queue, this.job.request(), this.rules, this.source);
-		ListenerWait listener = new ListenerWait(this.job, new ListenerProgress(this.queue), ends);
+		ListenerWait listener = new ListenerWait(this.job, new ListenerProgress(this.queue), ends,
+				this.queue.configuredSession());
 		this.job.running(this.job.time().now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
 			LetterLoop loop = new LetterLoop(this.job, batch(), guard::check, feed, resolved, mover, selector, listener,

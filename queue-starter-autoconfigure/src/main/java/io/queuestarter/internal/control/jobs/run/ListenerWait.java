@@ -1,6 +1,8 @@
 package io.queuestarter.internal.control.jobs.run;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 
 import org.apache.kafka.common.TopicPartition;
@@ -20,8 +22,9 @@ import io.queuestarter.internal.control.jobs.model.JobOptions;
  */
 final class ListenerWait {
 
-	/** Longer than the listener's group needs by default to replace a crashed member. */
-	private static final Duration STALL = Duration.ofMinutes(1);
+	private static final Duration MIN_STALL = Duration.ofMinutes(1);
+
+	private static final Duration REBALANCE_TIME = Duration.ofSeconds(15);
 
 	private static final Duration REFRESH_INTERVAL = Duration.ofMillis(500);
 
@@ -31,6 +34,9 @@ final class ListenerWait {
 
 	/** Where the job ends. Progress on later letters does not prolong the wait. */
 	private final Map<TopicPartition, Long> ends;
+
+	/** Longer than the listener's group needs to replace a crashed member. */
+	private final Duration stall;
 
 	private long unfinished = -1;
 
@@ -42,7 +48,8 @@ final class ListenerWait {
 
 	private long ignored;
 
-	ListenerWait(Job job, ListenerProgress progress, Map<TopicPartition, Long> ends) {
+	ListenerWait(Job job, ListenerProgress progress, Map<TopicPartition, Long> ends, Duration session) {
+		this.stall = Collections.max(List.of(MIN_STALL, session.plus(REBALANCE_TIME)));
 		this.job = job;
 		this.progress = progress;
 		this.ends = ends;
@@ -79,14 +86,14 @@ final class ListenerWait {
 			this.unfinished = left;
 			this.progressNanos = now;
 		}
-		boolean isStalled = now - this.progressNanos >= STALL.toNanos();
+		boolean isStalled = now - this.progressNanos >= this.stall.toNanos();
 		ClusterException failure = this.progress.failure();
 		if (failure != null && (isStalled || failure.isDenied())) {
 			throw notDeleted("the progress of " + this.progress + " is unknown. " + failure.getMessage());
 		}
 		if (isStalled) {
 			throw notDeleted(this.progress + " has not finished " + place + ", and has made no progress for "
-					+ STALL.toSeconds() + " s. Start, resume or repair the listener");
+					+ this.stall.toSeconds() + " s. Start, resume or repair the listener");
 		}
 	}
 

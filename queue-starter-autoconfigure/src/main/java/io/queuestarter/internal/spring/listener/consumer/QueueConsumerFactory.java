@@ -88,6 +88,7 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 		this.byteConsumers = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
 		this.interceptors = new Interceptors(this.consumerSettings, queue);
 		queue.setIsolation(isolationOf(this.consumerSettings));
+		queue.setConfiguredSession(this.consumerSettings.sessionTimes().timeout());
 	}
 
 	private IsolationLevel isolationOf(ConsumerSettings settings) {
@@ -199,6 +200,7 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 	private UnaryOperator<Properties> chooseSession(ConsumerSettings declared) {
 		ConsumerSettings settings = (this.queue.settings().properties().takeoverTime() != null)
 				? this.byteConsumers.withPropertiesOfCode(declared) : declared;
+		this.queue.setConfiguredSession(settings.sessionTimes().timeout());
 		if (settings.usesClassicProtocol()) {
 			ClassicSession session = new ClassicSession(this.queue.settings(), settings,
 					this.runtime.shares().consumerCount(), this.isSessionRefused);

@@ -17,8 +17,8 @@ class JobLockTests {
 		Locale usual = Locale.getDefault(Locale.Category.FORMAT);
 		Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-SA"));
 		try {
-			assertThat((String) JobLock.settings("billing.dlq", "job", "here", 42).get(OldestJobAssignor.JOB))
-				.isLessThan(OldestJobAssignor.NO_JOB);
+			assertThat((String) JobLock.settings("billing.dlq", "job", "here", 42, JobLock.SESSION_TIMEOUT)
+				.get(OldestJobAssignor.JOB)).isLessThan(OldestJobAssignor.NO_JOB);
 		}
 		finally {
 			Locale.setDefault(Locale.Category.FORMAT, usual);
@@ -27,7 +27,8 @@ class JobLockTests {
 
 	@Test
 	void memberLooksAsInFormatVersion1() {
-		Map<String, Object> settings = JobLock.settings("billing.dlq", "j2ed83a83", "7@pod", 4711);
+		Map<String, Object> settings = JobLock.settings("billing.dlq", "j2ed83a83", "7@pod", 4711,
+				JobLock.SESSION_TIMEOUT);
 		OldestJobAssignor assignor = new OldestJobAssignor();
 		assignor.configure(settings);
 
