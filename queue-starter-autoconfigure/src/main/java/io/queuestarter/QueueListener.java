@@ -100,7 +100,8 @@ public @interface QueueListener {
 
 	/**
 	 * Whether the queue starts with the application context.
-	 * @return {@code true} or {@code false}, {@code true} by default
+	 * @return {@code true} or {@code false}; by default, the setting of its
+	 * {@link #containerFactory()}, or else {@code spring.kafka.listener.auto-startup}
 	 */
 	@AliasFor(annotation = KafkaListener.class, attribute = "autoStartup")
 	String autoStartup() default "";

@@ -183,8 +183,12 @@ public final class KafkaQueueAutoConfiguration {
 	@Lazy
 	@ConditionalOnMissingBean(name = QueueListener.CONTAINER_FACTORY)
 	QueueListenerContainerFactory queueListenerContainerFactory(ApplicationLookup application,
-			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues) {
-		return new QueueListenerContainerFactory(application, definitions, settings, runtime, queues);
+			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues,
+			Environment environment) {
+		return new QueueListenerContainerFactory(application, definitions, settings, runtime, queues,
+				Binder.get(environment)
+					.bind("spring.kafka.listener.auto-startup", Boolean.class)
+					.orElseGet(() -> true));
 	}
 
 	@Bean

@@ -403,6 +403,8 @@ public final class QueueSimulator implements AutoCloseable {
 		public Object postProcessAfterInitialization(Object bean, String beanName) {
 			if (bean instanceof QueueListenerContainerFactory factory) {
 				factory.setAutoStartup(false);
+				// An annotation overrides the factory's setting, but not its customizer.
+				factory.setContainerCustomizer((container) -> container.setAutoStartup(false));
 			}
 			if (bean instanceof QueueSettingsSource source) {
 				return (QueueSettingsSource) (definition) -> {

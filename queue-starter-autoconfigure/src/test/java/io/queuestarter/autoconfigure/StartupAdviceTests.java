@@ -40,13 +40,12 @@ class StartupAdviceTests {
 		.withUserConfiguration(ExistingBeansTests.Application.class, Stopped.class);
 
 	@Test
-	void asyncExecutorAndAutoStartupOfPlainListenersAreNamed() {
+	void asyncExecutorIsNamed() {
 		ApplicationContextRunner async = this.runner.withBean(Single.class);
 
-		assertThat(warnings(async.withPropertyValues("spring.kafka.listener.auto-startup=false")))
-			.contains("up to 250 at once", "set maxInFlight", "queues [single] start and consume", "set autoStartup");
+		assertThat(warnings(async)).contains("up to 250 at once", "set maxInFlight");
 		assertThat(warnings(async.withPropertyValues("kafka-queue.listeners.single.dispatch.max-in-flight=1")))
-			.doesNotContain("@Async", "autoStartup");
+			.doesNotContain("@Async");
 	}
 
 	@Test

@@ -46,11 +46,6 @@ record PushQueue(QueueDefinition definition, QueueSettings settings, PushConfigu
 	}
 
 	@Override
-	public boolean startsAfterEachChange() {
-		return true;
-	}
-
-	@Override
 	public Object newHandler(Queue queue) {
 		return this.handlers.create(queue, this.configuration);
 	}

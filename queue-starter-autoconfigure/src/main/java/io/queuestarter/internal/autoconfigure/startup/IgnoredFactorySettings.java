@@ -25,6 +25,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
 import io.queuestarter.internal.base.reflect.PrivateField;
+import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
@@ -104,9 +105,8 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 	}
 
 	private boolean queuesStartAutomatically() {
-		return new ApplicationFactory(QueueListener.CONTAINER_FACTORY,
-				this.beans.getBean(QueueListener.CONTAINER_FACTORY, AbstractKafkaListenerContainerFactory.class))
-			.isAutoStartup();
+		return this.beans.getBean(QueueListener.CONTAINER_FACTORY, QueueListenerContainerFactory.class)
+			.startsAutomatically(null);
 	}
 
 	/** Returns the settings that a queue ignores even if it names the factory. */

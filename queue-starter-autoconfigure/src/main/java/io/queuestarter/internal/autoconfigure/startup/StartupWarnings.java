@@ -3,6 +3,7 @@ package io.queuestarter.internal.autoconfigure.startup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 
 import org.slf4j.Logger;
@@ -25,7 +26,7 @@ import io.queuestarter.internal.spring.push.PushHandler;
 
 /**
  * Warns at startup of configuration that queues ignore, or treat differently than users
- * may expect, such as {@code spring.kafka.listener.auto-startup}.
+ * may expect, such as most of {@code spring.kafka.listener}.
  *
  * @param definitions the queues of the application
  * @param environment its properties
@@ -49,7 +50,6 @@ public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironm
 			.toList();
 		if (!queues.isEmpty()) {
 			logPlainListenerSettings();
-			warnOfIgnoredAutoStartup(queues);
 			List<QueueDefinition> annotated = queues.stream()
 				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
 				.toList();
@@ -74,23 +74,11 @@ public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironm
 		Map<String, Object> listener = Binder.get(this.environment)
 			.bind("spring.kafka.listener", Bindable.mapOf(String.class, Object.class))
 			.orElseGet(Map::of);
-		if (!listener.isEmpty()) {
-			LOGGER.info("spring.kafka.listener.{} applies to @KafkaListener methods only",
-					new TreeSet<>(listener.keySet()));
-		}
-	}
-
-	private void warnOfIgnoredAutoStartup(List<QueueDefinition> queues) {
-		String key = "spring.kafka.listener.auto-startup";
-		List<String> starting = queues.stream()
-			.filter((queue) -> queue.factory() == null && queue.annotation().autoStartup().isBlank())
-			.map(QueueDefinition::id)
-			.sorted()
-			.toList();
-		if (!starting.isEmpty() && !Binder.get(this.environment).bind(key, Boolean.class).orElseGet(() -> true)) {
-			LOGGER.warn(
-					"{} is false, but queues {} start and consume. To keep one stopped, set autoStartup = \"{}\" on its @QueueListener",
-					key, starting, "${" + key + ":true}");
+		Set<String> ignored = new TreeSet<>(listener.keySet());
+		// The variable SPRING_KAFKA_LISTENER_AUTO_STARTUP gives the key "auto".
+		ignored.removeIf((key) -> key.matches("(?i)auto([-_]?startup)?"));
+		if (!ignored.isEmpty()) {
+			LOGGER.info("spring.kafka.listener.{} applies to @KafkaListener methods only", ignored);
 		}
 	}
 

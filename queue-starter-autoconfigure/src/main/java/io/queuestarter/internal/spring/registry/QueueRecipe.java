@@ -27,9 +27,4 @@ public interface QueueRecipe {
 	 */
 	Object newHandler(Queue queue);
 
-	/** Whether a change starts the queue even if auto-startup is off. */
-	default boolean startsAfterEachChange() {
-		return false;
-	}
-
 }

@@ -262,7 +262,7 @@ public final class RuntimeQueues implements SmartLifecycle, DisposableBean {
 		this.definitions.add(queue.recipe().definition());
 		queue.register(this.registry.get());
 		if (this.isRunning) {
-			queue.start(ran.contains(queue.id()) || queue.recipe().startsAfterEachChange());
+			queue.start(ran.contains(queue.id()));
 		}
 	}
 

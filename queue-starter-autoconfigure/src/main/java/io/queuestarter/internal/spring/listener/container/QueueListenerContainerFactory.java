@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,6 +83,11 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 */
 	private @Nullable RecordMessageConverter converter;
 
+	/** The value of {@code spring.kafka.listener.auto-startup}. */
+	private final boolean listenersStart;
+
+	private final GroupChangeCheck groupChanges = new GroupChangeCheck();
+
 	/**
 	 * The interceptors and error handlers that were set on this factory, which queues
 	 * ignore. Cleared after the warning.
@@ -95,9 +101,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	private @Nullable LaneHandler currentLane;
 
 	public QueueListenerContainerFactory(ApplicationBeans.Source application, QueueDefinitions definitions,
-			QueueSettingsSource settings, QueueRuntime runtime, Queues queues) {
+			QueueSettingsSource settings, QueueRuntime runtime, Queues queues, boolean listenersStart) {
 		this.builder = new QueueBuilder(application, definitions, settings, runtime, queues);
 		this.definitions = definitions;
+		this.listenersStart = listenersStart;
 		// A placeholder for code that reads the consumer factory of every container
 		// factory. Each queue has its own consumer factory.
 		setConsumerFactory(new DefaultKafkaConsumerFactory<>(Map.of()));
@@ -159,7 +166,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		methodEndpoint.setBatchListener(queue.settings().properties().batch() != null);
 		ApplicationFactory factory = definition.factory();
 		if (factory != null) {
-			copyFilterAndAutoStartup(factory, definition.annotation(), methodEndpoint);
+			copyFilter(factory, definition.annotation(), methodEndpoint);
+		}
+		if (methodEndpoint.getAutoStartup() == null) {
+			methodEndpoint.setAutoStartup(startsAutomatically(factory));
 		}
 		boolean needsBytes = prepareConversion(methodEndpoint, definition.methods(), beans, factory,
 				consumers::typeSettings);
@@ -215,15 +225,25 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	private static void copyFilterAndAutoStartup(ApplicationFactory factory, QueueListener annotation,
+	private static void copyFilter(ApplicationFactory factory, QueueListener annotation,
 			MethodKafkaListenerEndpoint<?, ?> endpoint) {
 		RecordFilterStrategy<Object, Object> filter = factory.filter();
 		if (filter != null && annotation.filter().isBlank()) {
 			endpoint.setRecordFilterStrategy(filter);
 		}
-		if (endpoint.getAutoStartup() == null && !factory.isAutoStartup()) {
-			endpoint.setAutoStartup(false);
-		}
+	}
+
+	/**
+	 * Whether a queue starts with the application, unless its annotation decides that.
+	 * What is set on a factory comes before the property, and either factory can stop it.
+	 * @param named the container factory that the queue names, or {@code null}
+	 */
+	public boolean startsAutomatically(@Nullable ApplicationFactory named) {
+		return Stream
+			.concat(Stream.ofNullable(named), Stream.of(new ApplicationFactory(QueueListener.CONTAINER_FACTORY, this)))
+			.flatMap((factory) -> factory.autoStartup().stream())
+			.reduce(Boolean::logicalAnd)
+			.orElse(this.listenersStart);
 	}
 
 	/**

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.listener.definition;
 
+import java.util.Optional;
+
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.core.ConsumerFactory;
@@ -29,7 +31,12 @@ public record ApplicationFactory(String name, AbstractKafkaListenerContainerFact
 	}
 
 	public boolean isAutoStartup() {
-		return !Boolean.FALSE.equals(PrivateField.FACTORY_AUTO_STARTUP.of(this.factory));
+		return autoStartup().orElse(true);
+	}
+
+	/** Empty unless it is set on the factory. */
+	public Optional<Boolean> autoStartup() {
+		return Optional.ofNullable((Boolean) PrivateField.FACTORY_AUTO_STARTUP.of(this.factory));
 	}
 
 	/** The converter of a single record, or of each record in a batch. */
