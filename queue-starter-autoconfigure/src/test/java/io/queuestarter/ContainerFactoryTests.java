@@ -102,16 +102,6 @@ class ContainerFactoryTests {
 	}
 
 	@Test
-	void newGroupBesideOneThatIsNamedLikeTheIdIsReported() {
-		commitAsPlainConsumer(this.topic);
-
-		try (QueueApp app = app(Billing.class).start()) {
-			QueueApp.eventually()
-				.untilAsserted(() -> assertThat(warnings(app)).contains("set groupId to '" + this.topic + "'"));
-		}
-	}
-
-	@Test
 	void offsetsOfAPlainConsumerAreReportedAtTheFirstStartAlone() {
 		commitAsPlainConsumer(this.topic + "-new");
 

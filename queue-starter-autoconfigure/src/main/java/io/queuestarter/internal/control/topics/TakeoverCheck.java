@@ -1,7 +1,6 @@
 package io.queuestarter.internal.control.topics;
 
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,14 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.internal.base.cluster.ClusterException;
-import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Warns once if a queue seems to replace a plain {@code @KafkaListener}, and behaves
- * differently in one of two ways. Either its group has no offsets while a group named
- * like its id has some, or it continues from a plain consumer's offsets and {@code
+ * Warns once if a queue continues from the offsets of a plain consumer, and {@code
  * ordering} is not set. <em>Confined to its task</em>, except {@link #startsFrom}.
  */
 public final class TakeoverCheck {
@@ -30,7 +25,8 @@ public final class TakeoverCheck {
 
 	private final Queue queue;
 
-	private final AtomicReference<@Nullable Start> first = new AtomicReference<>();
+	/** The commits of the first assigned source partitions. */
+	private final AtomicReference<@Nullable List<OffsetAndMetadata>> first = new AtomicReference<>();
 
 	/** What the first survey of the queue's topics has found; null until then. */
 	private @Nullable Survey survey;
@@ -52,8 +48,8 @@ public final class TakeoverCheck {
 		List<TopicPartition> sources = partitions.stream()
 			.filter((partition) -> this.queue.topics().isSource(partition.topic()))
 			.toList();
-		return !sources.isEmpty() && this.first.compareAndSet(null, new Start(sources,
-				sources.stream().flatMap((source) -> Stream.ofNullable(commits.get(source))).toList()));
+		return !sources.isEmpty() && this.first.compareAndSet(null,
+				sources.stream().flatMap((source) -> Stream.ofNullable(commits.get(source))).toList());
 	}
 
 	/** Whether {@link #checkIfDue} has anything to do. */
@@ -80,17 +76,14 @@ public final class TakeoverCheck {
 		}
 	}
 
-	/** Runs the check if it is due. Waits for the broker. */
+	/** Runs the check if it is due. */
 	void checkIfDue() {
-		Start start = this.first.get();
-		if (this.isDone || start == null) {
+		List<OffsetAndMetadata> commits = this.first.get();
+		if (this.isDone || commits == null) {
 			return;
 		}
 		this.isDone = true;
-		if (start.commits().isEmpty()) {
-			checkGroup(start.partitions());
-		}
-		else if (this.queue.settings().isDefault("ordering") && areOfPlainConsumer(start.commits())) {
+		if (this.queue.settings().isDefault("ordering") && areOfPlainConsumer(commits)) {
 			LOGGER
 				.warn("Queue '{}' continues from offsets of group '{}' that seem to be those of a plain consumer, and 'ordering' is not set. "
 						+ "Up to {} records now run at once, in any order. If the code relies on order, set ordering to key or partition. "
@@ -115,31 +108,7 @@ public final class TakeoverCheck {
 							&& (before.lackedTopics() || commit.leaderEpoch().isEmpty()));
 	}
 
-	private void checkGroup(List<TopicPartition> partitions) {
-		String id = this.queue.id();
-		GroupAdmin groups = this.queue.cluster().groups().withDenialBackoff();
-		try {
-			// The list has only groups that this application may see. Checking it first
-			// avoids a denied request, which the broker would log.
-			if (!id.equals(this.queue.group()) && groups.names().contains(id)
-					&& !Collections.disjoint(groups.commits(id).keySet(), partitions)) {
-				LOGGER
-					.warn("Queue '{}' starts without offsets in group '{}', but group '{}' has offsets for its topics. "
-							+ "Unlike that of a @KafkaListener, the id of a queue is not its group, so records may run again or be skipped. "
-							+ "To continue from those offsets, set groupId to '{}'", id, this.queue.group(), id, id);
-			}
-		}
-		catch (ClusterException ex) {
-			this.isDone = ex.isDenied() || ex.isUnsupported();
-			LOGGER.debug("Queue '{}' could not look for a group that is named like it", id, ex);
-		}
-	}
-
 	private record Survey(boolean lackedTopics, boolean hadOnlySourceCommits) {
-	}
-
-	private record Start(List<TopicPartition> partitions, List<OffsetAndMetadata> commits) {
-
 	}
 
 }

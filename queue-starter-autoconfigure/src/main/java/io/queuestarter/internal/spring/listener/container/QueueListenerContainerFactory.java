@@ -30,11 +30,13 @@ import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.BatchMessageConverter;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
+import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.topics.GroupChangeCheck;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
@@ -53,6 +55,7 @@ import io.queuestarter.internal.spring.listener.consumer.QueueConsumerFactory;
 import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.definition.DraftEndpoint;
 import io.queuestarter.internal.spring.listener.definition.LaneHandler;
+import io.queuestarter.internal.spring.listener.definition.QueueChecks;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.internal.spring.listener.definition.QueueSettingsSource;
@@ -77,16 +80,16 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private final QueueDefinitions definitions;
 
+	/** The value of {@code spring.kafka.listener.auto-startup}. */
+	private final boolean listenersStart;
+
+	private final GroupChangeCheck groupChanges = new GroupChangeCheck();
+
 	/**
 	 * The converter that was set on this factory, or null. It replaces the application's
 	 * converter for the annotated queues that name no container factory.
 	 */
 	private @Nullable RecordMessageConverter converter;
-
-	/** The value of {@code spring.kafka.listener.auto-startup}. */
-	private final boolean listenersStart;
-
-	private final GroupChangeCheck groupChanges = new GroupChangeCheck();
 
 	/**
 	 * The interceptors and error handlers that were set on this factory, which queues
@@ -162,6 +165,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			MethodKafkaListenerEndpoint<?, ?> methodEndpoint, ApplicationBeans beans) {
 		QueueConsumerFactory consumers = this.builder.consumersOf(queue, definition, methodEndpoint, beans);
 		warnOfIgnored();
+		boolean namesGroup = StringUtils.hasText(methodEndpoint.getGroupId())
+				|| QueueChecks.hasGroupUnderId(queue.settings());
 		methodEndpoint.setGroupId(queue.group());
 		methodEndpoint.setBatchListener(queue.settings().properties().batch() != null);
 		ApplicationFactory factory = definition.factory();
@@ -180,6 +185,9 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			this.builder
 				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), needsBytes),
 						beans, (factory != null) ? factory.interceptor() : null), container);
+			if (!namesGroup) {
+				((QueueMessageListenerContainer) container).checkBeforeFirstStart(() -> this.groupChanges.check(queue));
+			}
 			return container;
 		}
 		finally {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.kafka.core.ConsumerFactory;
@@ -36,6 +37,9 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 
 	private final IntakeListener listener = new IntakeListener();
 
+	/** Volatile; set before the container is registered. */
+	private volatile @Nullable Runnable firstStartCheck;
+
 	public QueueMessageListenerContainer(Parts parts) {
 		super(parts.consumers(), parts.properties());
 		this.queue = parts.queue();
@@ -54,11 +58,28 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		}
 	}
 
+	/**
+	 * Runs a check that may refuse the first start. With auto-startup it runs now, so
+	 * that the application fails before any of its listeners has joined a group.
+	 */
+	void checkBeforeFirstStart(Runnable check) {
+		if (isAutoStartup()) {
+			check.run();
+		}
+		else {
+			this.firstStartCheck = check;
+		}
+	}
+
 	@Override
 	protected void doStart() {
 		if (this.queue.isClosed()) {
 			throw new IllegalStateException("Queue '" + this.queue.id()
 					+ "' was removed, or its application has closed. To run it again, register it again");
+		}
+		Runnable check = this.firstStartCheck;
+		if (check != null && !this.queue.isStarted()) {
+			check.run();
 		}
 		// Creates the consumers on the calling thread.
 		this.threads.withClassLoader(() -> {
