@@ -8,12 +8,13 @@ import java.lang.annotation.Target;
 
 /**
  * Marks a bean method that runs at least once for each dead letter of a queue, after the
- * broker has stored the letter. The method takes a {@link QueueDeadLetter}, and
- * optionally the payload. The payload parameter must be {@code @Nullable}, because the
- * payload may be unreadable.
+ * broker has stored the letter, unless a merge comes first. The method takes a
+ * {@link QueueDeadLetter}, and optionally the payload. The payload parameter must be
+ * {@code @Nullable}, because the payload may be unreadable.
  * <p>
  * The method runs in a queue of its own, {@code <id>-letters}, and is retried until it
- * succeeds. The letter stays unresolved, so it can still be merged or purged.
+ * succeeds. The letter stays unresolved, so it can still be merged or purged. Once a
+ * merge has run the record again, the method is not called for that letter.
  *
  * @since 0.1.0
  */

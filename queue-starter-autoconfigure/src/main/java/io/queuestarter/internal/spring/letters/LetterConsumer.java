@@ -4,10 +4,13 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +25,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * A proxy for the Kafka consumer of a dead-letter listener. It does not poll, and so does
  * not join its group, until a dead-letter topic exists. Where the group has no committed
  * offset, {@link FirstOffsets} supplies an offset that skips the letters from before the
- * listener's first deployment. <em>Consumer thread only.</em>
+ * listener's first deployment. It also subscribes to {@link FormerLetterTopics}.
+ * <em>Consumer thread only.</em>
  */
 final class LetterConsumer implements InvocationHandler {
 
@@ -38,13 +42,19 @@ final class LetterConsumer implements InvocationHandler {
 
 	private final @Nullable FirstOffsets firstOffsets;
 
+	private final FormerLetterTopics formerTopics;
+
+	private @Nullable ConsumerRebalanceListener rebalanceListener;
+
 	private long pauseNanos;
 
 	private long askedNanos;
 
 	private boolean hasTopic;
 
-	private LetterConsumer(Consumer<byte[], byte[]> kafka, Queue sourceQueue, @Nullable FirstOffsets firstOffsets) {
+	private LetterConsumer(Consumer<byte[], byte[]> kafka, Queue sourceQueue, @Nullable FirstOffsets firstOffsets,
+			FormerLetterTopics formerTopics) {
+		this.formerTopics = formerTopics;
 		this.kafka = kafka;
 		this.sourceQueue = sourceQueue;
 		this.firstOffsets = firstOffsets;
@@ -58,9 +68,9 @@ final class LetterConsumer implements InvocationHandler {
 	 */
 	@SuppressWarnings("unchecked")
 	static Consumer<byte[], byte[]> of(Consumer<byte[], byte[]> kafka, Queue sourceQueue,
-			@Nullable FirstOffsets firstOffsets) {
+			@Nullable FirstOffsets firstOffsets, FormerLetterTopics formerTopics) {
 		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
-				new Class<?>[] { Consumer.class }, new LetterConsumer(kafka, sourceQueue, firstOffsets));
+				new Class<?>[] { Consumer.class }, new LetterConsumer(kafka, sourceQueue, firstOffsets, formerTopics));
 	}
 
 	@Override
@@ -70,10 +80,26 @@ final class LetterConsumer implements InvocationHandler {
 			this.sourceQueue.time().sleep(PAUSE);
 			return ConsumerRecords.empty();
 		}
+		if (method.getName().equals("poll") && this.formerTopics.isDue()) {
+			addFormerTopics();
+		}
+		if (method.getName().equals("subscribe")
+				&& arguments[arguments.length - 1] instanceof ConsumerRebalanceListener listener) {
+			this.rebalanceListener = listener;
+		}
 		if (method.getName().equals("committed") && this.firstOffsets != null) {
 			return this.firstOffsets.committed(this.kafka, (Set<TopicPartition>) arguments[0]);
 		}
 		return ReflectionUtils.invokeMethod(method, this.kafka, arguments);
+	}
+
+	private void addFormerTopics() {
+		Set<String> topics = new TreeSet<>(this.kafka.subscription());
+		if (topics.addAll(this.formerTopics.search(topics))) {
+			LOGGER.info("The dead-letter listener of queue '{}' has unread letters in an earlier topic, and reads {}",
+					this.sourceQueue.id(), topics);
+			this.kafka.subscribe(topics, Objects.requireNonNull(this.rebalanceListener));
+		}
 	}
 
 	/**

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.spring.letters;
 
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListe
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueException;
 import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
@@ -35,12 +37,14 @@ import io.queuestarter.internal.spring.listener.Handler;
  * Passes each dead letter of one queue, the source queue, to the
  * {@code @QueueDeadLetterListener} method for its lane. If no such method names the lane,
  * the letter goes to the method without a lane, unless the lane has its own
- * {@code @QueueListener} method. Letters of other queues in the same topic are skipped.
- * <em>Thread-safe.</em>
+ * {@code @QueueListener} method. Letters of other queues in the same topic are skipped,
+ * and so are those that a merge has run again. <em>Thread-safe.</em>
  */
 final class LetterHandler implements Handler {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LetterHandler.class);
+
+	private static final Duration MERGE_WAIT = Duration.ofSeconds(1);
 
 	private final Queue sourceQueue;
 
@@ -54,6 +58,9 @@ final class LetterHandler implements Handler {
 	private final Instant created;
 
 	private final AtomicBoolean hasLoggedSharedGroup = new AtomicBoolean();
+
+	/** Volatile; null until there is a Kafka consumer, and so in the simulator. */
+	private volatile @Nullable MergedLetters merges;
 
 	LetterHandler(BoundQueue bound, List<LetterMethod> methods) {
 		this.created = bound.queue().time().now();
@@ -102,17 +109,18 @@ final class LetterHandler implements Handler {
 	 */
 	boolean wants(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
-		if (isForOtherListener(letter)) {
-			return true;
-		}
-		// The handler's work is committed, so a listener must not undo it.
-		if (QueuePartialCommitException.class.getName().equals(letter.exception())) {
-			return false;
-		}
+		// After a partial commit, the handler's work is stored, so a listener must not
+		// undo it.
+		return isForOtherListener(letter)
+				|| (isOwn(letter) && !QueuePartialCommitException.class.getName().equals(letter.exception()));
+	}
+
+	private boolean isOwn(DeadLetter letter) {
 		String origin = letter.originTopic();
 		return this.source.obtain().owns(letter)
 				&& (letter.group() != null || (origin != null && this.sourceQueue.topics().consumes(origin)))
-				&& this.calls.containsKey(this.sourceQueue.settings().lanes().rules().of(record.headers()).lane());
+				&& this.calls
+					.containsKey(this.sourceQueue.settings().lanes().rules().of(letter.record().headers()).lane());
 	}
 
 	@Override
@@ -130,8 +138,25 @@ final class LetterHandler implements Handler {
 				}
 				throw problem;
 			}
-			Objects.requireNonNull(this.calls.get(attempt.lane())).onMessage(record, attempt, consumer);
+			switch (mergeStateOf(attempt)) {
+				case NOT_MERGED ->
+					Objects.requireNonNull(this.calls.get(attempt.lane())).onMessage(record, attempt, consumer);
+				case UNDECIDED -> attempt.retryAfter(MERGE_WAIT);
+				case MERGED -> attempt.filtered();
+			}
 		};
+	}
+
+	private MergedLetters.State mergeStateOf(Attempt attempt) {
+		MergedLetters current = this.merges;
+		try {
+			return (current != null) ? current.stateOf(DeadLetter.of(attempt.record()))
+					: MergedLetters.State.NOT_MERGED;
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("Interrupted while waiting to learn whether the letter is merged", ex);
+		}
 	}
 
 	@Override
@@ -141,8 +166,10 @@ final class LetterHandler implements Handler {
 
 	@Override
 	public Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
+		this.merges = new MergedLetters(this.sourceQueue);
 		return LetterConsumer.of(consumer, this.sourceQueue,
-				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.sourceQueue, this.created));
+				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.sourceQueue, this.created),
+				new FormerLetterTopics(this.sourceQueue, this::isOwn));
 	}
 
 	/**

@@ -56,7 +56,11 @@ public record MoveResult(End end, @Nullable Throwable error) {
 		UNFIT,
 
 		/** The move failed for another reason; the dead letter stays unresolved. */
-		FAILED
+		FAILED;
+
+		public boolean resolves() {
+			return this == PROCESSED || this == DONE || this == FAILED_AGAIN;
+		}
 
 	}
 

@@ -33,7 +33,7 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * metadata. The Kafka clients are created only when they are needed. <em>Job thread
  * only.</em>
  */
-final class NoteStore implements AutoCloseable {
+public final class NoteStore implements AutoCloseable {
 
 	/**
 	 * Well below a minute, because the job must poll within a minute to keep its lock.
@@ -44,7 +44,7 @@ final class NoteStore implements AutoCloseable {
 
 	private final CopyProducers producers;
 
-	NoteStore(LetterSource source) {
+	public NoteStore(LetterSource source) {
 		this.source = source;
 		this.producers = source.cluster().newJobProducers();
 	}
@@ -63,18 +63,23 @@ final class NoteStore implements AutoCloseable {
 		}
 	}
 
+	/** Lists resolved offsets in notes, and {@linkplain #send sends} these. */
+	LogSpan write(TopicPartition partition, OffsetRanges offsets) {
+		return send(partition, ResolvedNotes.of(this.source.group(), partition, offsets));
+	}
+
 	/**
-	 * Writes notes and waits for the broker.
+	 * Writes notes of any kind and waits for the broker.
 	 * @return the offsets from the first written note to just after the last
 	 * @throws JobFailedException if the notes are refused
 	 * @throws QueueException if another attempt may succeed
 	 */
-	LogSpan write(TopicPartition partition, OffsetRanges offsets) {
-		String failure = "Could not write to '" + partition + "' which dead letters are resolved: ";
+	public LogSpan send(TopicPartition partition, List<ProducerRecord<byte[], byte[]>> notes) {
+		String failure = "Could not write to '" + partition + "' which dead letters are resolved or being merged: ";
 		Producer<byte[], byte[]> producer = this.producers.of(partition.topic(), Compression.CONFIGURED);
 		LongSummaryStatistics written = new LongSummaryStatistics();
 		try {
-			for (ProducerRecord<byte[], byte[]> note : ResolvedNotes.of(this.source.group(), partition, offsets)) {
+			for (ProducerRecord<byte[], byte[]> note : notes) {
 				written.accept(producer.send(note).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).offset());
 			}
 			return new LogSpan(written.getMin(), written.getMax() + 1);

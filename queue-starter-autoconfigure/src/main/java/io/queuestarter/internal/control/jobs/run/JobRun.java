@@ -262,10 +262,14 @@ public final class JobRun implements Runnable {
 		if (request.action() == JobAction.PURGE) {
 			return new ResolveOnlyMover();
 		}
-		return (request.target().kind() == JobTarget.Kind.HANDLER)
+		Mover mover = (request.target().kind() == JobTarget.Kind.HANDLER)
 				? new HandlerMover(new Redelivery(this.queue, request.options().beforeWaiting()), request.edit(),
 						this.job.time())
 				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), this.queue.time());
+		String topic = request.target().topic();
+		// In a topic that the queue does not read, the record stays a failure for it.
+		return (topic != null && !this.queue.topics().consumes(topic)) ? mover
+				: new AnnouncingMover(mover, this.job, this.source, new ListenerProgress(this.queue));
 	}
 
 	/**
