@@ -15,7 +15,12 @@ import org.jspecify.annotations.Nullable;
  * <p>
  * Each result completes when the broker has acknowledged the record, or fails. As with a
  * {@code KafkaTemplate}, a record that cannot even be buffered makes the call throw.
- * Sends are not part of any transaction. <em>Thread-safe.</em>
+ * Sends are not part of any transaction.
+ * <p>
+ * An attempt waits for the sends that its handler makes on the queue's thread, before its
+ * transaction commits. A failed send fails the attempt, unless the handler has joined its
+ * result, or has given it a stage for failures, such as {@code exceptionally}.
+ * <em>Thread-safe.</em>
  *
  * @since 0.1.0
  */

@@ -327,6 +327,10 @@ class ArchitectureTests {
 		boolean creates = access.getName().equals("<init>")
 				&& Stream.of(Thread.class, Timer.class, ThreadPoolExecutor.class, CustomizableThreadCreator.class)
 					.anyMatch(owner::isAssignableTo);
+		// The compiler's bridge only calls the method that overrides it.
+		if (access.getOrigin().getModifiers().contains(JavaModifier.BRIDGE)) {
+			return false;
+		}
 		if (owner.isAssignableTo(ForkJoinPool.class)) {
 			return !access.getName().matches("commonPool|awaitQuiescence");
 		}

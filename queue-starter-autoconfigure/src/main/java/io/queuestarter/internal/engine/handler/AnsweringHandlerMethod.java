@@ -88,10 +88,14 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				if (isRolledBack) {
 					throw rolledBack();
 				}
+				call.sends().handlerReturned();
 			}
 			case ACKNOWLEDGMENT -> {
 				call.expectAsyncResult();
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
+				// A handler that acknowledges in thenAccept never hears of a failed send.
+				call.sends().then(() -> {
+				});
 			}
 			case STAGE, MONO, PLAIN_FUTURE, JOB, DETACHED, ALL -> {
 				if (result == null) {
@@ -116,6 +120,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		catch (Exception ex) {
 			if (!isArgumentFailure(ex)) {
 				call.called();
+				call.sends().handlerThrew();
 			}
 			else if (message.getPayload() instanceof KafkaNull && ex instanceof MethodArgumentNotValidException) {
 				throw new ConversionException("The record is a tombstone, but the parameter of " + getMethod().getName()

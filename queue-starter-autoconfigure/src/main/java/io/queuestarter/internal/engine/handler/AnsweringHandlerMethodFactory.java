@@ -42,8 +42,8 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 	@Override
 	public InvocableHandlerMethod createInvocableHandlerMethod(Object bean, Method method) {
 		ResultKind kind = ResultKind.of(method);
-		Object target = (kind == ResultKind.RETURN || kind == ResultKind.ACKNOWLEDGMENT) ? AsyncBypass.of(bean, method)
-				: bean;
+		Object target = new HandlerProxy(method, kind == ResultKind.RETURN || kind == ResultKind.ACKNOWLEDGMENT)
+			.of(bean);
 		return new AnsweringHandlerMethod(
 				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(target, method)), kind,
 				this.transactions, this.records.apply(method));

@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
@@ -46,6 +47,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	private final PoolUser lane;
 
 	private final BatchOrder order;
+
+	private final CallSends callSends = new CallSends(this);
 
 	private final ReentrantLock lock = new ReentrantLock();
 
@@ -95,6 +98,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 			this.lock.unlock();
 		}
 		TransactionGuard.set(this);
+		this.callSends.enter();
 		boolean hasSeveralRecords = this.attempts.size() > 1;
 		this.attempts.forEach((attempt) -> attempt.enterBatch(this::cancelled, hasSeveralRecords));
 	}
@@ -110,6 +114,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		}
 		Thread.interrupted();
 		TransactionGuard.set(null);
+		this.callSends.leave();
 		this.attempts.forEach(Attempt::leaveBatch);
 	}
 
@@ -164,6 +169,11 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	@Override
 	public void awaitSends(OpenSends open) {
 		this.sends = open;
+	}
+
+	@Override
+	public CallSends sends() {
+		return this.callSends;
 	}
 
 	@Override
@@ -260,7 +270,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	private void handled(List<Attempt> records) {
-		AfterCommit.run(() -> OpenSends.after(this.sends, () -> settle(records)), this::rolledBack);
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.callSends.then(() -> settle(records))),
+				this::rolledBack);
 	}
 
 	private void settle(List<Attempt> records) {
@@ -318,6 +329,16 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	public void failed(Throwable error) {
 		List<Attempt> records = this.passedToHandler;
 		BatchFailures failures = BatchFailures.of(error, records);
+		// The other records may count as processed, which needs their sends.
+		if (!failures.named().isEmpty() && failures.named().size() < records.size() && !this.undone) {
+			this.callSends.then(() -> apply(failures, error, records));
+		}
+		else {
+			apply(failures, error, records);
+		}
+	}
+
+	private void apply(BatchFailures failures, Throwable error, List<Attempt> records) {
 		Set<Attempt> followers = (failures.named().isEmpty() || Failures.isOutOfMemory(error)) ? Set.of()
 				: this.order.followersOfFailures(records, failures.named()::containsKey);
 		for (int index = 0; index < records.size(); index++) {

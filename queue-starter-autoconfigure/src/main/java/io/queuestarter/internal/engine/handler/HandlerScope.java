@@ -47,6 +47,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	void open() {
 		this.before = LogContext.current();
 		TransactionGuard.set(this);
+		this.attempt.sends().enter();
 		if (this.observed != null) {
 			this.observed.enter();
 			// Copies the MDC before the record's entries are added, because those would
@@ -86,6 +87,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	 */
 	void close() {
 		TransactionGuard.set(null);
+		this.attempt.sends().leave();
 		if (this.attempt.delivery().context().hasLanesOrZones()) {
 			CurrentContext.set(null);
 		}
@@ -98,6 +100,11 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	@Override
 	public boolean isCutOff() {
 		return this.attempt.isCutOff();
+	}
+
+	@Override
+	public boolean hasReportedFailure() {
+		return this.attempt.hasEndedWithoutSuccess() && !this.attempt.isCutOff();
 	}
 
 	@Override

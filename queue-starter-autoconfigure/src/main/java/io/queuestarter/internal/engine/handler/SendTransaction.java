@@ -144,6 +144,7 @@ final class SendTransaction implements InvocationHandler {
 			throw new RolledBackException("The handler returned, but its Kafka transaction was marked rollback-only");
 		}
 		if (this.producer != null) {
+			this.call.sends().handlerReturned();
 			this.producer.commitTransaction();
 		}
 		return true;

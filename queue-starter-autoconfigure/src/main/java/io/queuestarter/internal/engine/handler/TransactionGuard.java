@@ -14,6 +14,7 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.util.ClassUtils;
 
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
 import io.queuestarter.internal.engine.handler.pool.CallPermits;
@@ -23,11 +24,11 @@ import io.queuestarter.internal.engine.handler.pool.CallPermits;
  * cancelled. The record may run again, and a commit would then duplicate the work. The
  * guard also fails attempts whose transaction is rolled back without an exception. It
  * adds itself as a listener to the application's transaction managers, and passes their
- * events on to {@link AfterCommit} and {@link SendTransaction}. <em>Thread-safe.</em>
+ * events on to {@link AfterCommit}, {@link CallSends} and {@link SendTransaction}.
+ * <em>Thread-safe.</em>
  */
 /*
- * Spring's rollback rules are not enough. A handler interrupted while it waits for a
- * connection may throw a checked exception, and Spring commits after those.
+ * Rollback rules are not enough, because an interrupted handler may return normally.
  */
 public final class TransactionGuard implements TransactionExecutionListener, BeanPostProcessor {
 
@@ -97,19 +98,39 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		// Reactive transactions are not tracked, because they may end on another thread.
 		if (failure == null && transaction instanceof TransactionStatus) {
 			AfterCommit.begun(transaction);
+			Call call = CURRENT.get();
+			if (isOutermostWrite(call, transaction)) {
+				CallSends.ofWorker().ifPresent(CallSends::begun);
+			}
+			if (needsRollbackCheck(call, transaction)) {
+				HiddenRollback.watchCurrent();
+			}
 		}
 	}
 
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
 		Call call = CURRENT.get();
+		// This may wait, so the timeout is checked afterwards.
+		if (isOutermostWrite(call, transaction)) {
+			CallSends.ofWorker().ifPresent((sends) -> sends.beforeCommit(transaction));
+		}
 		if (call != null && call.isCutOff()) {
 			throw new CancellationException("The attempt timed out or was cancelled; its transaction is rolled back");
 		}
-		if (call != null && !(call instanceof CallAllowingHiddenRollback) && !transaction.isReadOnly()) {
+		if (needsRollbackCheck(call, transaction)) {
 			HiddenRollback.checkCurrent();
 		}
 		AfterCommit.committing(transaction);
+	}
+
+	private static boolean isOutermostWrite(@Nullable Call call, TransactionExecution transaction) {
+		return call != null && transaction instanceof TransactionStatus && !transaction.isReadOnly()
+				&& AfterCommit.isInOneTransaction();
+	}
+
+	private static boolean needsRollbackCheck(@Nullable Call call, TransactionExecution transaction) {
+		return call != null && !(call instanceof CallAllowingHiddenRollback) && !transaction.isReadOnly();
 	}
 
 	@Override
@@ -124,6 +145,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 	private static void ended(TransactionExecution transaction, boolean committed) {
 		SendTransaction.resumeAfter(transaction);
+		CallSends.ofWorker().ifPresent((sends) -> sends.ended(transaction, committed));
 		AfterCommit.ended(transaction, committed);
 		Call call = CURRENT.get();
 		if (call != null) {
@@ -185,6 +207,11 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 		/** Whether all its attempts were ended by a timeout or cancellation. */
 		boolean isCutOff();
+
+		/** Whether the handler has asked for a retry, or has rejected its record. */
+		default boolean hasReportedFailure() {
+			return false;
+		}
 
 		/** Called before the first transaction that needs a connection. */
 		CallPermits newPermits();

@@ -204,6 +204,11 @@ public final class Settler implements AttemptResultListener {
 	}
 
 	@Override
+	public void partlyCommitted(Attempt attempt, Throwable error) {
+		this.listenerDecisions.rejectPartlyCommitted(attempt, error);
+	}
+
+	@Override
 	public void retryAfter(Attempt attempt, Duration delay) {
 		applyFailure(attempt, new QueueRetryException(delay));
 	}

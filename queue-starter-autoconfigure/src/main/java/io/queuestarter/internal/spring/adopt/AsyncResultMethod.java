@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.adopt;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -9,12 +11,15 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import reactor.core.publisher.Mono;
 
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
+
 /**
  * Wraps a {@code @KafkaListener} method that runs as a queue and may return a future or
  * {@code Mono}. The real result goes to the call's acknowledgement, which lets the queue
  * settle or retry the record. Spring Kafka's adapter gets a future that completes only on
  * success, so that it can send the reply. The adapter must not see a failure, because it
- * would acknowledge the record. If the adapter's send throws, the record has failed.
+ * would acknowledge the record. If the reply or another send fails, the record has
+ * failed.
  */
 final class AsyncResultMethod extends InvocableHandlerMethod {
 
@@ -38,12 +43,19 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 		for (Object argument : providedArgs) {
 			if (argument instanceof ManualAcknowledgment call && result != null
 					&& (this.awaitsEachReply || AdapterUtils.isAsyncReply(result.getClass()))) {
-				Reply reply = new Reply(call, futureOf(result));
+				Reply reply = new Reply(call, withSends(futureOf(result)));
 				call.settleWith(reply.outcome.thenAccept(reply::complete));
 				return reply;
 			}
 		}
 		return result;
+	}
+
+	private static CompletableFuture<?> withSends(CompletableFuture<?> result) {
+		return CallSends.ofWorker()
+			.<CompletableFuture<?>>map(
+					(sends) -> result.thenCompose((value) -> sends.outcome().thenCompose((sent) -> result)))
+			.orElse(result);
 	}
 
 	private static CompletableFuture<?> futureOf(Object result) {
@@ -71,8 +83,11 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 
 		@Override
 		public CompletableFuture<Object> whenComplete(BiConsumer<? super Object, ? super Throwable> send) {
-			CompletableFuture<Object> sent = super.whenComplete(send);
-			this.call.settleWith(this.outcome.thenCompose((value) -> sent));
+			List<CompletableFuture<?>> replies = new ArrayList<>();
+			CompletableFuture<Object> sent = super.whenComplete(
+					(value, error) -> ReplyTemplate.collect(replies, () -> send.accept(value, error)));
+			this.call.settleWith(this.outcome.thenCompose((value) -> sent)
+				.thenCompose((value) -> CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))));
 			return sent;
 		}
 

@@ -1,14 +1,20 @@
 package io.queuestarter.internal.spring.adopt;
 
+import java.util.Optional;
+
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.adapter.AdapterUtils;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.handler.CheckedInvocation;
 
 /**
  * Wraps a {@code @KafkaListener} method that runs as a queue, so that it is not called if
- * its attempt has ended while Spring Kafka's adapter filtered or converted the record.
+ * its attempt has ended while Spring Kafka's adapter filtered or converted the record. It
+ * also waits for what the method has sent with the {@code QueueTemplate}, so that error
+ * handlers see a failure as that of the method.
  */
 final class CheckedMethod extends InvocableHandlerMethod {
 
@@ -21,8 +27,27 @@ final class CheckedMethod extends InvocableHandlerMethod {
 
 	@Override
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
-		return this.invocation.invoke(message, providedArgs,
-				() -> WatchedCall.current().ifPresent(WatchedCall::requireOpen));
+		Optional<CallSends> sends = CallSends.ofWorker();
+		boolean isAsync = false;
+		try {
+			Object result = this.invocation.invoke(message, providedArgs,
+					() -> WatchedCall.current().ifPresent(WatchedCall::requireOpen));
+			// AsyncResultMethod awaits the sends together with such a result.
+			isAsync = result != null && AdapterUtils.isAsyncReply(result.getClass());
+			if (!isAsync) {
+				sends.ifPresent(CallSends::handlerReturned);
+			}
+			return result;
+		}
+		catch (Exception ex) {
+			sends.ifPresent(CallSends::handlerThrew);
+			throw ex;
+		}
+		finally {
+			if (!isAsync) {
+				sends.ifPresent(CallSends::forget);
+			}
+		}
 	}
 
 }

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.adopt;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -21,16 +23,21 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.reflect.PrivateField;
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.spring.inbox.Inbox;
 
 /**
- * Stands between Spring Kafka's adapter and the template for its replies. With an inbox,
- * it postpones a reply until the listener's work is committed. It also logs a send that
- * throws, because the adapter drops that exception. <em>Thread-safe.</em>
+ * Stands between Spring Kafka's adapter and the template for its replies. The adapter
+ * drops the result and the exception of a send, so this class passes them to the call.
+ * With an inbox, it postpones a reply until the listener's work is committed.
+ * <em>Thread-safe.</em>
  */
 final class ReplyTemplate implements MethodInterceptor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ReplyTemplate.class);
+
+	/** Gets the results of the replies that the thread sends for a queue. */
+	private static final ThreadLocal<@Nullable List<CompletableFuture<?>>> REPLIES = new ThreadLocal<>();
 
 	private final LogLimit warnings = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
@@ -66,6 +73,35 @@ final class ReplyTemplate implements MethodInterceptor {
 				&& Stream.of(proxy.getAdvisors()).anyMatch((each) -> each.getAdvice() instanceof ReplyTemplate);
 	}
 
+	/** Runs the adapter, and adds the results of its replies to a list. */
+	static void collect(List<CompletableFuture<?>> replies, Runnable adapter) {
+		List<CompletableFuture<?>> outer = REPLIES.get();
+		REPLIES.set(replies);
+		try {
+			adapter.run();
+		}
+		finally {
+			REPLIES.set(outer);
+		}
+	}
+
+	/** Runs the adapter, waits for its replies, and throws if one has failed. */
+	@SuppressWarnings("FutureReturnValueIgnored")
+	static void runAndAwaitReplies(Runnable adapter) {
+		List<CompletableFuture<?>> replies = new ArrayList<>();
+		collect(replies, adapter);
+		CallSends sends = replies.isEmpty() ? null : CallSends.ofWorker().orElse(null);
+		if (sends != null) {
+			try {
+				replies.forEach((reply) -> CallSends.track("The listener's reply", () -> reply));
+				sends.handlerReturned();
+			}
+			finally {
+				sends.forget();
+			}
+		}
+	}
+
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) {
 		if (!invocation.getMethod().getName().equals("send")) {
@@ -77,12 +113,23 @@ final class ReplyTemplate implements MethodInterceptor {
 			// The adapter ignores the result.
 			return new CompletableFuture<>();
 		}
+		List<CompletableFuture<?>> replies = REPLIES.get();
 		try {
-			return forward(invocation);
+			Object result = forward(invocation);
+			if (replies != null && result instanceof CompletableFuture<?> reply) {
+				replies.add(reply);
+			}
+			return result;
 		}
 		catch (RuntimeException ex) {
-			this.warnings.warn(LOGGER, "A reply of {} was not sent: {}", this.listener, Errors.describe(ex));
-			Inbox.failTransaction(ex);
+			if (replies != null) {
+				replies.add(CompletableFuture.failedFuture(ex));
+			}
+			else {
+				// The listener of a retry topic is no queue.
+				this.warnings.warn(LOGGER, "A reply of {} was not sent: {}", this.listener, Errors.describe(ex));
+				Inbox.failTransaction(ex);
+			}
 			throw ex;
 		}
 	}

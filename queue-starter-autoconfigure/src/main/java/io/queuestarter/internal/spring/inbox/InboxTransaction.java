@@ -23,6 +23,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueInbox;
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 
 /**
  * The transaction in which the inbox stores the ids of one handler call and the handler
@@ -60,6 +61,7 @@ final class InboxTransaction {
 		if (end == End.COMMIT) {
 			this.status = TransactionSynchronization.STATUS_COMMITTED;
 			sendAndWait();
+			CallSends.ofWorker().ifPresent(CallSends::await);
 		}
 		return end;
 	}

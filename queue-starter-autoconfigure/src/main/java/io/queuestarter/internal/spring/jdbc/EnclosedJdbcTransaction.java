@@ -24,6 +24,7 @@ import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
+import io.queuestarter.internal.engine.delivery.transaction.DeadlockWatch;
 
 /**
  * Makes a JDBC transaction a part of the JPA transaction around it, although it has begun
@@ -59,7 +60,7 @@ final class EnclosedJdbcTransaction implements TransactionSynchronization {
 		// itself, the handle would be a simple one.
 		if (TransactionSynchronizationManager.getResource(key) instanceof ConnectionHolder holder
 				&& holder.isSynchronizedWithTransaction()
-				&& !(holder.getConnectionHandle() instanceof SimpleConnectionHandle)
+				&& !(DeadlockWatch.handleOf(holder) instanceof SimpleConnectionHandle)
 				&& TransactionSynchronizationManager.isSynchronizationActive()
 				&& TransactionSynchronizationManager.getSynchronizations()
 					.stream()

@@ -18,6 +18,7 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueTemplate;
 import io.queuestarter.QueueTemplate.Draft;
 import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 
 /**
  * A {@link QueueTemplate} with a producer of its own, created with the first record. The
@@ -67,8 +68,9 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 	}
 
 	CompletableFuture<RecordMetadata> send(ProducerRecord<String, Object> record) {
-		return this.threads.withClassLoader(() -> this.kafka.obtain().send(record))
-			.thenApply(SendResult::getRecordMetadata);
+		return CallSends.track("The send to '" + record.topic() + "'",
+				() -> this.threads.withClassLoader(() -> this.kafka.obtain().send(record))
+					.thenApply(SendResult::getRecordMetadata));
 	}
 
 	/** Waits for the records that are not acknowledged yet. */

@@ -28,10 +28,12 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.Assert;
 
+import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePartialCommitException;
+import io.queuestarter.QueueTemplate;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
@@ -56,7 +58,7 @@ class InboxSendTests {
 
 	@BeforeAll
 	static void start() {
-		Stream.of("-charges", "-bookings", "-slow")
+		Stream.of("-charges", "-bookings", "-slow", "-invoices")
 			.forEach((suffix) -> Broker.createTopic(TOPIC + suffix, 1, Map.of()));
 		Stream.of("-receipts", "-confirmations")
 			.forEach((suffix) -> Broker.createTopic(TOPIC + suffix, 1, Map.of("max.message.bytes", "2000")));
@@ -118,6 +120,17 @@ class InboxSendTests {
 		assertThat(DeadLetter.awaitOne(TOPIC + "-slow").exception())
 			.isEqualTo(QueuePartialCommitException.class.getName());
 		assertThat(booked("slow")).hasSize(1);
+	}
+
+	@Test
+	void refusedSendIsRolledBackBeforeTheCommitAndGivesADeadLetterAfterIt() {
+		String source = TOPIC + "-invoices";
+		Stream.of("invoice-before", "invoice-after").forEach((value) -> Broker.send(source, null, value));
+
+		QueueApp.eventually().until(() -> Broker.committedSum(source, source) == 2);
+
+		assertThat(booked("invoice")).containsExactly("invoice-after", "invoice-before 2");
+		assertThat(DeadLetter.awaitOne(source).exception()).isEqualTo(QueuePartialCommitException.class.getName());
 	}
 
 	@Test
@@ -197,6 +210,28 @@ class InboxSendTests {
 					Broker.await(new CompletableFuture<>());
 				}
 			});
+		}
+
+		@QueueListener(id = "invoices", topics = "${topic}-invoices", groupId = "${topic}-invoices", inbox = "record")
+		void invoice(String name, QueueContext context) {
+			// Too large to share a batch with the other send.
+			Runnable refused = () -> app.bean(QueueTemplate.class).send(TOPIC + "-receipts", LARGE.repeat(4));
+			if (name.endsWith("after")) {
+				work(name);
+				TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+
+					@Override
+					public void afterCompletion(int status) {
+						refused.run();
+					}
+
+				});
+				return;
+			}
+			work(name + " " + context.attempt());
+			if (context.attempt() == 1) {
+				refused.run();
+			}
 		}
 
 		@QueueDeadLetterListener(queue = "payments")

@@ -8,6 +8,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.Acknowledgment;
 
+import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -44,6 +45,8 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private final int slot;
 
 	private final Circuit circuit;
+
+	private final CallSends callSends = new CallSends(this);
 
 	/** 1 once the slot was released. */
 	private volatile int freed;
@@ -327,6 +330,11 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	@Override
+	public CallSends sends() {
+		return this.callSends;
+	}
+
+	@Override
 	public void markUndone() {
 		// An exception follows, which fails the attempt.
 	}
@@ -334,6 +342,13 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Reports that the record had already been processed. */
 	public void duplicate() {
 		this.resultListener.duplicate(this);
+	}
+
+	/** Rejects the record, because its work is committed but a later send has failed. */
+	void partlyCommitted(QueuePartialCommitException error) {
+		if (!isDecided()) {
+			this.resultListener.partlyCommitted(this, error);
+		}
 	}
 
 	/** Reports that a filter has dropped the record. */
@@ -348,7 +363,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void handled() {
-		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.resultListener.handled(this)), this::rolledBack);
+		AfterCommit.run(
+				() -> OpenSends.after(this.sends, () -> this.callSends.then(() -> this.resultListener.handled(this))),
+				this::rolledBack);
 	}
 
 	/**

@@ -45,6 +45,11 @@ public interface AttemptResultListener {
 	/** The attempt failed. */
 	void failed(Attempt attempt, Throwable error);
 
+	/** The handler's work is committed, but a send after that commit has failed. */
+	default void partlyCommitted(Attempt attempt, Throwable error) {
+		failed(attempt, error);
+	}
+
 	/**
 	 * A batch failed as a whole. The record is retried alone, and this attempt is not
 	 * counted.

@@ -33,6 +33,9 @@ public interface HandlerCall {
 	 */
 	void awaitSends(OpenSends sends);
 
+	/** What the call has sent outside of Kafka transactions. */
+	CallSends sends();
+
 	/**
 	 * Whether the call already has a result other than success: the handler asked for a
 	 * retry or rejected the record, or the attempt timed out or was cancelled. The

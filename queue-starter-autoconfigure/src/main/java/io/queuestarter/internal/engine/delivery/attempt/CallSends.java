@@ -1,0 +1,356 @@
+package io.queuestarter.internal.engine.delivery.attempt;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.QueuePartialCommitException;
+
+/**
+ * The records that one handler call sends with the {@code QueueTemplate}, or as replies.
+ * The call neither commits a transaction nor succeeds before the broker has answered
+ * them. A failed send fails the call, unless the handler {@link SendFuture watches} it.
+ * <em>Thread-safe</em>, except where a method says otherwise.
+ */
+/*
+ * A send belongs to the call if the worker makes it, or a callback of an earlier send. So
+ * a send is first "answered", and "finished" only after its callbacks have run. An open
+ * transaction waits only for the answers, because a callback may need its locks.
+ *
+ * Each commit waits for the sends so far. So if a send fails although the call's last
+ * transaction has committed, it was made after that commit. A retry would repeat the
+ * committed work, so the record is rejected instead.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+public final class CallSends {
+
+	private static final ThreadLocal<@Nullable CallSends> CURRENT = new ThreadLocal<>();
+
+	/**
+	 * A wait ends this long before the attempt would time out, or after nine tenths of a
+	 * shorter time. Its failure then counts as an outage, and not as a slow record.
+	 */
+	private static final long MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	private final HandlerCall call;
+
+	/** Null until the first send, because most calls have none. */
+	@GuardedBy("this")
+	private @Nullable Set<Send> unfinishedOrFailed;
+
+	/** Volatile; the thread that runs the handler, while it does. */
+	private volatile @Nullable Thread worker;
+
+	/** Volatile; written by the worker while a commit and its callbacks run. */
+	private volatile @Nullable Commit commit;
+
+	/** Volatile; whether the worker's last transaction has committed. */
+	private volatile boolean isCommitted;
+
+	public CallSends(HandlerCall call) {
+		this.call = call;
+	}
+
+	/** The calling thread starts the call. */
+	public void enter() {
+		this.worker = Thread.currentThread();
+		CURRENT.set(this);
+	}
+
+	/** The calling thread has finished the call. */
+	public void leave() {
+		CURRENT.set(null);
+		this.worker = null;
+	}
+
+	/** The sends of the call whose worker is the calling thread. */
+	public static Optional<CallSends> ofWorker() {
+		CallSends current = CURRENT.get();
+		return (current != null && current.worker == Thread.currentThread()) ? Optional.of(current) : Optional.empty();
+	}
+
+	/**
+	 * Makes a send, which the call of this thread awaits, if there is one.
+	 * @param name begins the message of a failure, such as "A reply"
+	 */
+	public static <T> CompletableFuture<T> track(String name, Supplier<CompletableFuture<T>> send) {
+		CallSends current = CURRENT.get();
+		if (current == null) {
+			return send.get();
+		}
+		try {
+			return current.add(name, send.get());
+		}
+		catch (RuntimeException ex) {
+			// Spring only logs the exception of a @TransactionalEventListener.
+			if (current.commit != null) {
+				current.add(name, CompletableFuture.failedFuture(ex));
+			}
+			throw ex;
+		}
+	}
+
+	private <T> CompletableFuture<T> add(String name, CompletableFuture<T> answer) {
+		SendFuture<T> result = new SendFuture<>();
+		Send send = new Send(name, result, this.commit != null);
+		synchronized (this) {
+			if (this.unfinishedOrFailed == null) {
+				this.unfinishedOrFailed = new LinkedHashSet<>();
+			}
+			this.unfinishedOrFailed.add(send);
+		}
+		answer.whenComplete((value, error) -> {
+			send.error = error;
+			send.answered.complete(true);
+			CallSends outer = CURRENT.get();
+			CURRENT.set(this);
+			try {
+				if (error != null) {
+					result.completeExceptionally(error);
+				}
+				else {
+					result.complete(value);
+				}
+			}
+			finally {
+				CURRENT.set(outer);
+				finished(send);
+			}
+		});
+		result.joined().thenRun(() -> {
+			// The handler has set a time limit of its own, and has dealt with its end.
+			if (send.answered.complete(true)) {
+				finished(send);
+			}
+		});
+		return result;
+	}
+
+	private void finished(Send send) {
+		synchronized (this) {
+			if (send.error == null && this.unfinishedOrFailed != null) {
+				this.unfinishedOrFailed.remove(send);
+			}
+		}
+		send.finished.complete(true);
+	}
+
+	private synchronized @Nullable Send find(Predicate<Send> wanted) {
+		return (this.unfinishedOrFailed != null)
+				? this.unfinishedOrFailed.stream().filter(wanted).findFirst().orElse(null) : null;
+	}
+
+	/**
+	 * Drops the sends so far, because an adopted listener may be called again within the
+	 * same attempt.
+	 */
+	public synchronized void forget() {
+		this.unfinishedOrFailed = null;
+	}
+
+	/** The worker has begun an outermost transaction that may write. */
+	public void begun() {
+		this.isCommitted = false;
+	}
+
+	/**
+	 * Waits before the worker commits such a transaction.
+	 * @throws QueueException if it must be rolled back
+	 */
+	public void beforeCommit(TransactionExecution transaction) {
+		if (!isDecided()) {
+			await(false);
+		}
+		this.commit = new Commit(transaction, new CompletableFuture<>());
+	}
+
+	/** A transaction of the worker has ended, and its callbacks have run. */
+	public void ended(TransactionExecution transaction, boolean committed) {
+		Commit running = this.commit;
+		if (running != null && running.transaction() == transaction) {
+			this.isCommitted = committed;
+			this.commit = null;
+			running.end().complete(true);
+		}
+	}
+
+	/**
+	 * Waits for the sends. Worker thread only.
+	 * @throws QueueException if one has failed unwatched, or has no answer in time
+	 */
+	public void await() {
+		await(!TransactionSynchronizationManager.isActualTransactionActive());
+	}
+
+	private void await(boolean withCallbacks) {
+		Predicate<Send> isPending = (send) -> !send.end(withCallbacks).isDone();
+		Send pending = find(isPending);
+		long marginNanos = (pending != null) ? Math.min(MARGIN_NANOS, remainingNanos() / 10) : 0;
+		while (pending != null) {
+			try {
+				pending.end(withCallbacks).get(remainingNanos() - marginNanos, TimeUnit.NANOSECONDS);
+			}
+			catch (InterruptedException ex) {
+				Thread.currentThread().interrupt();
+				throw new QueueException(pending.name + " had no answer when its attempt was cancelled", ex);
+			}
+			catch (TimeoutException | ExecutionException ex) {
+				throw new QueueException(pending.name + " got no answer from Kafka within the attempt's timeout", ex);
+			}
+			pending = find(isPending);
+		}
+		Send failed = find(Send::hasFailedUnwatched);
+		if (failed != null) {
+			throw failed.failure();
+		}
+	}
+
+	private long remainingNanos() {
+		return this.call.attempts()
+			.stream()
+			.map(Attempt::remaining)
+			.max(Comparator.naturalOrder())
+			.orElse(Duration.ZERO)
+			.toNanos();
+	}
+
+	/**
+	 * Waits for the sends of a handler that has returned. Worker thread only.
+	 * @throws QueueException if the call has failed
+	 * @throws AttemptEndedException if its records were rejected
+	 */
+	public void handlerReturned() {
+		if (find((any) -> true) == null || isDecided()) {
+			return;
+		}
+		try {
+			await();
+		}
+		catch (QueueException ex) {
+			throw rejectIfCommitted(ex) ? new AttemptEndedException() : ex;
+		}
+	}
+
+	/**
+	 * Rejects the records if the exception of their handler follows a failed send in a
+	 * callback of the commit. Worker thread only.
+	 * @throws AttemptEndedException if they were rejected
+	 */
+	public void handlerThrew() {
+		Send failed = find((send) -> send.isInCommit && send.error != null);
+		if (failed != null && rejectIfCommitted(failed.failure())) {
+			throw new AttemptEndedException();
+		}
+	}
+
+	/**
+	 * Reports a success once the sends have ended, or fails the call instead. Never
+	 * blocks. A running commit is awaited too, because its callbacks may still send.
+	 */
+	public void then(Runnable success) {
+		whenEnded(success, (failure) -> {
+			if (!isDecided() && !rejectIfCommitted(failure)) {
+				this.call.failed(failure);
+			}
+		});
+	}
+
+	/** Completes when the sends have ended, and fails if the call must fail. */
+	public CompletableFuture<Boolean> outcome() {
+		CompletableFuture<Boolean> outcome = new CompletableFuture<>();
+		whenEnded(() -> outcome.complete(true), outcome::completeExceptionally);
+		return outcome;
+	}
+
+	private void whenEnded(Runnable success, Consumer<QueueException> failure) {
+		Commit running = this.commit;
+		Send pending = find((send) -> !send.finished.isDone());
+		CompletableFuture<?> next = (pending != null) ? pending.finished : null;
+		if (running != null) {
+			next = running.end();
+		}
+		if (next != null) {
+			next.thenRun(() -> this.call.run(() -> whenEnded(success, failure)));
+			return;
+		}
+		Send failed = find(Send::hasFailedUnwatched);
+		if (failed != null) {
+			failure.accept(failed.failure());
+		}
+		else {
+			success.run();
+		}
+	}
+
+	private boolean rejectIfCommitted(QueueException failure) {
+		if (!this.isCommitted) {
+			return false;
+		}
+		for (Attempt attempt : this.call.attempts()) {
+			attempt.partlyCommitted(new QueuePartialCommitException(failure));
+		}
+		return true;
+	}
+
+	private boolean isDecided() {
+		return this.call.attempts().stream().allMatch(Attempt::isDecided);
+	}
+
+	private record Commit(TransactionExecution transaction, CompletableFuture<Boolean> end) {
+	}
+
+	private static final class Send {
+
+		private final String name;
+
+		private final SendFuture<?> result;
+
+		/** Whether a callback of a commit has made it. */
+		private final boolean isInCommit;
+
+		private final CompletableFuture<Boolean> answered = new CompletableFuture<>();
+
+		private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
+
+		/** Volatile; set before the send counts as answered. */
+		private volatile @Nullable Throwable error;
+
+		Send(String name, SendFuture<?> result, boolean isInCommit) {
+			this.name = name;
+			this.result = result;
+			this.isInCommit = isInCommit;
+		}
+
+		CompletableFuture<Boolean> end(boolean withCallbacks) {
+			return withCallbacks ? this.finished : this.answered;
+		}
+
+		boolean hasFailedUnwatched() {
+			return this.error != null && !this.result.isWatched();
+		}
+
+		QueueException failure() {
+			Throwable cause = this.error;
+			return new QueueException(this.name + " has failed",
+					(cause instanceof CompletionException) ? cause.getCause() : cause);
+		}
+
+	}
+
+}

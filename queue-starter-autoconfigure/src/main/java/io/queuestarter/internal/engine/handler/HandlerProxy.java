@@ -1,0 +1,109 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.TargetSource;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.interceptor.AsyncExecutionInterceptor;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.target.SimpleBeanTargetSource;
+import org.springframework.aop.target.SingletonTargetSource;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+
+/**
+ * Builds the proxy through which a queue calls a handler. It has the advice of the bean's
+ * proxy, with the rollback rules of an {@link OwnTransaction}. All other callers keep the
+ * bean's proxy, which stays as it is. <em>Immutable.</em>
+ *
+ * @param method the handler
+ * @param bypassesAsync whether an {@code @Async} method runs on the queue's worker.
+ * Without a result it would return at once, and its record would be committed before it
+ * has run
+ */
+record HandlerProxy(Method method, boolean bypassesAsync) {
+
+	/** Returns the proxy, or the bean itself if its advice needs no change. */
+	Object of(Object bean) {
+		if (!(bean instanceof Advised proxy)) {
+			return bean;
+		}
+		Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+		List<Advisor> advisors = new ArrayList<>();
+		for (Advisor advisor : proxy.getAdvisors()) {
+			if (advisor.getAdvice() instanceof TransactionInterceptor interceptor && applies(advisor, type)) {
+				advisors.addAll(new OwnTransaction(this.method, interceptor).replace(advisor));
+			}
+			else if (!(this.bypassesAsync && advisor.getAdvice() instanceof AsyncExecutionInterceptor
+					&& applies(advisor, type))) {
+				advisors.add(advisor);
+			}
+		}
+		TargetSource target = changedTargetOf(proxy);
+		if (target == null && advisors.equals(List.of(proxy.getAdvisors()))) {
+			return bean;
+		}
+		ProxyFactory factory = new ProxyFactory(proxy.getProxiedInterfaces());
+		factory.setTargetSource((target != null) ? target : proxy.getTargetSource());
+		factory.setProxyTargetClass(AopUtils.isCglibProxy(bean));
+		factory.setExposeProxy(proxy.isExposeProxy());
+		factory.addAdvisors(advisors);
+		return factory.getProxy(bean.getClass().getClassLoader());
+	}
+
+	/** The target may be a proxy, too. Returns null if it needs no change. */
+	private @Nullable TargetSource changedTargetOf(Advised proxy) {
+		if (proxy.getTargetSource() instanceof SimpleBeanTargetSource scope) {
+			return new ScopedTarget(scope);
+		}
+		Object target = AopProxyUtils.getSingletonTarget(proxy);
+		Object inner = (target != null) ? of(target) : null;
+		return (inner != null && inner != target) ? new SingletonTargetSource(inner) : null;
+	}
+
+	private boolean applies(Advisor advisor, Class<?> type) {
+		return !(advisor instanceof PointcutAdvisor some) || (some.getPointcut().getClassFilter().matches(type)
+				&& some.getPointcut().getMethodMatcher().matches(this.method, type));
+	}
+
+	/** A scope such as {@code @RefreshScope} replaces its bean from time to time. */
+	private final class ScopedTarget implements TargetSource {
+
+		private final SimpleBeanTargetSource scope;
+
+		/** Volatile; a race only builds a further proxy. */
+		private volatile @Nullable Proxied latest;
+
+		ScopedTarget(SimpleBeanTargetSource scope) {
+			this.scope = scope;
+		}
+
+		@Override
+		public @Nullable Class<?> getTargetClass() {
+			return this.scope.getTargetClass();
+		}
+
+		@Override
+		public Object getTarget() throws Exception {
+			Object bean = Objects.requireNonNull(this.scope.getTarget());
+			Proxied known = this.latest;
+			if (known == null || known.bean() != bean) {
+				known = new Proxied(bean, of(bean));
+				this.latest = known;
+			}
+			return known.proxy();
+		}
+
+	}
+
+	private record Proxied(Object bean, Object proxy) {
+	}
+
+}

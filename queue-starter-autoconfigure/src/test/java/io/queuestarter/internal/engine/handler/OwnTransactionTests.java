@@ -1,0 +1,276 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.net.ConnectException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.SimpleBeanTargetSource;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueDeadLetter;
+import io.queuestarter.QueueDeadLetterListener;
+import io.queuestarter.QueueListener;
+import io.queuestarter.test.QueueSimulator;
+import io.queuestarter.testkit.Database;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+/**
+ * Each handler debits, and fails its first attempt. The tests count the committed debits.
+ */
+class OwnTransactionTests {
+
+	private static final DataSource DATABASE = new DriverManagerDataSource(Database.h2());
+
+	private static final JdbcTemplate JDBC = new JdbcTemplate(DATABASE);
+
+	private static final Set<String> SEEN = ConcurrentHashMap.newKeySet();
+
+	private static final Transactions APPLICATION = new Transactions();
+
+	private static QueueSimulator queues;
+
+	@BeforeAll
+	static void start() {
+		JDBC.execute("CREATE TABLE debit (name VARCHAR)");
+		queues = QueueSimulator.of(APPLICATION, new JdbcTransactionManager(DATABASE), new Billing(), new Accounts(),
+				new ByType(), new BehindInterface());
+	}
+
+	@AfterAll
+	static void stop() {
+		queues.close();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "method", "composed", "jakarta", "class", "interface", "future", "other-rule", "retry" })
+	void failedAttemptIsRolledBack(String queue) {
+		assertThat(queues.send(queue, queue).awaitProcessed().attempts()).isEqualTo(2);
+
+		assertThat(debits(queue)).isOne();
+	}
+
+	@Test
+	void failedBatchIsRolledBack() {
+		queues.send("batch", "batch");
+		queues.advance(Duration.ofSeconds(5));
+
+		assertThat(debits("batch")).isOne();
+	}
+
+	@Test
+	void rejectedRecordAndFailedCallOfItsDeadLetterListenerAreRolledBack() {
+		queues.send("reject", "reject").awaitDeadLettered();
+		queues.advance(Duration.ofSeconds(5));
+
+		assertThat(debits("reject")).isZero();
+		assertThat(debits("refund")).isOne();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "exempt", "jakarta-exempt", "other-bean" })
+	void namedExceptionsAndOtherBeansStillCommit(String queue) {
+		queues.send(queue, queue).awaitProcessed();
+
+		assertThat(debits(queue)).isEqualTo(2);
+	}
+
+	@Test
+	void otherCallersOfTheHandlerStillCommit() {
+		assertThatIOException().isThrownBy(() -> APPLICATION.context.getBean(Billing.class).method("direct"));
+
+		assertThat(debits("direct")).isOne();
+	}
+
+	@Test
+	void beanInAScopeIsRolledBack() throws Exception {
+		StaticListableBeanFactory scope = new StaticListableBeanFactory();
+		scope.addBean("billing", APPLICATION.context.getBean(Billing.class));
+		SimpleBeanTargetSource target = new SimpleBeanTargetSource();
+		target.setTargetBeanName("billing");
+		target.setTargetClass(Billing.class);
+		target.setBeanFactory(scope);
+		Billing handler = (Billing) new HandlerProxy(Billing.class.getMethod("method", String.class), true)
+			.of(ProxyFactory.getProxy(target));
+
+		assertThatIOException().isThrownBy(() -> handler.method("scoped"));
+
+		assertThat(debits("scoped")).isZero();
+	}
+
+	private static int debits(String name) {
+		return JDBC.queryForObject("SELECT COUNT(*) FROM debit WHERE name = ?", Integer.class, name);
+	}
+
+	/** Returns whether this is the first debit of that name. */
+	private static boolean debit(String name) {
+		JDBC.update("INSERT INTO debit VALUES (?)", name);
+		return SEEN.add(name);
+	}
+
+	private static void debitAndConnect(String name) throws IOException {
+		if (debit(name)) {
+			throw new ConnectException("refused");
+		}
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@EnableTransactionManagement
+	static class Transactions {
+
+		@Autowired
+		ApplicationContext context;
+
+	}
+
+	@Retention(RetentionPolicy.RUNTIME)
+	@Transactional
+	@interface Booking {
+
+	}
+
+	static class Billing {
+
+		@Transactional
+		@QueueListener(id = "method", topics = "method", groupId = "g")
+		public void method(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+		@Booking
+		@QueueListener(id = "composed", topics = "composed", groupId = "g")
+		void composed(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+		@jakarta.transaction.Transactional
+		@QueueListener(id = "jakarta", topics = "jakarta", groupId = "g")
+		public void jakarta(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+		@Transactional(noRollbackFor = SQLException.class)
+		@QueueListener(id = "other-rule", topics = "other-rule", groupId = "g")
+		public void otherRule(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+		@Transactional
+		@QueueListener(id = "future", topics = "future", groupId = "g")
+		public CompletableFuture<String> future(String name) {
+			return debit(name) ? CompletableFuture.failedFuture(new ConnectException("refused"))
+					: CompletableFuture.completedFuture(name);
+		}
+
+		@Transactional
+		@QueueListener(id = "batch", topics = "batch", groupId = "g")
+		public void batch(List<String> names) throws IOException {
+			debitAndConnect(names.get(0));
+		}
+
+		@Transactional
+		@QueueListener(id = "retry", topics = "retry", groupId = "g")
+		public void retry(String name, QueueContext context) {
+			if (debit(name)) {
+				context.retryAfter(Duration.ofSeconds(1));
+			}
+		}
+
+		@Transactional
+		@QueueListener(id = "reject", topics = "reject", groupId = "g")
+		public void reject(String name, QueueContext context) {
+			debit(name);
+			context.reject("declined");
+		}
+
+		@Transactional
+		@QueueDeadLetterListener(queue = "reject")
+		public void refund(QueueDeadLetter letter, @Nullable String name) throws IOException {
+			debitAndConnect("refund");
+		}
+
+		@Transactional(noRollbackFor = IOException.class)
+		@QueueListener(id = "exempt", topics = "exempt", groupId = "g")
+		public void exempt(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+		@jakarta.transaction.Transactional(dontRollbackOn = ConnectException.class)
+		@QueueListener(id = "jakarta-exempt", topics = "jakarta-exempt", groupId = "g")
+		public void jakartaExempt(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+		@QueueListener(id = "other-bean", topics = "other-bean", groupId = "g")
+		public void otherBean(String name) throws IOException {
+			APPLICATION.context.getBean(Accounts.class).book(name);
+		}
+
+	}
+
+	static class Accounts {
+
+		@Transactional
+		public void book(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+	}
+
+	@Transactional
+	@QueueListener(id = "class", topics = "class", groupId = "g")
+	static class ByType {
+
+		@KafkaHandler
+		public void handle(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+	}
+
+	interface Handler {
+
+		@Transactional
+		void handle(String name) throws IOException;
+
+	}
+
+	/** Gets a proxy of the JDK. */
+	static class BehindInterface implements Handler {
+
+		@Override
+		@QueueListener(id = "interface", topics = "interface", groupId = "g")
+		public void handle(String name) throws IOException {
+			debitAndConnect(name);
+		}
+
+	}
+
+}
