@@ -3,14 +3,14 @@ package io.queuestarter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The exception of a dead letter whose handler has committed its database work together
- * with the inbox, but whose later work may be missing. That work is a Kafka transaction,
- * a reply, a callback after the commit, or the rest of a handler that has committed a
- * custom {@link QueueInbox} on the way.
+ * The exception of a dead letter whose handler has committed its database work, but whose
+ * later work may be missing. That work is a send, a Kafka transaction, a reply, a
+ * callback after the commit, or the rest of a handler that has committed a custom
+ * {@link QueueInbox} on the way.
  * <p>
- * The handler cannot run again without repeating its database work. So a merge
- * dead-letters the record again. Do the missing work yourself, and purge the letter. A
- * {@link QueueDeadLetterListener} does not get it.
+ * The handler cannot run again without repeating its database work. So with an inbox, a
+ * merge dead-letters the record again; without one, it repeats that work. Do the missing
+ * work yourself, and purge the letter. A {@link QueueDeadLetterListener} does not get it.
  *
  * @since 0.1.0
  */
@@ -25,7 +25,7 @@ public final class QueuePartialCommitException extends QueueRejectException {
 	 */
 	public QueuePartialCommitException(@Nullable Throwable cause) {
 		super("The handler's database work is committed, but its Kafka sends or other work after that commit may be missing. "
-				+ "A merge cannot repeat them, because the inbox has the record. Send what is missing, and purge this letter",
+				+ "Send what is missing, and purge this letter. A merge cannot send them without repeating the database work",
 				cause);
 	}
 

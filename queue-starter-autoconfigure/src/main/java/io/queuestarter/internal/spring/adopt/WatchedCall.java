@@ -63,7 +63,7 @@ final class WatchedCall {
 		WatchedCall outer = CURRENT.get();
 		CURRENT.set(this);
 		try {
-			code.run();
+			ReplyTemplate.runAndAwaitReplies(code);
 			// An advice may have caught it, and the inbox would then store the ids.
 			if (this.refusal != null) {
 				throw this.refusal;

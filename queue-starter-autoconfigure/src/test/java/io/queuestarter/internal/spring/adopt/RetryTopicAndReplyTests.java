@@ -37,6 +37,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.util.Assert;
 import reactor.core.publisher.Mono;
 
+import io.queuestarter.QueueTemplate;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
@@ -58,14 +59,16 @@ class RetryTopicAndReplyTests {
 
 	@BeforeAll
 	static void start() {
-		Stream.of("-async", "-questions", "-answers", "-orders", "-receipts")
+		Stream.of("-async", "-questions", "-answers", "-orders", "-receipts", "-large")
 			.forEach((suffix) -> Broker.createTopic(TOPIC + suffix, 1, Map.of()));
+		Broker.createTopic(TOPIC + "-small", 1, Map.of("max.message.bytes", "2000"));
 		app = QueueApp.of(Shop.class)
 			.with("topic", TOPIC)
 			.with("spring.kafka.listener.observation-enabled", true)
 			.with("spring.kafka.template.observation-enabled", true)
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest")
-			.with("kafka-queue.adopt", "*, charges, refunds, quotes, later-quotes, receipts")
+			.with("kafka-queue.adopt",
+					"*, charges, refunds, quotes, later-quotes, receipts, reply, later-reply, sender")
 			.start();
 	}
 
@@ -77,7 +80,8 @@ class RetryTopicAndReplyTests {
 	@Test
 	void onlyTheListenersOfTheMainTopicsAreQueues() {
 		assertThat(app.bean(Queues.class).all()).extracting(Queue::id)
-			.containsExactlyInAnyOrder("charges", "refunds", "quotes", "later-quotes", "receipts");
+			.containsExactlyInAnyOrder("charges", "refunds", "quotes", "later-quotes", "receipts", "reply",
+					"later-reply", "sender");
 	}
 
 	@Test
@@ -149,6 +153,24 @@ class RetryTopicAndReplyTests {
 			.containsExactlyInAnyOrder("completed", "pending");
 	}
 
+	@Test
+	void recordIsNotProcessedIfTheBrokerRefusesItsReplyOrSend() {
+		String source = TOPIC + "-large";
+		Broker.send(source, null, "invoice");
+
+		QueueApp.eventually()
+			.until(() -> Stream.of("-reply", "-later-reply", "-sender")
+				.allMatch((group) -> Broker.committedSum(TOPIC + group, source) == 1));
+
+		List<String> stored = Broker.records(TOPIC + "-small")
+			.stream()
+			.map((reply) -> new String(reply.value(), StandardCharsets.UTF_8))
+			.toList();
+		assertThat(stored).containsOnlyOnce("reply", "sender");
+		// Older versions of Spring Kafka retry no failed result.
+		assertThat(stored.contains("later-reply") || DeadLetter.count(source + "-dlq") == 1).isTrue();
+	}
+
 	static class Shop {
 
 		static final List<String> PARENTS_OF_REPLIES = new CopyOnWriteArrayList<>();
@@ -203,6 +225,27 @@ class RetryTopicAndReplyTests {
 					: order;
 			return order.equals("completed") ? CompletableFuture.completedFuture(reply)
 					: Mono.just(reply).delayElement(Duration.ofMillis(50)).toFuture();
+		}
+
+		@SendTo("${topic}-small")
+		@KafkaListener(id = "reply", topics = "${topic}-large", groupId = "${topic}-reply")
+		String reply(String order) {
+			return tooLargeAtFirst("reply");
+		}
+
+		@SendTo("${topic}-small")
+		@KafkaListener(id = "later-reply", topics = "${topic}-large", groupId = "${topic}-later-reply")
+		Mono<String> replyLater(String order) {
+			return Mono.just(tooLargeAtFirst("later-reply")).delayElement(Duration.ofMillis(20));
+		}
+
+		@KafkaListener(id = "sender", topics = "${topic}-large", groupId = "${topic}-sender")
+		void send(String order) {
+			app.bean(QueueTemplate.class).send(TOPIC + "-small", tooLargeAtFirst("sender"));
+		}
+
+		private String tooLargeAtFirst(String value) {
+			return this.orders.add(value) ? "x".repeat(20_000) : value;
 		}
 
 		@DltHandler
