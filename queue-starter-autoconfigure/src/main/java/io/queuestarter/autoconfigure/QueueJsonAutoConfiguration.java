@@ -56,8 +56,11 @@ public final class QueueJsonAutoConfiguration {
 		ObjectReader strict = chosen.reader();
 		// By default, Jackson would silently read 12.5 as 12 for a field that is a whole
 		// number.
-		if (!JacksonSettings.isSet(DeserializationFeature.ACCEPT_FLOAT_AS_INT, environment)) {
+		if (!JacksonSettings.allowsFractions(environment)) {
 			strict = strict.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+		}
+		if (!JacksonSettings.allowsTrailingText(environment)) {
+			strict = strict.with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 		}
 		return payloads(chosen, strict);
 	}

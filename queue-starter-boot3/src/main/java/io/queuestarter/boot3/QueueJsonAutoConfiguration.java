@@ -62,10 +62,10 @@ public final class QueueJsonAutoConfiguration {
 	JsonPayloads queueStarterJsonPayloads(ObjectProvider<ObjectMapper> mapper, Environment environment) {
 		ObjectMapper chosen = JacksonSettings.mapper(mapper);
 		ObjectReader strict = chosen.reader();
-		if (!JacksonSettings.isSet(DeserializationFeature.ACCEPT_FLOAT_AS_INT, environment)) {
+		if (!JacksonSettings.allowsFractions(environment)) {
 			strict = strict.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
 		}
-		if (!JacksonSettings.isSet(DeserializationFeature.FAIL_ON_TRAILING_TOKENS, environment)) {
+		if (!JacksonSettings.allowsTrailingText(environment)) {
 			strict = strict.with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 		}
 		return payloads(chosen, strict);

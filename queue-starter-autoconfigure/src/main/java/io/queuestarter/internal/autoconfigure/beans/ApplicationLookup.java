@@ -27,7 +27,7 @@ import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
-import io.queuestarter.internal.engine.handler.decode.Utf8CheckingConverter;
+import io.queuestarter.internal.engine.handler.decode.StrictJsonConverter;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
 
@@ -112,13 +112,14 @@ public final class ApplicationLookup implements ApplicationBeans.Source {
 		Supplier<ConversionService> converters = SingletonSupplier.of(this::converters)::obtain;
 		RecordMessageConverter converter = (customConverter != null) ? customConverter
 				: new OnDemandMessageConverter(unique(JsonPayloads.class), converters);
+		boolean allowsTrailingText = JacksonSettings.allowsTrailingText(this.environment);
 		return new ApplicationBeans(factory, !isCommon,
 				QueueIsolation.of(factory.getConfigurationProperties(), this.environment), handlerMethods(),
-				unique(PayloadValidation.class), Utf8CheckingConverter.around(converter),
+				unique(PayloadValidation.class), StrictJsonConverter.around(converter, allowsTrailingText),
 				new ElementConverter(converters),
 				(manager != null) ? new SendTransactionLimiter(manager.getProducerFactory()) : null,
 				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
-				this.properties.mdc().enabled(), this::producerProperties);
+				this.properties.mdc().enabled(), this::producerProperties, allowsTrailingText);
 	}
 
 	private MessageHandlerMethodFactory handlerMethods() {
@@ -129,8 +130,8 @@ public final class ApplicationLookup implements ApplicationBeans.Source {
 				? (bean, method) -> validation.addTo(methods.createInvocableHandlerMethod(bean, method)) : methods;
 	}
 
-	/** The application's own converters, which Spring Kafka applies to payloads. */
-	private ConversionService converters() {
+	@Override
+	public ConversionService converters() {
 		FormattingConversionService converters = new FormattingConversionService();
 		ApplicationConversionService.addBeans(converters, this.beans);
 		return converters;

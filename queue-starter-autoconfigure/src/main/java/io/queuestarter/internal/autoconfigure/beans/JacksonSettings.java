@@ -1,7 +1,6 @@
 package io.queuestarter.internal.autoconfigure.beans;
 
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
@@ -25,16 +24,31 @@ public final class JacksonSettings {
 	}
 
 	/**
-	 * Whether the application sets a feature explicitly. It reads the properties, because
-	 * a mapper does not show whether a value is its default.
-	 * @param feature a {@code DeserializationFeature}
+	 * Whether the application lets a whole number cut off a fraction.
 	 * @param environment properties of the application
-	 * @return {@code true} if {@code spring.jackson.deserialization} has the feature
+	 * @return {@code true} only if it has set that explicitly
 	 */
-	public static boolean isSet(Enum<?> feature, Environment environment) {
+	public static boolean allowsFractions(Environment environment) {
+		return isSet("accept-float-as-int", true, environment);
+	}
+
+	/**
+	 * Whether the application lets text follow the first JSON value.
+	 * @param environment properties of the application
+	 * @return {@code true} only if it has set that explicitly
+	 */
+	public static boolean allowsTrailingText(Environment environment) {
+		return isSet("fail-on-trailing-tokens", false, environment);
+	}
+
+	/**
+	 * Reads the properties, because a mapper does not show whether a value is its
+	 * default.
+	 */
+	private static boolean isSet(String feature, boolean value, Environment environment) {
 		return Binder.get(environment)
-			.bind("spring.jackson.deserialization", Bindable.mapOf(feature.getDeclaringClass(), Boolean.class))
-			.map((features) -> features.containsKey(feature))
+			.bind("spring.jackson.deserialization." + feature, Boolean.class)
+			.map((set) -> set == value)
 			.orElseGet(() -> false);
 	}
 

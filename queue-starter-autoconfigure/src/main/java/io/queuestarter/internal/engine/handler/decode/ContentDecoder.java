@@ -14,7 +14,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Bytes;
@@ -23,6 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
+import io.queuestarter.internal.base.context.Clones;
 import io.queuestarter.internal.engine.handler.decode.DecodedText.Cause;
 
 /**
@@ -99,7 +99,7 @@ public final class ContentDecoder {
 		if (cause != null) {
 			return DecodedText.missing(cause);
 		}
-		Headers copy = new RecordHeaders(headers.toArray());
+		Headers copy = Clones.of(headers);
 		return await(this.thread.submit(() -> decodeApart(topic, copy, content)));
 	}
 
@@ -142,8 +142,7 @@ public final class ContentDecoder {
 
 	private DecodedText decodeWith(PartDecoder decoder, String topic, Headers headers, byte[] content) {
 		try {
-			// A deserializer may change the array, which a waiting record still needs.
-			return print(decoder.decode(topic, headers, content.clone(), false), content);
+			return print(decoder.decode(topic, headers, content, false), content);
 		}
 		catch (RuntimeException ex) {
 			return failed(ex);

@@ -24,7 +24,8 @@ public interface JsonPayloads {
 	/**
 	 * Reads a payload like {@link #read}, but refuses any number with a decimal point
 	 * where the type has a whole number, unless the application enables
-	 * {@code ACCEPT_FLOAT_AS_INT}.
+	 * {@code ACCEPT_FLOAT_AS_INT}. It also refuses text after the first value, unless the
+	 * application disables {@code FAIL_ON_TRAILING_TOKENS}.
 	 */
 	default @Nullable Object readStrictly(byte[] json, Type type) throws Exception {
 		return read(json, type);

@@ -50,10 +50,13 @@ record JsonReader(JsonPayloads json, String topic) {
 			return NOT_UTF8;
 		}
 		List<Object> field = this.json.fieldOf(error);
+		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : value.toString();
+		if ((field == null || field.isEmpty()) && TrailingText.isIn(text.getBytes(StandardCharsets.UTF_8))) {
+			return TrailingText.describe("value");
+		}
 		if (field == null) {
 			return "The value is not valid JSON for " + type.getTypeName();
 		}
-		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : value.toString();
 		if (field.isEmpty() && text.stripLeading().startsWith("[")) {
 			return "The value is a JSON array, but one " + type.getTypeName()
 					+ " is expected. To read the array, take a List and set batch = \"false\"";

@@ -21,6 +21,7 @@ import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
 import org.springframework.kafka.support.serializer.SerializationUtils;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.handler.UndecodableRecordException;
@@ -42,6 +43,10 @@ public final class PartDecoder {
 	private static final Set<Class<?>> STATELESS = Set.of(ByteArrayDeserializer.class, StringDeserializer.class,
 			LongDeserializer.class, IntegerDeserializer.class, UUIDDeserializer.class);
 
+	/** Kafka's own deserializers whose result does not refer to their array. */
+	private static final Set<Class<?>> READERS = Set.of(StringDeserializer.class, LongDeserializer.class,
+			IntegerDeserializer.class, UUIDDeserializer.class);
+
 	/**
 	 * The pool of each deserializer instance that the application has supplied. It is
 	 * static, because several queues and lanes may use the same instance.
@@ -61,12 +66,25 @@ public final class PartDecoder {
 
 	private final boolean isUtf8;
 
+	/**
+	 * Whether the deserializer is known neither to change its array nor to pass it on.
+	 * Any other gets a copy, because retries and dead letters need the polled bytes.
+	 */
+	private final boolean onlyReads;
+
+	/** Whether the bytes are for one of Spring Kafka's JSON deserializers. */
+	private final boolean isJson;
+
 	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances) {
 		this.part = part;
 		this.exceptionHeader = part.equals("key") ? KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER
 				: KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER;
 		this.first = first;
 		this.instances = STATELESS.contains(first.getClass()) ? null : instances.get();
+		this.isJson = TrailingText.isReadBySpring(
+				ReflectionUtils.findMethod(readingClass(), "deserialize", String.class, Headers.class, byte[].class));
+		this.onlyReads = READERS.contains(first.getClass())
+				|| (this.isJson && TrailingText.isSpringsReader(first.getClass()));
 		// The deserializer has no getter for its encoding.
 		this.isUtf8 = uses(StringDeserializer.class)
 				&& "€".equals(first.deserialize("", "€".getBytes(StandardCharsets.UTF_8)));
@@ -118,6 +136,15 @@ public final class PartDecoder {
 	/** Whether the deserializer is of exactly this class. */
 	public boolean uses(Class<?> type) {
 		return this.first.getClass() == type;
+	}
+
+	/**
+	 * Throws if a JSON deserializer could read only the beginning of a key or value.
+	 */
+	void refuseTrailingText(byte @Nullable [] data) {
+		if (this.isJson && data != null) {
+			TrailingText.refuse(this.part, data);
+		}
 	}
 
 	/** Whether it only decodes UTF-8 to a string. */
@@ -180,9 +207,8 @@ public final class PartDecoder {
 	}
 
 	private @Nullable Object decode(Deserializer<?> deserializer, String topic, Headers headers, byte[] data) {
-		Object decoded;
 		try {
-			decoded = deserializer.deserialize(topic, headers, data);
+			return deserializer.deserialize(topic, headers, this.onlyReads ? data : data.clone());
 		}
 		catch (Exception ex) {
 			throw new UndecodableRecordException(this.part, deserializer.getClass().getName(), ex);
@@ -196,9 +222,6 @@ public final class PartDecoder {
 			}
 			throw ex;
 		}
-		// The polled array is copied, because a handler may modify the array that it
-		// gets.
-		return (decoded == data) ? data.clone() : decoded;
 	}
 
 }

@@ -3,18 +3,19 @@ package io.queuestarter.internal.engine.handler.decode;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
 
+import io.queuestarter.internal.base.context.Clones;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 
 /**
- * Deserializes a polled record for its handler. The handler gets a copy of the headers,
- * so it cannot change what a dead letter will contain. <em>Thread-safe.</em>
+ * Deserializes a polled record for its handler. The application gets only copies of key,
+ * value and headers, so it cannot change what a retry or dead letter will contain.
+ * <em>Thread-safe.</em>
  */
 public final class RecordDecoder {
 
@@ -25,11 +26,23 @@ public final class RecordDecoder {
 	/** See {@link #plain()}. */
 	private final boolean isPlain;
 
+	private final boolean allowsTrailingText;
+
 	public RecordDecoder(PartDecoder keys, PartDecoder values) {
 		this(keys, values, false);
 	}
 
-	private RecordDecoder(PartDecoder keys, PartDecoder values, boolean isPlain) {
+	/**
+	 * Creates a decoder.
+	 * @param allowsTrailingText whether a JSON deserializer may ignore what follows the
+	 * first value
+	 */
+	public RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText) {
+		this(keys, values, allowsTrailingText, false);
+	}
+
+	private RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText, boolean isPlain) {
+		this.allowsTrailingText = allowsTrailingText;
 		this.isPlain = isPlain;
 		this.keys = keys;
 		this.values = values;
@@ -48,13 +61,15 @@ public final class RecordDecoder {
 	 * too.
 	 */
 	public ConsumerRecord<Object, Object> decode(ConsumerRecord<byte[], byte[]> record, @Nullable Attempt attempt) {
-		Headers headers = new RecordHeaders();
-		// toArray() is cheap for records without headers.
-		for (Header header : record.headers().toArray()) {
-			if (attempt != null) {
+		Headers headers = Clones.of(record.headers());
+		if (attempt != null) {
+			for (Header header : headers.toArray()) {
 				Schedule.check(header, attempt);
 			}
-			headers.add(header);
+		}
+		if (!this.allowsTrailingText) {
+			this.keys.refuseTrailingText(record.key());
+			this.values.refuseTrailingText(record.value());
 		}
 		Object key = this.keys.decode(record.topic(), headers, record.key(), this.isPlain);
 		Object value = this.values.decode(record.topic(), headers, record.value(), this.isPlain);
@@ -97,7 +112,7 @@ public final class RecordDecoder {
 	 * failure of an {@code ErrorHandlingDeserializer} stays in its header.
 	 */
 	public RecordDecoder plain() {
-		return new RecordDecoder(this.keys, this.values, true);
+		return new RecordDecoder(this.keys, this.values, true, true);
 	}
 
 }

@@ -8,6 +8,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.convert.ConversionService;
+import org.springframework.kafka.support.converter.ConversionException;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.base.names.Utf8;
 
@@ -42,6 +45,10 @@ record SimpleValues(JsonReader reader, Supplier<ConversionService> converters) {
 		if (text == null) {
 			return value;
 		}
+		// Spring removes all white space from a number, and would read "1 2" as 12.
+		if (isNumber(type) && StringUtils.containsWhitespace(text.strip()) && byApplication(value, type) == null) {
+			throw new ConversionException("The value is not one number, because it has white space inside", null);
+		}
 		boolean isDoubtful = !isSentType && mayBeEncodedAsNumber(text, type);
 		boolean looksLikeJson = isDoubtful || JSON_START.matcher(text).lookingAt();
 		if (!isSentType && (!looksLikeJson || CharSequence.class.isAssignableFrom(type))) {
@@ -63,6 +70,10 @@ record SimpleValues(JsonReader reader, Supplier<ConversionService> converters) {
 		catch (Exception ex) {
 			return value;
 		}
+	}
+
+	private static boolean isNumber(Class<?> type) {
+		return Number.class.isAssignableFrom(ClassUtils.resolvePrimitiveIfNecessary(type));
 	}
 
 	private static boolean mayBeEncodedAsNumber(String text, Class<?> type) {

@@ -92,7 +92,7 @@ record ValueReader(@Nullable JsonPayloads json, Supplier<ConversionService> conv
 		}
 	}
 
-	private static byte[] bytesOf(Object value, ConsumerRecord<?, ?> record) throws CharacterCodingException {
+	static byte[] bytesOf(Object value, ConsumerRecord<?, ?> record) throws CharacterCodingException {
 		if (record instanceof TextRecord text) {
 			return text.utf8();
 		}

@@ -16,6 +16,7 @@ import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.Clusters;
+import io.queuestarter.internal.base.context.Clones;
 import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
@@ -223,7 +224,7 @@ public class QueueRuntime implements AutoCloseable {
 	public Circuits circuits(QueueSettings settings) {
 		QueueCircuitKey key = this.circuitKey.get();
 		return new Circuits(settings.outage(), this.breakers.get(),
-				(key != null) ? (record) -> key.keyOf(settings.id(), record) : null, this.time);
+				(key != null) ? (record) -> key.keyOf(settings.id(), Clones.of(record)) : null, this.time);
 	}
 
 	public WorkerThreads workers(QueueSettings settings) {

@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.convert.ConversionService;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
@@ -31,13 +32,14 @@ import io.queuestarter.internal.spring.inbox.Inbox;
  * @param inbox creates the inbox; it returns {@code null} without a database
  * @param hasMdc whether the MDC identifies the record being processed
  * @param producerProperties those of the application's producer factory
+ * @param allowsTrailingText whether text may follow the JSON of a key or value
  * @since 0.1.0
  */
 public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFactory, String isolationLevel,
 		MessageHandlerMethodFactory handlerMethods, @Nullable PayloadValidation validation,
 		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactionLimiter transactions,
 		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
-		Supplier<Map<String, Object>> producerProperties) {
+		Supplier<Map<String, Object>> producerProperties, boolean allowsTrailingText) {
 
 	/** Looks up the beans. */
 	public interface Source {
@@ -50,6 +52,9 @@ public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFac
 		 * the converter is null, the built-in converter is used.
 		 */
 		ApplicationBeans with(ConsumerFactory<?, ?> consumers, @Nullable RecordMessageConverter converter);
+
+		/** The application's own converters, which Spring Kafka applies to payloads. */
+		ConversionService converters();
 
 	}
 

@@ -42,6 +42,8 @@ public final class Decoders implements AutoCloseable {
 	 */
 	private final boolean prefersInstances;
 
+	private final boolean allowsTrailingText;
+
 	private final Map<String, Parts> lanes = new ConcurrentHashMap<>();
 
 	private final Set<Deserializer<?>> toClose = Collections
@@ -50,7 +52,9 @@ public final class Decoders implements AutoCloseable {
 	/** Volatile; set before the queue starts. */
 	private volatile boolean hasInstances;
 
-	Decoders(ConsumerFactory<?, ?> application, ConsumerSettings settings, boolean prefersInstances) {
+	Decoders(ConsumerFactory<?, ?> application, ConsumerSettings settings, boolean prefersInstances,
+			boolean allowsTrailingText) {
+		this.allowsTrailingText = allowsTrailingText;
 		this.prefersInstances = prefersInstances;
 		this.application = application;
 		this.settings = settings;
@@ -65,8 +69,10 @@ public final class Decoders implements AutoCloseable {
 		Parts parts = this.lanes.computeIfAbsent(lane,
 				(same) -> new Parts(decoder(KEY, this.application.getKeyDeserializer()),
 						decoder("value", this.application.getValueDeserializer())));
-		return new RecordDecoder(parts.keys(), (isBinary && parts.values().uses(StringDeserializer.class))
-				? PartDecoder.single("value", new ByteArrayDeserializer()) : parts.values());
+		return new RecordDecoder(parts.keys(),
+				(isBinary && parts.values().uses(StringDeserializer.class))
+						? PartDecoder.single("value", new ByteArrayDeserializer()) : parts.values(),
+				this.allowsTrailingText);
 	}
 
 	/**

@@ -80,7 +80,8 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 		properties.put(ConsumerConfig.GROUP_ID_CONFIG, queue.group());
 		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + queue.group() + "-" + escape(queue.id()));
 		this.consumerSettings = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
-		this.decoders = new Decoders(this.application, this.consumerSettings, queue.settings().adopted() != null);
+		this.decoders = new Decoders(this.application, this.consumerSettings, queue.settings().adopted() != null,
+				beans.allowsTrailingText());
 		this.typeSettings = SingletonSupplier
 			.of(() -> TypeSettings.of(queue.id(), this.consumerSettings.all(), beans.producerProperties().get()));
 		this.brokerSession = new BrokerSession(queue.settings(), this.consumerSettings,

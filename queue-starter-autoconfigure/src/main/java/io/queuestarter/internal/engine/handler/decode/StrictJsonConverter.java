@@ -6,29 +6,36 @@ import java.nio.charset.CharacterCodingException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.utils.Bytes;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
+import org.springframework.util.ReflectionUtils;
 
 /**
- * Refuses values that are not valid UTF-8 before one of Spring Kafka's JSON converters
- * reads them. A {@code StringDeserializer} silently replaces invalid bytes, and the
- * converter would accept the damaged text.
+ * Refuses values that one of Spring Kafka's JSON converters would silently misread. A
+ * {@code StringDeserializer} replaces bytes that are not valid UTF-8, and the converter's
+ * mapper may ignore what follows the first JSON value.
  *
  * @param converter the application's converter
+ * @param refusesTrailingText whether the value must be a single JSON value
  * @since 0.1.0
  */
-public record Utf8CheckingConverter(RecordMessageConverter converter) implements PortableConverter {
+public record StrictJsonConverter(RecordMessageConverter converter,
+		boolean refusesTrailingText) implements PortableConverter {
 
 	/** Adds the check to a JSON converter, and returns any other converter unchanged. */
-	public static RecordMessageConverter around(RecordMessageConverter converter) {
+	public static RecordMessageConverter around(RecordMessageConverter converter, boolean allowsTrailingText) {
 		for (Class<?> type = converter.getClass(); type != null; type = type.getSuperclass()) {
 			// Compared by name, because each version of Jackson has its own converter
 			// class.
 			if (type.getName().endsWith("JsonMessageConverter")) {
-				return new Utf8CheckingConverter(converter);
+				return new StrictJsonConverter(converter,
+						!allowsTrailingText
+								&& TrailingText.isReadBySpring(ReflectionUtils.findMethod(converter.getClass(),
+										"extractAndConvertValue", ConsumerRecord.class, Type.class)));
 			}
 		}
 		return converter;
@@ -38,8 +45,9 @@ public record Utf8CheckingConverter(RecordMessageConverter converter) implements
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Object acknowledgment, @Nullable Object consumer,
 			@Nullable Type type) {
 		try {
-			if (record instanceof TextRecord text) {
-				text.utf8();
+			byte[] json = bytesOf(record);
+			if (this.refusesTrailingText && json != null) {
+				TrailingText.refuse("value", json);
 			}
 		}
 		catch (CharacterCodingException ex) {
@@ -52,6 +60,15 @@ public record Utf8CheckingConverter(RecordMessageConverter converter) implements
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Acknowledgment acknowledgment,
 			@Nullable Consumer<?, ?> consumer, @Nullable Type type) {
 		return toMessage(record, (Object) acknowledgment, (Object) consumer, type);
+	}
+
+	/** Returns null for a tombstone, or an object that a deserializer has created. */
+	private static byte @Nullable [] bytesOf(ConsumerRecord<?, ?> record) throws CharacterCodingException {
+		Object value = record.value();
+		if (value instanceof Bytes bytes) {
+			return bytes.get();
+		}
+		return (value instanceof String || value instanceof byte[]) ? ValueReader.bytesOf(value, record) : null;
 	}
 
 	@Override
