@@ -8,11 +8,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.convert.ConversionService;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
 import org.springframework.kafka.annotation.KafkaListenerConfigurer;
 import org.springframework.kafka.config.KafkaListenerConfigUtils;
@@ -25,10 +27,12 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
 import io.queuestarter.internal.spring.listener.container.QueueBuilder;
 import io.queuestarter.internal.spring.listener.container.QueueListenerContainerFactory;
 import io.queuestarter.internal.spring.listener.container.SuppliedContainerFactory;
 import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
+import io.queuestarter.internal.spring.listener.definition.BatchParameters;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.setting.QueueProperties;
@@ -201,7 +205,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		try {
 			return adopt(plain, all);
 		}
-		catch (MistakeInSettings ex) {
+		catch (Mistake ex) {
 			throw ex.mistake;
 		}
 		catch (RuntimeException | LinkageError ex) {
@@ -216,6 +220,9 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		QueueSettings settings = settingsOf(candidate.definition(), containerFactory.builder());
 		boolean followsErrorHandler = settings.properties().retry().rule() == QueueProperties.RetryRule.ERROR_HANDLER;
 		AdoptionObstacles.refuse(AdoptionObstacles.ofContainer(candidate, followsErrorHandler, this.candidates));
+		if (candidate.getsLists()) {
+			checkBatchParameters(candidate.registration());
+		}
 		PlainListener plain = candidate.withFactoryProperties();
 		AdoptionObstacles.refuse(plain.factoryProperties().obstacles());
 		// Some settings are derived from consumer properties, which the code of the
@@ -244,6 +251,26 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 	}
 
 	/**
+	 * Fails startup if a batch listener takes a single record, because it would lose the
+	 * others as a plain listener, too. A set may be meant to drop equal payloads, so that
+	 * listener only stays plain.
+	 */
+	private void checkBatchParameters(Registration listener) {
+		Supplier<ConversionService> converters = this.context.getBean(ApplicationBeans.Source.class)::converters;
+		BatchParameters parameters = new BatchParameters(listener.methods(), listener.type(),
+				(type) -> converters.get().canConvert(List.class, type));
+		try {
+			parameters.refuseSingle("set batch = \"false\" on its @KafkaListener");
+		}
+		catch (QueueConfigurationException ex) {
+			throw new Mistake(ex);
+		}
+		if (parameters.takesSet()) {
+			AdoptionObstacles.refuse(List.of("It takes batches as a Set, which drops equal payloads; take a List."));
+		}
+	}
+
+	/**
 	 * Resolves the queue's settings. An invalid value under {@code kafka-queue} fails
 	 * startup. An invalid value that is derived from the listener only prevents the
 	 * adoption.
@@ -255,18 +282,18 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		catch (QueueConfigurationException ex) {
 			boolean isConfigured = this.wanted.requires(definition.id(), this.ids)
 					|| ex.getDescription().contains("kafka-queue.defaults");
-			throw isConfigured ? new MistakeInSettings(ex) : ex;
+			throw isConfigured ? new Mistake(ex) : ex;
 		}
 	}
 
 	/**
 	 * Carries an error that fails startup even if only {@code "*"} selects the listener.
 	 */
-	private static final class MistakeInSettings extends RuntimeException {
+	private static final class Mistake extends RuntimeException {
 
 		private final QueueConfigurationException mistake;
 
-		MistakeInSettings(QueueConfigurationException mistake) {
+		Mistake(QueueConfigurationException mistake) {
 			super(mistake);
 			this.mistake = mistake;
 		}

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
@@ -28,13 +29,16 @@ import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.ListenerExecutionFailedException;
+import org.springframework.kafka.listener.adapter.BatchMessagingMessageListenerAdapter;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.spring.listener.consumer.ConsumerDefaults;
 import io.queuestarter.internal.spring.listener.definition.AdoptedListener;
+import io.queuestarter.internal.spring.listener.definition.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
@@ -97,6 +101,21 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 
 	boolean takesBatch() {
 		return adapter() instanceof BatchMessageListener;
+	}
+
+	/**
+	 * Whether Spring Kafka passes each batch to the method as a list. It does not with a
+	 * {@code BatchToRecordAdapter}, and a batch converter of the application may create
+	 * any object.
+	 */
+	boolean getsLists() {
+		Object inner = PrivateField.targetOf(adapter());
+		while (inner instanceof DelegatingMessageListener<?> outer) {
+			inner = outer.getDelegate();
+		}
+		return inner instanceof BatchMessagingMessageListenerAdapter && PrivateField.BATCH_TO_RECORD.of(inner) == null
+				&& this.registration.ownFactory() instanceof AbstractKafkaListenerContainerFactory<?, ?, ?> factory
+				&& new ApplicationFactory(this.id, factory).customBatchConverter() == null;
 	}
 
 	CommonErrorHandler errorHandler() {

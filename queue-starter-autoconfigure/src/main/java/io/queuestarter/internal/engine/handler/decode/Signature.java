@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodParameter;
@@ -92,6 +93,14 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 			.flatMap((parameter) -> Stream.ofNullable(valueIn(typePerRecord(parameter))))
 			.toList();
 		return !values.isEmpty() && values.stream().allMatch((type) -> type == Object.class);
+	}
+
+	/**
+	 * Whether a parameter gets the value, as a payload or inside a message or record.
+	 */
+	public boolean getsValue(MethodParameter parameter) {
+		return rank(parameter) >= 0
+				&& (parameter.getParameterType() == ConsumerRecords.class || valueIn(typePerRecord(parameter)) != null);
 	}
 
 	/** Whether a parameter is a {@code Message<T>} of a generic base class. */
