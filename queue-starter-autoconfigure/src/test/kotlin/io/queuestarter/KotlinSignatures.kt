@@ -2,6 +2,8 @@ package io.queuestarter
 
 import com.fasterxml.jackson.annotation.JsonSubTypes
 import com.fasterxml.jackson.annotation.JsonTypeInfo
+import jakarta.validation.Valid
+import jakarta.validation.constraints.NotEmpty
 import java.util.function.BiConsumer
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.CoroutineStart
@@ -19,6 +21,7 @@ import org.springframework.messaging.Message
 sealed interface RideEvent
 
 class Ride : RideEvent {
+	@field:NotEmpty
 	var card = ""
 }
 
@@ -39,6 +42,12 @@ class KotlinSignatures(private val work: BiConsumer<String, String>) {
 
 	@QueueListener(id = "records", topics = ["records"], groupId = "records")
 	suspend fun records(events: List<ConsumerRecord<String, RideEvent>>) = charge("records", events.map { it.value() })
+
+	@QueueListener(id = "valid-list", topics = ["valid-list"], groupId = "valid-list")
+	fun validList(@Valid events: List<RideEvent>) = charge("valid-list", events)
+
+	@QueueListener(id = "valid-elements", topics = ["valid-elements"], groupId = "valid-elements")
+	suspend fun validElements(events: List<@Valid RideEvent>) = charge("valid-elements", events)
 
 	@QueueListener(id = "acknowledged", topics = ["acknowledged"], groupId = "acknowledged")
 	suspend fun acknowledged(event: RideEvent, acknowledgment: Acknowledgment) {

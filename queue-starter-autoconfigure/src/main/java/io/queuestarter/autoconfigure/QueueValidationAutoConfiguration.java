@@ -23,7 +23,7 @@ import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
 		afterName = { "org.springframework.boot.validation.autoconfigure.ValidationAutoConfiguration",
 				"org.springframework.boot.autoconfigure.validation.ValidationAutoConfiguration" })
 @ConditionalOnClass({ KafkaListenerConfigurer.class, Validator.class })
-@ConditionalOnBean({ Validator.class, Queues.class })
+@ConditionalOnBean(Queues.class)
 public final class QueueValidationAutoConfiguration {
 
 	QueueValidationAutoConfiguration() {

@@ -1,12 +1,10 @@
 package io.queuestarter.autoconfigure;
 
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 import ch.qos.logback.classic.Level;
-import jakarta.validation.Valid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,8 +48,7 @@ class StartupAdviceTests {
 
 	@Test
 	void parametersThatDoNotDoWhatTheySayAreNamed() {
-		assertThat(warnings(this.runner.withBean(Doubtful.class))).contains("Doubtful.key takes its payload twice",
-				"Doubtful.batch has @Valid on a List");
+		assertThat(warnings(this.runner.withBean(Doubtful.class))).contains("Doubtful.key takes its payload twice");
 	}
 
 	@Test
@@ -136,10 +133,6 @@ class StartupAdviceTests {
 
 		@QueueListener(topics = "trips", groupId = "key")
 		void key(Map<String, String> trip, String key) {
-		}
-
-		@QueueListener(topics = "trips", groupId = "batch")
-		void batch(List<@Valid Object> trips) {
 		}
 
 	}

@@ -2,15 +2,18 @@ package io.queuestarter.test;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import java.util.concurrent.Executor;
 
 import ch.qos.logback.classic.Level;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.InitializingBean;
+import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
@@ -18,156 +21,157 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Headers;
-import org.springframework.messaging.support.MessageBuilder;
 import org.springframework.messaging.support.MessageHeaderAccessor;
 
-import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.testkit.LogLines;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 /**
- * The warning for a handler that takes its {@link Acknowledgment} from the headers.
+ * Only a handler with an {@link Acknowledgment} parameter finds one in its headers.
  */
 class HeaderAcknowledgmentTests {
 
-	private static final List<Acknowledgment> KEPT = new ArrayList<>();
+	private final Map<String, Map<String, Object>> seen = new HashMap<>();
+
+	private final List<Runnable> otherThread = new ArrayList<>();
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
-	void warnsOnceForEachQueueThatUsesTheHeader(boolean hasOwnConverter) {
-		List<String> users = List.of("message", "headers", "map", "accessor", "messages", "inherited", "late-ack",
-				"late-nack", "late-batch");
-		StartupLog startup = new StartupLog();
-		try (QueueSimulator queues = QueueSimulator.of(startup, new Handlers(),
-				hasOwnConverter ? new MessagingMessageConverter() : new Elsewhere()); LogLines log = startup.lines) {
-			Stream.of(users, users, List.of("untouched", "parameter", "both", "context"))
-				.flatMap(List::stream)
-				.forEach((queue) -> {
-					KEPT.clear();
-					TestRecord record = queues.send(queue, "trip");
-					queues.advance(Duration.ofSeconds(1));
+	void headerIsThereOnlyIfTheQueueWaitsForIt(boolean hasOwnConverter) {
+		try (QueueSimulator queues = QueueSimulator.of(new Handlers(), new ByType(),
+				hasOwnConverter ? new MessagingMessageConverter() : new Object())) {
+			for (String queue : List.of("message", "headers", "map", "accessor", "messages", "batch", "future",
+					"types")) {
+				queues.send(queue, "trip");
+				queues.advance(Duration.ofSeconds(1));
+				assertThat(this.seen.get(queue)).as(queue)
+					.containsKey(KafkaHeaders.OFFSET)
+					.doesNotContainKey(KafkaHeaders.ACKNOWLEDGMENT);
+			}
 
-					CompletableFuture.runAsync(() -> KEPT.forEach(queue.equals("late-nack")
-							? (kept) -> kept.nack(Duration.ZERO) : Acknowledgment::acknowledge))
-						.join();
-					queues.advance(Duration.ofSeconds(1));
-					// The simulator does not track the attempts of batches.
-					if (!List.of("messages", "late-batch").contains(queue)) {
-						assertThat(record.attempts()).as(queue).isOne();
-						record.awaitProcessed();
-					}
-				});
+			queues.send("detached", "trip").awaitDeadLettered();
+			assertThat(this.otherThread).isEmpty();
 
-			assertThat(warnedQueues(log)).containsExactlyElementsOf(users);
+			for (String queue : List.of("parameter", "both")) {
+				TestRecord record = queues.send(queue, "trip");
+				queues.advance(Duration.ofSeconds(1));
+				assertThat(record.attempts()).as("finished attempts of %s", queue).isZero();
+				this.otherThread.remove(0).run();
+				record.awaitProcessed();
+			}
 		}
 	}
 
-	private static List<String> warnedQueues(LogLines log) {
-		return log.texts(Level.WARN)
-			.stream()
-			.filter((line) -> line.contains("add a parameter of type Acknowledgment"))
-			.map((line) -> line.split("'")[1])
-			.toList();
+	@Test
+	void handlerThatLooksForTheHeaderRunsAndIsNamedOnce() {
+		try (QueueSimulator queues = QueueSimulator.of(new Handlers());
+				LogLines log = LogLines.of("io.queuestarter", Level.WARN)) {
+			queues.send("message", "trip").awaitProcessed();
+			queues.send("tolerant", "trip").awaitProcessed();
+			queues.send("tolerant", "trip").awaitProcessed();
+
+			assertThat(log.texts(Level.WARN)).filteredOn((line) -> line.contains("parameter of type Acknowledgment"))
+				.singleElement()
+				.asString()
+				.contains("Handlers.tolerant");
+		}
 	}
 
-	/** Starts to listen after Spring Boot has reset the logging system. */
-	static class StartupLog implements InitializingBean {
-
-		private LogLines lines;
-
-		@Override
-		public void afterPropertiesSet() {
-			this.lines = LogLines.of("io.queuestarter.internal.spring.listener", Level.WARN);
-		}
-
+	@Test
+	void headerAsAParameterOfAnotherTypeFailsStartup() {
+		assertThatException().isThrownBy(() -> QueueSimulator.of(new Wrapped()))
+			.withStackTraceContaining("Give the parameter the type Acknowledgment");
 	}
 
-	static class Elsewhere {
-
-		static void keep(Map<String, Object> headers) {
-			KEPT.add((Acknowledgment) headers.get(KafkaHeaders.ACKNOWLEDGMENT));
-		}
-
+	private static Acknowledgment acknowledgmentOf(Message<?> message) {
+		return message.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class);
 	}
 
-	static class Base {
+	class Handlers {
 
-		@QueueListener(id = "inherited", topics = "inherited", groupId = "inherited")
-		void inherited(Message<String> message) {
-			fetch(message);
-		}
+		private final Map<String, Map<String, Object>> seen = HeaderAcknowledgmentTests.this.seen;
 
-		private void fetch(Message<?> message) {
-			KEPT.add(message.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class));
-		}
-
-	}
-
-	static class Handlers extends Base {
+		private final Executor executor = HeaderAcknowledgmentTests.this.otherThread::add;
 
 		@QueueListener(id = "message", topics = "message", groupId = "message")
-		void message(Message<String> message) {
-			message.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class).acknowledge();
+		void message(Message<?> message) {
+			this.seen.put("message", message.getHeaders());
 		}
 
 		@QueueListener(id = "headers", topics = "headers", groupId = "headers")
 		void headers(String trip, MessageHeaders headers) {
-			KEPT.add(headers.get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class));
+			this.seen.put("headers", headers);
 		}
 
 		@QueueListener(id = "map", topics = "map", groupId = "map")
 		void map(String trip, @Headers Map<String, Object> headers) {
-			KEPT.add((Acknowledgment) headers.get(KafkaHeaders.ACKNOWLEDGMENT));
+			this.seen.put("map", headers);
 		}
 
 		@QueueListener(id = "accessor", topics = "accessor", groupId = "accessor")
 		void accessor(String trip, MessageHeaderAccessor headers) {
-			KEPT.add((Acknowledgment) headers.getHeader(KafkaHeaders.ACKNOWLEDGMENT));
+			this.seen.put("accessor", headers.toMap());
 		}
 
 		@QueueListener(id = "messages", topics = "messages", groupId = "messages")
 		void messages(List<Message<String>> messages) {
-			messages
-				.forEach((each) -> KEPT.add(each.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class)));
+			this.seen.put("messages", messages.get(0).getHeaders());
 		}
 
-		@QueueListener(id = "late-ack", topics = "late-ack", groupId = "late-ack")
-		void lateAck(Message<String> message) {
-			Elsewhere.keep(message.getHeaders());
+		@QueueListener(id = "batch", topics = "batch", groupId = "batch")
+		void batch(List<String> trips, @Headers Map<String, Object> headers) {
+			this.seen.put("batch", headers);
 		}
 
-		@QueueListener(id = "late-nack", topics = "late-nack", groupId = "late-nack")
-		void lateNack(Message<String> message) {
-			Elsewhere.keep(message.getHeaders());
+		@QueueListener(id = "future", topics = "future", groupId = "future")
+		CompletableFuture<?> future(Message<String> message) {
+			return CompletableFuture.completedFuture(this.seen.put("future", message.getHeaders()));
 		}
 
-		@QueueListener(id = "late-batch", topics = "late-batch", groupId = "late-batch")
-		void lateBatch(List<String> trips, @Headers Map<String, Object> headers) {
-			Elsewhere.keep(headers);
+		@QueueListener(id = "detached", topics = "detached", groupId = "detached")
+		void detached(Message<String> message) {
+			this.executor.execute(acknowledgmentOf(message)::acknowledge);
 		}
 
-		@QueueListener(id = "untouched", topics = "untouched", groupId = "untouched")
-		CompletableFuture<?> untouched(Message<String> message) {
-			message.getHeaders().keySet().forEach(message.getHeaders()::get);
-			return CompletableFuture
-				.completedFuture(MessageBuilder.fromMessage(message).removeHeader(KafkaHeaders.ACKNOWLEDGMENT).build());
+		@QueueListener(id = "tolerant", topics = "tolerant", groupId = "tolerant")
+		void tolerant(Message<String> message) {
+			Optional.ofNullable(acknowledgmentOf(message)).ifPresent(Acknowledgment::acknowledge);
 		}
 
 		@QueueListener(id = "parameter", topics = "parameter", groupId = "parameter")
 		void parameter(String trip, @Header(KafkaHeaders.ACKNOWLEDGMENT) Acknowledgment acknowledgment) {
-			acknowledgment.acknowledge();
+			this.executor.execute(acknowledgment::acknowledge);
 		}
 
 		@QueueListener(id = "both", topics = "both", groupId = "both")
 		void both(Message<String> message, Acknowledgment unused) {
-			message.getHeaders().get(KafkaHeaders.ACKNOWLEDGMENT, Acknowledgment.class).acknowledge();
+			this.executor.execute(acknowledgmentOf(message)::acknowledge);
 		}
 
-		@QueueListener(id = "context", topics = "context", groupId = "context")
-		void context(Message<String> message, QueueContext context) {
-			context.ack();
+	}
+
+	@QueueListener(id = "types", topics = "types", groupId = "types")
+	class ByType {
+
+		@KafkaHandler
+		void text(String trip, @Headers Map<String, Object> headers) {
+			HeaderAcknowledgmentTests.this.seen.put("types", headers);
+		}
+
+		@KafkaHandler
+		void number(Integer trip, Acknowledgment acknowledgment) {
+			acknowledgment.acknowledge();
+		}
+
+	}
+
+	static class Wrapped {
+
+		@QueueListener(topics = "trips", groupId = "billing")
+		void charge(String trip, @Header(KafkaHeaders.ACKNOWLEDGMENT) Optional<Acknowledgment> acknowledgment) {
 		}
 
 	}

@@ -91,6 +91,12 @@ public enum PrivateField {
 	/** The adapter that passes a batch to a method record by record. */
 	BATCH_TO_RECORD("kafka.listener.adapter.BatchMessagingMessageListenerAdapter", "batchToRecordAdapter"),
 
+	/** Whether a batch listener gets a list of messages. */
+	TAKES_MESSAGES("kafka.listener.adapter.MessagingMessageListenerAdapter", "isMessageList"),
+
+	/** Whether a batch listener gets a list of records. */
+	TAKES_RECORDS("kafka.listener.adapter.MessagingMessageListenerAdapter", "isConsumerRecordList"),
+
 	/** Sends the replies of a listener. */
 	REPLY_TEMPLATE("kafka.listener.adapter.MessagingMessageListenerAdapter", "replyTemplate"),
 

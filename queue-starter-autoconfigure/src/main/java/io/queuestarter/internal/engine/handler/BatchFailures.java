@@ -10,6 +10,7 @@ import org.springframework.kafka.listener.BatchListenerFailedException;
 
 import io.queuestarter.QueueBatchException;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.handler.decode.InvalidRecordsException;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
@@ -58,6 +59,9 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 		for (Throwable current : Failures.chain(error)) {
 			if (current instanceof QueueBatchException batch) {
 				return new BatchFailures(batch.getFailures(), records.size());
+			}
+			if (current instanceof InvalidRecordsException invalid) {
+				return new BatchFailures(invalid.failures(), 0);
 			}
 			if (current instanceof BatchListenerFailedException failed) {
 				return stoppedAt(failed, records);

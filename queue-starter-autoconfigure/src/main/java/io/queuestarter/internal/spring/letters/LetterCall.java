@@ -25,6 +25,7 @@ import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueDeadLetter;
+import io.queuestarter.internal.base.context.Clones;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
@@ -36,8 +37,10 @@ import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PortableConverter;
+import io.queuestarter.internal.engine.handler.decode.PreparedMethod;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.handler.decode.Signature;
+import io.queuestarter.internal.engine.handler.decode.SinglePayload;
 import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 import io.queuestarter.internal.spring.listener.BoundQueue;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
@@ -82,9 +85,12 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 		this.decoder = sourceQueue.decoders()
 			.apply("letters of " + lane,
 					listener.signature().isBinary() && sourceQueue.converter() instanceof OnDemandMessageConverter);
-		this.method = new AnsweringHandlerMethodFactory(sourceQueue.beans().handlerMethods(),
-				sourceQueue.beans().transactions(), (any) -> null)
-			.createInvocableHandlerMethod(listener.bean(), listener.invocable());
+		this.method = new PreparedMethod(
+				new AnsweringHandlerMethodFactory(sourceQueue.beans().handlerMethods(),
+						sourceQueue.beans().transactions(), (any) -> null)
+					.createInvocableHandlerMethod(listener.bean(), listener.invocable()),
+				null, SinglePayload.of(listener.signature(), sourceQueue.beans().values()),
+				sourceQueue.beans().validation(), false);
 		this.unreadableWarnings = new LogLimit(sourceQueue.queue().time()::nanoTime);
 	}
 
@@ -121,8 +127,8 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 				}
 			}
 		}
-		this.method.invoke(PortableConverter.call(this.headersConverter, withoutValue, null, null, null), facts,
-				attempt);
+		this.method.invoke(PortableConverter.call(this.headersConverter, Clones.of(withoutValue), null, null, null),
+				facts, attempt);
 	}
 
 	private @Nullable Object keyOf(ConsumerRecord<byte[], byte[]> withoutValue, Attempt attempt, DeadLetter letter) {

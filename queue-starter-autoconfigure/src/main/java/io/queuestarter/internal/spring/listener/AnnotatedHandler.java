@@ -1,13 +1,19 @@
 package io.queuestarter.internal.spring.listener;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Objects;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.ResolvableType;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
+import org.springframework.kafka.listener.adapter.BatchMessagingMessageListenerAdapter;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.handler.annotation.Header;
 
 import io.queuestarter.internal.base.reflect.PrivateField;
 
@@ -31,12 +37,34 @@ public record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Ob
 	@SuppressWarnings("unchecked")
 	public static Handler of(MessageListenerContainer container, List<Method> methods, boolean needsBytes) {
 		Object listener = Objects.requireNonNull(container.getContainerProperties().getMessageListener());
+		Object adapter = listener;
+		RecordFilterStrategy<Object, Object> filter = null;
 		if (listener instanceof AbstractFilteringMessageListener<?, ?, ?> filtering) {
-			return new AnnotatedHandler(filtering.getDelegate(),
-					(RecordFilterStrategy<Object, Object>) PrivateField.LISTENER_FILTER.of(filtering), methods,
-					needsBytes);
+			adapter = filtering.getDelegate();
+			filter = (RecordFilterStrategy<Object, Object>) PrivateField.LISTENER_FILTER.of(filtering);
 		}
-		return new AnnotatedHandler(listener, null, methods, needsBytes);
+		if (adapter instanceof BatchMessagingMessageListenerAdapter) {
+			declareElements(adapter, methods.get(0));
+		}
+		return new AnnotatedHandler(adapter, filter, methods, needsBytes);
+	}
+
+	/**
+	 * Tells the adapter that a list holds messages or records. Spring Kafka overlooks a
+	 * parameter with an annotation such as {@code @Valid}, and would pass bare payloads.
+	 */
+	private static void declareElements(Object adapter, Method method) {
+		for (Parameter parameter : method.getParameters()) {
+			Class<?> element = ResolvableType.forType(parameter.getParameterizedType())
+				.as(List.class)
+				.getGeneric(0)
+				.toClass();
+			if (!parameter.isAnnotationPresent(Header.class)
+					&& (element == Message.class || element == ConsumerRecord.class)) {
+				((element == Message.class) ? PrivateField.TAKES_MESSAGES : PrivateField.TAKES_RECORDS).set(adapter,
+						true);
+			}
+		}
 	}
 
 }

@@ -14,7 +14,7 @@ import org.springframework.messaging.MessageHeaders;
  * They equal other headers with the same content. The reverse does not hold: {@code
  * equals} of a plain {@link MessageHeaders} returns {@code false} for these.
  */
-final class OnDemandHeaders extends MessageHeaders {
+class OnDemandHeaders extends MessageHeaders {
 
 	private static final long serialVersionUID = 1L;
 
@@ -106,7 +106,7 @@ final class OnDemandHeaders extends MessageHeaders {
 	}
 
 	/** Serialized as plain message headers. */
-	private Object writeReplace() {
+	Object writeReplace() {
 		return delegate();
 	}
 

@@ -78,17 +78,31 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 	}
 
 	/**
-	 * Returns false if the application has given Spring Kafka its own validator or
-	 * handler method factory.
+	 * The validations of the payloads inside a method's parameters. Spring Kafka has
+	 * none, even if the application has given it a validator.
+	 */
+	List<ElementValidation> ofElements(InvocableHandlerMethod method) {
+		return Stream.of(method.getMethodParameters())
+			.flatMap((parameter) -> Stream.ofNullable(ElementValidation.of(parameter, this::validator)))
+			.toList();
+	}
+
+	/**
+	 * Returns false if the application has no validator, or has given Spring Kafka its
+	 * own validator or handler method factory.
 	 */
 	private boolean isNeeded() {
 		KafkaListenerEndpointRegistrar endpoints = this.registrar;
-		return endpoints == null
-				|| (endpoints.getValidator() == null && endpoints.getMessageHandlerMethodFactory() == null);
+		return (endpoints == null
+				|| (endpoints.getValidator() == null && endpoints.getMessageHandlerMethodFactory() == null))
+				&& this.validators.stream().findAny().isPresent();
 	}
 
 	private Validator validator() {
-		return this.validators.getIfUnique(() -> new SupportingValidators(this.validators.orderedStream().toList()));
+		KafkaListenerEndpointRegistrar endpoints = this.registrar;
+		Validator ofSpringKafka = (endpoints != null) ? endpoints.getValidator() : null;
+		return (ofSpringKafka != null) ? ofSpringKafka
+				: this.validators.getIfUnique(() -> new SupportingValidators(this.validators.orderedStream().toList()));
 	}
 
 	private record SupportingValidators(List<Validator> all) implements SmartValidator {
@@ -120,9 +134,12 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 
 		private final HandlerMethodArgumentResolver payloads;
 
+		private final Validator validator;
+
 		ValidatingResolver(HandlerMethodArgumentResolver payloads, Validator validator) {
 			super(new SimpleMessageConverter(), validator);
 			this.payloads = payloads;
+			this.validator = validator;
 		}
 
 		@Override
@@ -134,7 +151,9 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 		public @Nullable Object resolveArgument(MethodParameter parameter, Message<?> message) throws Exception {
 			Object argument = this.payloads.resolveArgument(parameter, message);
 			Object payload = ObjectUtils.unwrapOptional(argument);
-			if (payload != null) {
+			// A validator for the elements may cast whatever it gets.
+			if (payload != null && (this.validator.supports(payload.getClass())
+					|| !ElementValidation.isContainer(payload.getClass()))) {
 				validate(message, parameter, payload);
 			}
 			return argument;

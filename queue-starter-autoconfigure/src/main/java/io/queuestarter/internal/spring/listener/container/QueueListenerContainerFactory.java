@@ -40,7 +40,10 @@ import io.queuestarter.internal.control.topics.GroupChangeCheck;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
+import io.queuestarter.internal.engine.handler.decode.PreparedMethod;
 import io.queuestarter.internal.engine.handler.decode.Signature;
+import io.queuestarter.internal.engine.handler.decode.SinglePayload;
+import io.queuestarter.internal.engine.handler.decode.StrictJsonConverter;
 import io.queuestarter.internal.engine.handler.decode.TypedRecords;
 import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
@@ -267,16 +270,25 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		Supplier<TypeRule> rule = SingletonSupplier.of(() -> new TypeRule(settings.get(),
 				methods.stream().map((method) -> new Signature(method, bean, takesBatch).valueType()).toList(),
 				false))::obtain;
-		RecordMessageConverter chosen = OnDemandMessageConverter
-			.withRule((this.converter != null && factory == null) ? this.converter : beans.converter(), rule);
+		RecordMessageConverter chosen = OnDemandMessageConverter.withRule(
+				(this.converter != null && factory == null)
+						? StrictJsonConverter.around(this.converter, beans.allowsTrailingText()) : beans.converter(),
+				rule);
 		boolean isBuiltIn = chosen instanceof OnDemandMessageConverter;
 		Signature first = new Signature(methods.get(0), bean, takesBatch);
 		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint)
 				? new ClassPayloadTypes(methods, bean, rule, beans.values())
 				: new MethodPayloadTypes(first, isBuiltIn, beans.values());
-		MessageHandlerMethodFactory invokers = new AnsweringHandlerMethodFactory(beans.handlerMethods(),
-				beans.transactions(),
-				(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), chosen, beans.values()));
+		BatchMessageConverter custom = (factory != null) ? factory.customBatchConverter() : null;
+		MessageHandlerMethodFactory answering = new AnsweringHandlerMethodFactory(beans.handlerMethods(),
+				beans.transactions(), (any) -> null);
+		// The application's own batch converter may drop or reorder records.
+		MessageHandlerMethodFactory invokers = (target, method) -> {
+			Signature signature = new Signature(method, bean, takesBatch);
+			return new PreparedMethod(answering.createInvocableHandlerMethod(target, method),
+					TypedRecords.of(signature, chosen, beans.values()), SinglePayload.of(signature, beans.values()),
+					beans.validation(), takesBatch && custom == null);
+		};
 		if (types instanceof ClassPayloadTypes ofClass && ofClass.routesTombstones()) {
 			invokers = TombstoneRouter.addTo((MultiMethodKafkaListenerEndpoint<?, ?>) endpoint, ofClass, invokers);
 		}
@@ -287,7 +299,6 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 		RecordMessageConverter records = PayloadConverter.of(chosen, types);
 		super.setRecordMessageConverter(records);
-		BatchMessageConverter custom = (factory != null) ? factory.customBatchConverter() : null;
 		setBatchMessageConverter((custom != null) ? custom
 				: new StrictBatchConverter(records, Signature.classOf(first.payload()), isBuiltIn));
 		return types.areBinary() && isBuiltIn;

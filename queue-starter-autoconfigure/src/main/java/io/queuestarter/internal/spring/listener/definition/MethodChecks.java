@@ -17,6 +17,7 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
+import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
@@ -93,7 +94,15 @@ public final class MethodChecks {
 							+ " takes a List and a QueueContext, which is only available for single records.",
 					"Remove the QueueContext. Throw a QueueBatchException to fail, reject or retry individual records.");
 		}
+		if (Stream.of(method.getParameters()).anyMatch(MethodChecks::hidesAcknowledgment)) {
+			throw new QueueConfigurationException(
+					"Queue method " + name + " takes the header " + KafkaHeaders.ACKNOWLEDGMENT
+							+ " as another type, so the queue would not wait for it.",
+					"Give the parameter the type Acknowledgment, or remove it.");
+		}
 		if (takesBatch) {
+			new BatchParameters(List.of(method), method.getDeclaringClass(), (type) -> false)
+				.refuseSingle("set batch = \"false\"");
 			Arrays.stream(method.getParameters()).forEach((parameter) -> checkHeader(name, parameter));
 		}
 		if (Arrays.stream(method.getParameterTypes()).anyMatch(Consumer.class::isAssignableFrom)) {
@@ -137,6 +146,12 @@ public final class MethodChecks {
 									: " takes several records, but 'batch' is false."),
 					"Take a List of payloads, Messages or ConsumerRecords, or a single record. Set batch = \"false\" only if each record is a JSON array.");
 		}
+	}
+
+	private static boolean hidesAcknowledgment(Parameter parameter) {
+		Header header = AnnotatedElementUtils.findMergedAnnotation(parameter, Header.class);
+		return header != null && header.name().equals(KafkaHeaders.ACKNOWLEDGMENT)
+				&& parameter.getType() != Acknowledgment.class;
 	}
 
 	private static boolean holdsRecords(Parameter parameter) {

@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.listener.definition;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
-import java.util.Arrays;
 import java.util.List;
 
 import org.slf4j.Logger;
@@ -70,18 +69,12 @@ final class MethodWarnings {
 
 	/**
 	 * Warns of parameters that are probably mistakes. They are not rejected, because a
-	 * validator, resolver or converter of the application may handle them.
+	 * resolver or converter of the application may handle them.
 	 */
 	static void reportParameters(String name, Method method) {
 		boolean hasPayload = false;
 		for (Parameter parameter : method.getParameters()) {
 			Class<?> type = parameter.getType();
-			if (type == List.class && (Arrays.toString(parameter.getAnnotations()) + parameter.getAnnotatedType())
-				.contains("@jakarta.validation.Valid(")) {
-				LOGGER.warn(
-						"Queue method {} has @Valid on a List, whose elements are not validated. Validate them in the method",
-						name);
-			}
 			if (hasPayload && parameter.getAnnotations().length == 0 && BeanUtils.isSimpleValueType(type)) {
 				LOGGER.warn(
 						"Queue method {} takes its payload twice, the second time as {}. For a key or header, add @Header",
