@@ -93,9 +93,8 @@ class AdoptedOutcomeTests {
 
 	private void addSwallowedFailures() {
 		add("handler", new Listeners.WithErrorHandler(), "fails fine", "RECOVERED PROCESSED");
-		add("handler-batch", new Listeners.WithErrorHandler(), "unwanted fine fails",
-				"FILTERED RECOVERED? RECOVERED?").factory
-			.setBatchListener(true);
+		add("handler-batch", new Listeners.OfListWithErrorHandler(), "unwanted fine fails",
+				"FILTERED RECOVERED? RECOVERED?");
 		for (Listeners.Base style : List.of(new Listeners.OfPayload(), new Listeners.WithErrorHandler())) {
 			add("to-record", style, "unwanted fine fails fine", "FILTERED PROCESSED RECOVERED PROCESSED");
 			style.factory.setBatchListener(true);

@@ -144,8 +144,26 @@ public final class Listeners {
 
 		@KafkaListener(id = "#{__listener.id}", topics = "#{__listener.topic}",
 				containerFactory = "#{__listener.factory}", errorHandler = "#{__listener.errorHandler}")
-		void listen(String values) throws Exception {
-			this.code.run(List.of(values.split(",")), null);
+		void listen(String value) throws Exception {
+			this.code.run(List.of(value), null);
+		}
+
+	}
+
+	public static class OfListWithErrorHandler extends Base {
+
+		OfListWithErrorHandler() {
+			this.factory.setBatchListener(true);
+		}
+
+		public KafkaListenerErrorHandler getErrorHandler() {
+			return (message, error) -> null;
+		}
+
+		@KafkaListener(id = "#{__listener.id}", topics = "#{__listener.topic}",
+				containerFactory = "#{__listener.factory}", errorHandler = "#{__listener.errorHandler}")
+		void listen(List<String> values) throws Exception {
+			this.code.run(values, null);
 		}
 
 	}

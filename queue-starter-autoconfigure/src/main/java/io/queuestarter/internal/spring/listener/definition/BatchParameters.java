@@ -22,7 +22,7 @@ import io.queuestarter.internal.engine.handler.decode.Signature;
 /**
  * Finds the parameters of a batch listener that do not get all records. For a single
  * object, Spring converts only the first element of the batch, and the others would be
- * committed unseen.
+ * committed unseen. For a {@code String}, it joins them with commas.
  *
  * @param methods the method, or the {@code @KafkaHandler} methods of a class
  * @param bean the class of their bean
@@ -49,7 +49,7 @@ public record BatchParameters(List<Method> methods, Class<?> bean, Predicate<Cla
 				throw new QueueConfigurationException(
 						QueueDefinition.nameOf(Objects.requireNonNull(single.getMethod()))
 								+ " gets batches, but takes a single " + contentOf(single).toClass().getSimpleName()
-								+ ", so it would process only one record of each batch.",
+								+ ", so each batch would count as one record.",
 						"Take a List of payloads, Messages or ConsumerRecords, or " + otherCure + ".");
 			});
 	}
