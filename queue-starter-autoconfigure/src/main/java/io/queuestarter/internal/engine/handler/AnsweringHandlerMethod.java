@@ -22,7 +22,6 @@ import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
-import io.queuestarter.internal.engine.handler.decode.TypedRecords;
 
 /**
  * Calls a handler method, and reports an asynchronous result such as a {@code
@@ -48,14 +47,11 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private final @Nullable SendTransactionLimiter transactions;
 
-	private final @Nullable TypedRecords records;
-
 	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind,
-			@Nullable SendTransactionLimiter transactions, @Nullable TypedRecords records) {
+			@Nullable SendTransactionLimiter transactions) {
 		super(delegate.getBean(), delegate.getMethod());
 		this.invocation = new CheckedInvocation(delegate);
 		this.kind = kind;
-		this.records = records;
 		this.transactions = transactions;
 		this.takesAcknowledgment = ResultKind.takesAcknowledgment(delegate.getMethod());
 		this.mayReturnFutures = kind == ResultKind.RETURN && ResultKind.mayContainWork(delegate.getMethod());
@@ -66,9 +62,6 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		HandlerCall call = callAmong(providedArgs);
 		// No handler takes the consumer, but its proxy would fit a Serializable payload.
 		Arrays.setAll(providedArgs, (index) -> (providedArgs[index] instanceof Consumer) ? null : providedArgs[index]);
-		if (this.records != null) {
-			this.records.convert(providedArgs, message);
-		}
 		Object result = (this.transactions != null)
 				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
 				: invoke(call, message, providedArgs);

@@ -2,14 +2,12 @@ package io.queuestarter.internal.engine.handler;
 
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.internal.engine.handler.decode.NullablePayloads;
-import io.queuestarter.internal.engine.handler.decode.TypedRecords;
 
 /**
  * Wraps Spring's handler methods for use in a queue. The wrapped methods await
@@ -23,18 +21,13 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 
 	private final @Nullable SendTransactionLimiter transactions;
 
-	private final Function<Method, @Nullable TypedRecords> records;
-
 	/**
 	 * Creates a factory.
 	 * @param delegate creates the methods that resolve arguments
 	 * @param transactions the application's Kafka transactions, or {@code null}
-	 * @param records returns the converter for a method's {@code ConsumerRecord}
-	 * parameters, or {@code null} if it needs none
 	 */
 	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate,
-			@Nullable SendTransactionLimiter transactions, Function<Method, @Nullable TypedRecords> records) {
-		this.records = records;
+			@Nullable SendTransactionLimiter transactions) {
 		this.transactions = transactions;
 		this.delegate = delegate;
 	}
@@ -46,7 +39,7 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 			.of(bean);
 		return new AnsweringHandlerMethod(
 				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(target, method)), kind,
-				this.transactions, this.records.apply(method));
+				this.transactions);
 	}
 
 	/**

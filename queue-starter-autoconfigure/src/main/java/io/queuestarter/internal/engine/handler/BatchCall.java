@@ -364,13 +364,11 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void acknowledge() {
-		noteAcknowledgment();
 		handled();
 	}
 
 	@Override
 	public void acknowledge(int index) {
-		noteAcknowledgment();
 		handled(this.passedToHandler.subList(0, index + 1));
 	}
 
@@ -381,15 +379,10 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	@Override
 	public void nack(int index, Duration sleep) {
-		noteAcknowledgment();
 		List<Attempt> records = this.passedToHandler;
 		records.get(index).retryAfter(sleep);
 		handled(records.subList(0, index));
 		records.subList(index + 1, records.size()).forEach(this.resultListener::notReached);
-	}
-
-	private void noteAcknowledgment() {
-		this.attempts.forEach((attempt) -> attempt.diagnosis().onAcknowledgment().run());
 	}
 
 	@Override

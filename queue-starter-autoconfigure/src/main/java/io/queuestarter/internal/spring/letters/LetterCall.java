@@ -87,7 +87,7 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 					listener.signature().isBinary() && sourceQueue.converter() instanceof OnDemandMessageConverter);
 		this.method = new PreparedMethod(
 				new AnsweringHandlerMethodFactory(sourceQueue.beans().handlerMethods(),
-						sourceQueue.beans().transactions(), (any) -> null)
+						sourceQueue.beans().transactions())
 					.createInvocableHandlerMethod(listener.bean(), listener.invocable()),
 				null, SinglePayload.of(listener.signature(), sourceQueue.beans().values()),
 				sourceQueue.beans().validation(), false);

@@ -51,8 +51,6 @@ public final class QueueBinding implements AutoCloseable {
 
 	private final ApplicationBeans application;
 
-	private final HeaderAcknowledgments acknowledgments;
-
 	/**
 	 * Volatile; the handler of all lanes that have none of their own. An adopted
 	 * {@code @KafkaListener} replaces it before each start.
@@ -70,7 +68,6 @@ public final class QueueBinding implements AutoCloseable {
 			@Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
 		this.application = application;
-		this.acknowledgments = new HeaderAcknowledgments(consumers.queue().id());
 		this.ownHandler = handler;
 		consumers.wrapWith(handler::wrap);
 		this.interceptor = interceptor;
@@ -167,7 +164,6 @@ public final class QueueBinding implements AutoCloseable {
 				engine.poolUser());
 		RecordFiltering filtering = filteringFor(handler);
 		Diagnosis diagnosis = (handler instanceof AnnotatedHandler) ? new Diagnosis(
-				this.acknowledgments.watch(handler.methods()),
 				new DeserializerCures(decoder, handler.methods(), queue.settings().properties().batch() != null)::find)
 				: Diagnosis.NONE;
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();

@@ -155,8 +155,8 @@ public class HandlerBenchmark {
 		RecordMessagingMessageListenerAdapter<Object, Object> adapter = new RecordMessagingMessageListenerAdapter<>(
 				bean, method);
 		adapter.setMessageConverter(new OnDemandMessageConverter(null));
-		adapter.setHandlerMethod(new HandlerAdapter(new AnsweringHandlerMethodFactory(methods, null, (any) -> null)
-			.createInvocableHandlerMethod(bean, method)));
+		adapter.setHandlerMethod(new HandlerAdapter(
+				new AnsweringHandlerMethodFactory(methods, null).createInvocableHandlerMethod(bean, method)));
 		return adapter;
 	}
 

@@ -403,7 +403,6 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void acknowledge() {
-		diagnosis().onAcknowledgment().run();
 		handled();
 	}
 
@@ -414,7 +413,6 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void nack(Duration sleep) {
-		diagnosis().onAcknowledgment().run();
 		retryAfter(sleep);
 	}
 

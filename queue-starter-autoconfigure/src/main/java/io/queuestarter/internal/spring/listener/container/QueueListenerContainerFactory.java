@@ -281,7 +281,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 				: new MethodPayloadTypes(first, isBuiltIn, beans.values());
 		BatchMessageConverter custom = (factory != null) ? factory.customBatchConverter() : null;
 		MessageHandlerMethodFactory answering = new AnsweringHandlerMethodFactory(beans.handlerMethods(),
-				beans.transactions(), (any) -> null);
+				beans.transactions());
 		// The application's own batch converter may drop or reorder records.
 		MessageHandlerMethodFactory invokers = (target, method) -> {
 			Signature signature = new Signature(method, bean, takesBatch);
