@@ -77,6 +77,7 @@ import io.queuestarter.internal.view.observe.QueueSnapshots;
 import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.status.Application;
+import io.queuestarter.internal.view.search.JournalAttempts;
 
 /**
  * Auto-configuration of queues, which are methods annotated with {@link QueueListener}.
@@ -292,7 +293,10 @@ public final class KafkaQueueAutoConfiguration {
 	@Lazy(false)
 	@ConditionalOnMissingBean
 	BackgroundTasks queueStarterBackgroundTasks(QueueRuntime runtime, Queues queues, CommitRenewal renewal,
-			Doctor doctor, DeadLetterWatch deadLetters, Reports reports, UnregisteredQueues unregistered) {
+			Doctor doctor, DeadLetterWatch deadLetters, Reports reports, UnregisteredQueues unregistered,
+			DeadLetterBrowser browser) {
+		queues.forEachPresentAndFuture(
+				(queue) -> queue.journal().readAttemptsWith(new JournalAttempts(queue, reports, browser)));
 		BackgroundTasks tasks = new BackgroundTasks(runtime);
 		tasks.startControl(queues, renewal);
 		tasks.startView(doctor, deadLetters, reports);

@@ -24,6 +24,7 @@ import io.queuestarter.internal.engine.copies.PendingCopy.Form;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.PassedMark;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 
 /**
@@ -41,7 +42,7 @@ public final class DeadLetterHeaders {
 	/**
 	 * Reason, as {@link DeadLetterReason#tag()}; text.
 	 */
-	public static final String REASON = "kafka_queue-reason";
+	public static final String REASON = HeaderHistory.REASON;
 
 	/**
 	 * Number of attempts made; decimal text.
@@ -229,7 +230,7 @@ public final class DeadLetterHeaders {
 	public static Headers original(ConsumerRecord<?, ?> letter) {
 		List<Header> kept = RetryState.withoutDueTime(letter);
 		removeQueueHeaders(kept);
-		return new RecordHeaders(kept);
+		return new RecordHeaders(kept).remove(PassedMark.HEADER);
 	}
 
 	/** Whether a dead letter has no value because it was too large. */

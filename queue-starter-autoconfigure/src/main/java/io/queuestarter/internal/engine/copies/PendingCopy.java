@@ -19,6 +19,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.PassedMark;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
@@ -202,7 +203,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 			return new Provenance(Origin.of(record, details.isFromOwnTopic()), details.merges()).copy(record,
 					this.destination.topic(), null, DeadLetterHeaders.forwarded(record), timestamp);
 		}
-		Headers headers = headers(details, form, settings, time);
+		Headers headers = new PassedMark(settings.group(), this.delivery.range().role())
+			.addTo(headers(details, form, settings, time), record, this.delivery.hasReachedListener());
 		Integer partition = this.destination.partition();
 		long millis = timestamp.toEpochMilli();
 		if (this.destination.kind() == Destination.Kind.SCHEDULED) {

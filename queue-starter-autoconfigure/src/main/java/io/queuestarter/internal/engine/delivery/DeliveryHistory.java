@@ -31,8 +31,8 @@ public abstract class DeliveryHistory extends PolledRecord {
 	private volatile @Nullable Attempt inFilters;
 
 	/**
-	 * Volatile; whether the record has also passed the filter and interceptors of an
-	 * adopted listener's container, which run after those of the queue.
+	 * Volatile; whether the record has passed all filters and interceptors. Those of an
+	 * adopted listener's container run after those of the queue.
 	 */
 	private volatile boolean hasReachedListener;
 
@@ -176,7 +176,7 @@ public abstract class DeliveryHistory extends PolledRecord {
 		return this.hasPassedFilters;
 	}
 
-	/** Notes that an adopted listener gets the record. */
+	/** Notes that the record has passed the last filter or interceptor. */
 	public void markReachedListener() {
 		this.hasReachedListener = true;
 	}

@@ -31,17 +31,19 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 /**
  * Passes decoded records through the application's interceptors and filter. A record that
  * they drop is settled without a call of the handler. Once they have accepted a record,
- * they cannot drop its retries. Otherwise a filter for duplicates would lose every record
- * that fails once. <em>Thread-safe.</em>
+ * they cannot drop its retries, copies or merges. Otherwise a filter for duplicates would
+ * lose every record that fails once. <em>Thread-safe.</em>
  *
  * @param interceptors the consumer interceptors, or {@code null}
  * @param factoryInterceptor the interceptor of the container factory, for single records
  * @param filter the filter, or {@code null}
  * @param protectedHeaders the headers, besides lane and zone, that interceptors must not
  * set because the queue has already read them
+ * @param isLast whether no filter of an adopted listener follows
  */
 public record RecordFiltering(@Nullable Interception interceptors, RecordInterception factoryInterceptor,
-		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> protectedHeaders) {
+		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> protectedHeaders, EarlierPasses passes,
+		boolean isLast) {
 
 	private static final long WAIT_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -68,11 +70,12 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 			ConsumerRecord<Object, Object> record, Attempt attempt, Consumer<Object, Object> consumer) {
 		ConsumerRecord<Object, Object> kept = this.factoryInterceptor.intercept(record, consumer);
 		if (!attempt.delivery().hasPassedFilters()
-				&& (kept == null || (this.filter != null && this.filter.filter(kept)))) {
+				&& (kept == null || (this.filter != null && this.filter.filter(kept)))
+				&& !this.passes.overruleDrop(attempt)) {
 			drop(attempt);
 		}
 		else {
-			attempt.delivery().markPassedFilters();
+			markPassed(attempt.delivery());
 			attempt.requireOpen();
 			handler.onMessage(Objects.requireNonNullElse(kept, record), attempt, consumer);
 		}
@@ -108,6 +111,13 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		}
 	}
 
+	private void markPassed(Delivery delivery) {
+		delivery.markPassedFilters();
+		if (this.isLast) {
+			delivery.markReachedListener();
+		}
+	}
+
 	private boolean isEmpty() {
 		return this.interceptors == null && this.factoryInterceptor.interceptor() == null && this.filter == null;
 	}
@@ -131,7 +141,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		}
 		for (Attempt attempt : attempts) {
 			if (accepted.containsKey(attempt)) {
-				attempt.delivery().markPassedFilters();
+				markPassed(attempt.delivery());
 			}
 			else {
 				call.omit(attempt);
@@ -142,7 +152,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		return new ArrayList<>(accepted.values());
 	}
 
-	private static void filter(Map<Attempt, ConsumerRecord<Object, Object>> records,
+	private void filter(Map<Attempt, ConsumerRecord<Object, Object>> records,
 			RecordFilterStrategy<Object, Object> filter) {
 		Map<Attempt, ConsumerRecord<Object, Object>> notYetAccepted = new LinkedHashMap<>(records);
 		notYetAccepted.keySet().removeIf((attempt) -> attempt.delivery().hasPassedFilters());
@@ -155,8 +165,11 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		passed.stream()
 			.filter((record) -> !notYetAccepted.containsValue(record))
 			.forEach((record) -> replacements.put(positionOf(record), record));
-		notYetAccepted.forEach((attempt, record) -> records.compute(attempt,
-				(same, own) -> passed.contains(record) ? record : replacements.get(positionOf(record))));
+		notYetAccepted.forEach((attempt, record) -> records.compute(attempt, (same, own) -> {
+			ConsumerRecord<Object, Object> kept = passed.contains(record) ? record
+					: replacements.get(positionOf(record));
+			return (kept == null && this.passes.overruleDrop(attempt)) ? record : kept;
+		}));
 	}
 
 	private static String positionOf(ConsumerRecord<?, ?> record) {
@@ -164,6 +177,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 	}
 
 	private @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record, Attempt attempt) {
+		this.passes.restore(attempt);
 		attempt.delivery().enterFilters(attempt);
 		if (this.interceptors == null) {
 			return record;
@@ -177,7 +191,8 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		}
 		result.forEach((changed) -> requireUnchangedHeaders(changed, attempt));
 		// A retry is kept even if an interceptor has emptied the list that it was given.
-		return !result.isEmpty() ? result.get(0) : attempt.delivery().hasPassedFilters() ? record : null;
+		return !result.isEmpty() ? result.get(0)
+				: (attempt.delivery().hasPassedFilters() || this.passes.overruleDrop(attempt)) ? record : null;
 	}
 
 	/**

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -24,8 +25,8 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
  * <p>
  * A record is identified by its position in the source topic. Equal events of
  * neighbouring records share a {@link JournalBlock}. If an event is lost, the outcome of
- * its record is unknown; processing never depends on the journal. <em>Thread-safe; never
- * blocks.</em>
+ * its record is unknown. <em>Thread-safe; never blocks</em>, except
+ * {@link #wasAttempted}.
  */
 public final class RecordJournal {
 
@@ -41,6 +42,22 @@ public final class RecordJournal {
 	private final Map<JournalBlock.Key, JournalBlock> blocks = new ConcurrentHashMap<>();
 
 	private final AtomicLong created = new AtomicLong();
+
+	/** Volatile; set before the queue starts. */
+	private volatile Predicate<Delivery> attempts = (delivery) -> false;
+
+	/** Sets who reads the stored journal for {@link #wasAttempted}. */
+	public void readAttemptsWith(Predicate<Delivery> reader) {
+		this.attempts = reader;
+	}
+
+	/**
+	 * Whether any instance has noted {@link RecordEvent.Kind#ATTEMPTED} for a record.
+	 * Waits for the broker.
+	 */
+	public boolean wasAttempted(Delivery delivery) {
+		return this.attempts.test(delivery);
+	}
 
 	public void add(Delivery delivery, RecordEvent.Kind kind) {
 		add(delivery, kind, null, null);

@@ -33,6 +33,7 @@ import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.BatchOrder;
+import io.queuestarter.internal.engine.handler.EarlierPasses;
 import io.queuestarter.internal.engine.handler.LateBoundRunner;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.pool.PoolUser;
@@ -121,6 +122,8 @@ public final class LaneEngine {
 
 	private final Outcomes outcomes;
 
+	private final EarlierPasses passes;
+
 	private final ParkedRecords parkedRecords;
 
 	private final Circuits circuits;
@@ -169,6 +172,7 @@ public final class LaneEngine {
 				order, batching(), tenancy());
 		this.rates = rates;
 		this.outcomes = new Outcomes(List.of(), copyWriter.journal());
+		this.passes = new EarlierPasses(group, copyWriter.journal());
 		this.concurrency = settings.concurrency();
 		this.limits = Limits.of(settings, runtime.shares(), this.concurrency);
 		this.refill = rates.limit(this.dispatcher, this.limits);
@@ -575,6 +579,10 @@ public final class LaneEngine {
 	}
 
 	/** Receives what an adopted {@code @KafkaListener} decides about its records. */
+	public EarlierPasses passes() {
+		return this.passes;
+	}
+
 	public ListenerDecisions decisions() {
 		return this.settler.listenerDecisions();
 	}

@@ -89,12 +89,12 @@ public final class Outcomes {
 	}
 
 	/**
-	 * Notes in the journal that a filter has dropped a record. If the record has had an
-	 * attempt before, that is noted first, so that it does not seem never to have run.
+	 * Notes in the journal that a filter has dropped a record. If the record has passed
+	 * it before, that is noted first, so that it does not seem never to have run.
 	 */
 	private void filtered(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
-		if (hasPassedFilters(attempt) || delivery.history().attempts() > 0) {
+		if (hasPassedFilters(attempt)) {
 			this.journal.add(delivery, RecordEvent.Kind.ATTEMPTED);
 		}
 		this.journal.add(delivery, RecordEvent.Kind.FILTERED);
@@ -102,8 +102,7 @@ public final class Outcomes {
 
 	/**
 	 * Notes in the journal that a record has had an attempt that did not settle it.
-	 * Otherwise it would seem never to have run if a filter drops its next delivery,
-	 * perhaps on another instance.
+	 * Otherwise a filter could drop its next delivery, perhaps on another instance.
 	 */
 	void unfinished(Attempt attempt) {
 		if (hasPassedFilters(attempt)) {

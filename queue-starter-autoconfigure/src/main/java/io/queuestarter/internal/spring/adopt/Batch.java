@@ -1,11 +1,13 @@
 package io.queuestarter.internal.spring.adopt;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -155,6 +157,26 @@ final class Batch {
 			this.byPosition = known;
 		}
 		return known.getOrDefault(positionOf(record), List.of());
+	}
+
+	/**
+	 * Puts the dropped records that must stay back into their places.
+	 * @param kept what a filter or interceptor has left of all records
+	 */
+	static List<ConsumerRecord<Object, Object>> restore(List<ConsumerRecord<Object, Object>> all,
+			List<ConsumerRecord<Object, Object>> kept, Predicate<ConsumerRecord<Object, Object>> mustStay) {
+		Set<List<Object>> positions = kept.stream().map(Batch::positionOf).collect(Collectors.toSet());
+		List<ConsumerRecord<Object, Object>> restored = all.stream()
+			.filter((record) -> !positions.contains(positionOf(record)) && mustStay.test(record))
+			.collect(Collectors.toCollection(ArrayList::new));
+		if (restored.isEmpty()) {
+			return kept;
+		}
+		Map<List<Object>, Integer> places = new HashMap<>();
+		all.forEach((record) -> places.putIfAbsent(positionOf(record), places.size()));
+		restored.addAll(kept);
+		restored.sort(Comparator.comparingInt((record) -> places.getOrDefault(positionOf(record), places.size())));
+		return restored;
 	}
 
 	private static List<Object> positionOf(ConsumerRecord<?, ?> record) {

@@ -16,6 +16,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
+import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.RecordInterception;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.spring.listener.TracingAgent;
@@ -113,7 +114,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 	/** Makes one call, and returns the listener's {@code nack}, or null. */
 	private ManualAcknowledgment.@Nullable Nack call(Batch batch, Consumer<Object, Object> consumer) {
 		batch.forgetLastCall();
-		ConsumerRecords<Object, Object> kept = this.interceptor.intercept(batch.polled(), consumer);
+		ConsumerRecords<Object, Object> kept = intercept(batch, consumer);
 		if (kept == null) {
 			batch.markPassed(List.of());
 			return null;
@@ -130,7 +131,8 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		else {
 			batch.markPassed(seen);
 		}
-		Throwable swallowed = new WatchedCall(this.mayDrop ? null : batch.call(), batch::markPassed, batch::attemptsOf)
+		Throwable swallowed = new WatchedCall(this.mayDrop ? null : batch.call(), batch::markPassed, batch::attemptsOf,
+				this.lane.passes())
 			.run(() -> this.running.run(batch.call(), () -> observe(batch.call().attempts(),
 					() -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
 		// The listener has failed, but an errorHandler or advice has caught the
@@ -156,6 +158,24 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			batch.finish(done);
 		}
 		return nack;
+	}
+
+	/** Applies the interceptor, which cannot drop a record that has passed before. */
+	private @Nullable ConsumerRecords<Object, Object> intercept(Batch batch, Consumer<Object, Object> consumer) {
+		if (this.mayDrop) {
+			batch.call().attempts().forEach(this.lane.passes()::restore);
+		}
+		ConsumerRecords<Object, Object> intercepted = this.interceptor.intercept(batch.polled(), consumer);
+		if (this.plain.interceptor() == null) {
+			return intercepted;
+		}
+		List<ConsumerRecord<Object, Object>> kept = new ArrayList<>();
+		if (intercepted != null) {
+			intercepted.forEach(kept::add);
+		}
+		List<ConsumerRecord<Object, Object>> all = Batch.restore(batch.list(), kept,
+				(record) -> batch.attemptsOf(record).stream().anyMatch(this.lane.passes()::overruleDrop));
+		return (all.size() > kept.size()) ? RecordFiltering.asPollResult(all) : intercepted;
 	}
 
 	/**

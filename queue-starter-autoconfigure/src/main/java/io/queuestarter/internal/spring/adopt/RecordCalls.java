@@ -167,20 +167,25 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	private void call(ConsumerRecord<Object, Object> record, Attempt attempt, Consumer<Object, Object> consumer) {
 		requireDecoded(record, record.value(), KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER);
 		requireDecoded(record, record.key(), KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER);
-		ConsumerRecord<Object, Object> kept = this.interception.intercept(record, consumer);
-		if (kept == null) {
+		boolean mayDrop = this.hasFilter || this.plain.interceptor() != null;
+		if (mayDrop) {
+			this.lane.passes().restore(attempt);
+		}
+		ConsumerRecord<Object, Object> intercepted = this.interception.intercept(record, consumer);
+		if (intercepted == null && !this.lane.passes().overruleDrop(attempt)) {
 			noteFilterResult(attempt, false);
 			return;
 		}
+		ConsumerRecord<Object, Object> kept = Objects.requireNonNullElse(intercepted, record);
 		if (!this.hasFilter) {
 			noteFilterResult(attempt, true);
 		}
 		ManualAcknowledgment manual = this.isManual
 				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
-		boolean mayDrop = this.hasFilter || this.plain.interceptor() != null;
 		try {
 			WatchedCall call = new WatchedCall(mayDrop ? null : attempt,
-					(records) -> noteFilterResult(attempt, !records.isEmpty()), (same) -> attempt.attempts());
+					(records) -> noteFilterResult(attempt, !records.isEmpty()), (same) -> attempt.attempts(),
+					this.lane.passes());
 			attempt.notes().swallowed(call.run(() -> this.adapter.onMessage(kept, manual, consumer)));
 		}
 		catch (Exception ex) {

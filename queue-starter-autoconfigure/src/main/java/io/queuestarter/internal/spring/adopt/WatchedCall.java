@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.handler.EarlierPasses;
 
 /**
  * Collects what happens inside one call of Spring Kafka's listener adapter, which does
@@ -25,6 +26,8 @@ final class WatchedCall {
 	private final Consumer<List<ConsumerRecord<Object, Object>>> passed;
 
 	private final Function<ConsumerRecord<?, ?>, List<Attempt>> attempts;
+
+	private final EarlierPasses passes;
 
 	/**
 	 * Null if the listener must be called even after its attempt has ended. That applies
@@ -44,7 +47,8 @@ final class WatchedCall {
 	 * @param attempts finds the attempts for a record
 	 */
 	WatchedCall(@Nullable HandlerCall call, Consumer<List<ConsumerRecord<Object, Object>>> passed,
-			Function<ConsumerRecord<?, ?>, List<Attempt>> attempts) {
+			Function<ConsumerRecord<?, ?>, List<Attempt>> attempts, EarlierPasses passes) {
+		this.passes = passes;
 		this.call = call;
 		this.passed = passed;
 		this.attempts = attempts;
@@ -87,7 +91,7 @@ final class WatchedCall {
 		if (this.call != null && this.call.attempts().stream().allMatch(Attempt::isCutOff)) {
 			return;
 		}
-		WatchedCall part = new WatchedCall(null, this.passed, this.attempts);
+		WatchedCall part = new WatchedCall(null, this.passed, this.attempts, this.passes);
 		try {
 			part.run(code);
 		}
@@ -116,6 +120,16 @@ final class WatchedCall {
 			this.refusal = ex;
 			throw ex;
 		}
+	}
+
+	/** Whether a record has reached the listener before. */
+	boolean hasPassed(ConsumerRecord<?, ?> record) {
+		return this.attempts.apply(record).stream().anyMatch((attempt) -> attempt.delivery().hasReachedListener());
+	}
+
+	/** See {@link EarlierPasses#overruleDrop}. */
+	boolean overrulesDrop(ConsumerRecord<?, ?> record) {
+		return this.attempts.apply(record).stream().anyMatch(this.passes::overruleDrop);
 	}
 
 	void passed(List<ConsumerRecord<Object, Object>> records) {

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.adopt;
 
+import java.util.ArrayList;
 import java.util.List;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -15,7 +16,8 @@ import io.queuestarter.internal.base.reflect.PrivateField;
 /**
  * Wraps the filter of a {@code @KafkaListener} that runs as a queue, and reports the
  * records that pass to the current call. The queue could not see that otherwise, because
- * the filter runs inside Spring Kafka's adapter.
+ * the filter runs inside Spring Kafka's adapter. A record that has passed is not filtered
+ * again.
  *
  * @param delegate the application's filter
  */
@@ -42,15 +44,25 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 
 	@Override
 	public boolean filter(ConsumerRecord<Object, Object> record) {
-		boolean drops = this.delegate.filter(record);
+		WatchedCall call = WatchedCall.current().orElse(null);
+		boolean drops = (call != null)
+				? (!call.hasPassed(record) && this.delegate.filter(record) && !call.overrulesDrop(record))
+				: this.delegate.filter(record);
 		reportPassed(drops ? List.of() : List.of(record));
 		return drops;
 	}
 
 	@Override
 	public List<ConsumerRecord<Object, Object>> filterBatch(List<ConsumerRecord<Object, Object>> records) {
-		List<ConsumerRecord<Object, Object>> passed = this.delegate.filterBatch(records);
-		reportPassed(passed);
+		WatchedCall call = WatchedCall.current().orElse(null);
+		if (call == null) {
+			return this.delegate.filterBatch(records);
+		}
+		List<ConsumerRecord<Object, Object>> fresh = new ArrayList<>(records);
+		boolean haveAllPassed = fresh.removeIf(call::hasPassed) && fresh.isEmpty();
+		List<ConsumerRecord<Object, Object>> passed = Batch.restore(records,
+				haveAllPassed ? fresh : this.delegate.filterBatch(fresh), call::overrulesDrop);
+		call.passed(passed);
 		return passed;
 	}
 

@@ -83,12 +83,13 @@ public final class QueueBinding implements AutoCloseable {
 		this.ownHandler = handler;
 	}
 
-	private RecordFiltering filteringFor(Handler handler) {
+	private RecordFiltering filteringFor(LaneEngine engine, Handler handler) {
 		Interceptors ofConsumers = this.consumers.interceptors();
 		return new RecordFiltering(ofConsumers.isEmpty() ? null : ofConsumers,
 				new RecordInterception(
 						handler.callsInterceptors() ? null : TracingAgent.aroundRecords(this.interceptor)),
-				this.ownHandler.filter(), headersReadBeforeInterceptors(queue().settings().inbox()));
+				this.ownHandler.filter(), headersReadBeforeInterceptors(queue().settings().inbox()), engine.passes(),
+				!handler.callsInterceptors());
 	}
 
 	/**
@@ -162,7 +163,7 @@ public final class QueueBinding implements AutoCloseable {
 		LaneInbox inbox = (queue.settings().inbox() != null) ? inboxOf(engine, handler, identities) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer,
 				engine.poolUser());
-		RecordFiltering filtering = filteringFor(handler);
+		RecordFiltering filtering = filteringFor(engine, handler);
 		Diagnosis diagnosis = (handler instanceof AnnotatedHandler) ? new Diagnosis(
 				new DeserializerCures(decoder, handler.methods(), queue.settings().properties().batch() != null)::find)
 				: Diagnosis.NONE;

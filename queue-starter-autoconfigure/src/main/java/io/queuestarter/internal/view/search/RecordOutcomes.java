@@ -39,7 +39,7 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 	 * A record can be committed before its page is written, which takes up to two
 	 * seconds.
 	 */
-	private static final Duration MAX_PAGE_DELAY = Duration.ofMillis(2_500);
+	static final Duration MAX_PAGE_DELAY = Duration.ofMillis(2_500);
 
 	private static final Duration PAUSE = Duration.ofMillis(500);
 

@@ -64,7 +64,8 @@ class OutcomesTests {
 		assertThat(this.lane.takeJournal()).containsExactly(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.FILTERED);
 
 		this.lane.submitCopy(1, 0, Duration.ZERO).attempt().filtered();
-		assertThat(this.lane.takeJournal()).containsExactly(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.FILTERED);
+		assertThat(this.lane.takeJournal()).as("a copy that has failed before the filter")
+			.containsExactly(RecordEvent.Kind.FILTERED);
 	}
 
 	@Test

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -56,6 +57,8 @@ class AdoptedOutcomeTests {
 
 	private final Map<String, Acknowledgment> acknowledgments = new ConcurrentHashMap<>();
 
+	private final AtomicBoolean hasFailedOnce = new AtomicBoolean();
+
 	@Test
 	void outcomesAgreeWithWhatTheListenersDid() {
 		addSwallowedFailures();
@@ -67,11 +70,11 @@ class AdoptedOutcomeTests {
 			.setAckMode(AckMode.MANUAL);
 		Listeners.Base nth = add("nth", new Listeners.OfRecord(), "fine ".repeat(15) + "acks",
 				"UNACKNOWLEDGED? ".repeat(15) + "PROCESSED");
-		dropDuplicates(add("retry", new Listeners.OfPayload(), "unwanted fine fails", "FILTERED PROCESSED FILTERED?"),
+		dropDuplicates(add("retry", new Listeners.OfPayload(), "unwanted fine fails", "FILTERED PROCESSED RECOVERED"),
 				0);
-		Listeners.Base adopted = add("restart", new Listeners.OfPayload(), "fails", "FILTERED?");
+		Listeners.Base adopted = add("restart", new Listeners.OfPayload(), "fails-once", "PROCESSED");
 		dropDuplicates(adopted, 600_000);
-		Listeners.Base annotated = add("queue", new Annotated(), "fails", "FILTERED?");
+		Listeners.Base annotated = add("queue", new Annotated(), "fails", "PROCESSED");
 
 		try (QueueApp app = QueueApp.of()
 			.prepare((context) -> this.expected.keySet().forEach((each) -> each.register(context)))
@@ -121,7 +124,15 @@ class AdoptedOutcomeTests {
 		add("index", new Listeners.OfList(), "fine named fine", "PROCESSED RECOVERED PROCESSED");
 		add("shifted-index", new Listeners.OfList(), "unwanted fine named", "FILTERED RECOVERED? RECOVERED");
 		dropDuplicates(
-				add("retry-batch", new Listeners.OfList(), "unwanted fine fails", "FILTERED FILTERED? FILTERED?"), 0);
+				add("retry-batch", new Listeners.OfList(), "unwanted fine fails", "FILTERED RECOVERED? RECOVERED?"), 0);
+		Set<String> seen = new CopyOnWriteArraySet<>();
+		Listeners.Base intercepted = add("intercepted-batch", new Listeners.OfList(), "fine fails",
+				"RECOVERED? RECOVERED?");
+		intercepted.factory.setBatchInterceptor((records, consumer) -> seen.add("batch") ? records : null);
+		recoverAfter(intercepted, new FixedBackOff(0, 1));
+		intercepted = add("intercepted", new Listeners.OfPayload(), "fails", "RECOVERED");
+		intercepted.factory.setRecordInterceptor((record, consumer) -> seen.add("record") ? record : null);
+		recoverAfter(intercepted, new FixedBackOff(0, 1));
 	}
 
 	private Listeners.Base add(String name, Listeners.Base listener, String values, String kinds) {
@@ -138,6 +149,7 @@ class AdoptedOutcomeTests {
 
 	private void handle(List<String> values, Acknowledgment acknowledgment) {
 		Assert.state(!values.contains("fails"), "declined");
+		Assert.state(!values.contains("fails-once") || this.hasFailedOnce.getAndSet(true), "declined");
 		if (values.contains("named")) {
 			throw new BatchListenerFailedException("declined", values.indexOf("named"));
 		}
@@ -191,8 +203,10 @@ class AdoptedOutcomeTests {
 		container.start();
 	}
 
-	/** Its filter only sees a record again after a restart. */
+	/** Fails once. Its filter sees the record again after a restart. */
 	public static class Annotated extends Listeners.Base {
+
+		private final AtomicBoolean hasFailed = new AtomicBoolean();
 
 		public RecordFilterStrategy<Object, Object> getFilter() {
 			Set<Long> seen = new CopyOnWriteArraySet<>();
@@ -202,7 +216,9 @@ class AdoptedOutcomeTests {
 		@QueueListener(id = "#{__listener.id}", topics = "#{__listener.topic}", groupId = "#{__listener.id}",
 				filter = "#{__listener.filter}")
 		void listen(String value) {
-			throw new QueueRetryException(Duration.ofSeconds(59));
+			if (!this.hasFailed.getAndSet(true)) {
+				throw new QueueRetryException(Duration.ofSeconds(59));
+			}
 		}
 
 	}

@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.CopyTimestamps;
@@ -26,7 +27,9 @@ import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.copies.WriteErrors;
 import io.queuestarter.internal.engine.delivery.headers.CopyRecord;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.PassedMark;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
@@ -101,8 +104,14 @@ public final class TopicMover implements Mover {
 	private ProducerRecord<byte[], byte[]> copyOf(DeadLetter letter) {
 		ConsumerRecord<byte[], byte[]> record = (this.edit != null) ? this.edit.apply(letter.record())
 				: letter.record();
+		Headers headers = DeadLetterHeaders.original(record);
+		String group = letter.group();
+		String source = letter.originTopic();
+		if (group != null && source != null) {
+			new PassedMark(group, TopicRole.merge(source)).addTo(headers, letter.record(), false);
+		}
 		return new Provenance(Origin.of(letter.record(), true), letter.merges() + 1).copy(record, topicOf(letter),
-				partitionOf(letter), DeadLetterHeaders.original(record), timestampsOf(letter).next());
+				partitionOf(letter), headers, timestampsOf(letter).next());
 	}
 
 	private CopyTimestamps timestampsOf(DeadLetter letter) {

@@ -22,6 +22,9 @@ public record HeaderHistory(int attempts, int merges) {
 	 */
 	public static final String MERGES = "kafka_queue-merges";
 
+	/** Header with the reason for which the record was copied; text. */
+	public static final String REASON = "kafka_queue-reason";
+
 	/** The history of each record in a source topic. It is compared by identity. */
 	static final HeaderHistory NONE = new HeaderHistory(0, 0);
 

@@ -92,6 +92,12 @@ public final class JournalLookup {
 	 */
 	private Map<TopicPartition, LogSpan> readSpans = Map.of();
 
+	/** The entries that say which records have had an attempt; null unless asked for. */
+	private @Nullable Set<JournalPage.Entry> attempts;
+
+	/** The timestamp from which those entries are read. */
+	private long attemptsFrom = Long.MAX_VALUE;
+
 	private long scanned;
 
 	/** Whether pages were left unread that may hold a success. */
@@ -146,6 +152,47 @@ public final class JournalLookup {
 			this.readSpans = scanner.spans(List.of(pages), timeout);
 			scan(scanner, pages, unread(pages, before), deadline(timeout), () -> false);
 		}
+	}
+
+	/**
+	 * Reads which records have had an attempt, for all records that are no older than
+	 * this one.
+	 * @throws BrowseException if the broker did not answer in time, or refused
+	 */
+	public void readAttempts(LetterScanner scanner, Origin record, Duration timeout) {
+		this.attempts = Objects.requireNonNullElseGet(this.attempts, HashSet::new);
+		this.pagesInMemory.get().forEach(this::add);
+		String topic = this.queue.settings().reportTopicOf(this.queue.group());
+		// Right after a start, the topic may be usable although it is not checked yet.
+		if (topic == null || (this.topicProblem.get() != null
+				&& this.queue.cluster().topics().withDenialBackoff().state(topic).description() == null)) {
+			this.problem = this.topicProblem.get();
+			return;
+		}
+		Deadline deadline = deadline(timeout);
+		long from = Math.max(0, record.timestamp() - PRODUCER_CLOCK_MARGIN.toMillis());
+		// Merged records have their events among those of the jobs.
+		List<TopicPartition> partitions = List.of(new TopicPartition(topic, ReportKey.Kind.SAMPLE.partition),
+				new TopicPartition(topic, ReportKey.Kind.JOB.partition));
+		Map<TopicPartition, LogSpan> spans = scanner.spans(partitions, deadline.remaining());
+		Map<TopicPartition, Long> starts = scanner.offsetsFrom(partitions, Instant.ofEpochMilli(from),
+				deadline.remaining());
+		for (TopicPartition partition : partitions) {
+			long end = Objects.requireNonNull(spans.get(partition)).end();
+			long start = hasReadAttemptsOf(record) ? Objects.requireNonNull(this.readSpans.get(partition)).end()
+					: starts.getOrDefault(partition, end);
+			scan(scanner, partition, new LogSpan(Math.min(start, end), end), deadline, () -> false);
+		}
+		this.readSpans = spans;
+		this.attemptsFrom = Math.min(this.attemptsFrom, from);
+	}
+
+	public boolean hasReadAttemptsOf(Origin record) {
+		return Math.max(0, record.timestamp()) >= this.attemptsFrom;
+	}
+
+	public boolean wasAttempted(Origin record) {
+		return this.attempts != null && this.attempts.stream().anyMatch((entry) -> entry.covers(record));
 	}
 
 	/**
@@ -230,7 +277,9 @@ public final class JournalLookup {
 		Set<String> topics = this.events.keySet().stream().map(Origin::topic).collect(Collectors.toSet());
 		for (byte[] value : this.unparsed.values()) {
 			try {
-				if (topics.stream().anyMatch(new String(value, StandardCharsets.UTF_8)::contains)) {
+				String text = new String(value, StandardCharsets.UTF_8);
+				if (topics.stream().anyMatch(text::contains)
+						|| (this.attempts != null && text.contains(RecordEvent.Kind.ATTEMPTED.name()))) {
 					add(ReportText.read(value, JournalPage.class));
 				}
 			}
@@ -242,6 +291,12 @@ public final class JournalLookup {
 	}
 
 	private void add(JournalPage page) {
+		if (this.attempts != null) {
+			page.entries()
+				.stream()
+				.filter((entry) -> entry.event().kind() == RecordEvent.Kind.ATTEMPTED)
+				.forEach(this.attempts::add);
+		}
 		this.events.forEach((record, found) -> page.entries()
 			.stream()
 			.filter((entry) -> entry.covers(record))
