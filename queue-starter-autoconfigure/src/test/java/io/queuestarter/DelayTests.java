@@ -14,6 +14,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 /**
  * Queues whose records must have a minimum age.
@@ -80,6 +81,14 @@ class DelayTests {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 			assertThat(app.bean(Handler.class).handled).containsOnlyKeys("young");
 		}
+	}
+
+	@Test
+	void delayThatOutlastsTheRetentionIsRefused() {
+		String topic = Broker.newTopic("delayed", 1, Map.of("retention.ms", "604800000"));
+
+		assertThatException().isThrownBy(app(topic).with("delay", "7d")::start)
+			.withStackTraceContaining("topic '" + topic + "' has retention.ms=604800000");
 	}
 
 	private static void send(String topic, int partition, long timestamp, String value) {

@@ -14,6 +14,7 @@ import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.ContainerProperties.AssignmentCommitOption;
 
 import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.control.topics.DelayCheck;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -81,6 +82,8 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		if (check != null && !this.queue.isStarted()) {
 			check.run();
 		}
+		// Only now has Spring's KafkaAdmin applied the application's topic settings.
+		DelayCheck.check(this.queue);
 		// Creates the consumers on the calling thread.
 		this.threads.withClassLoader(() -> {
 			if (!isRunning()) {
