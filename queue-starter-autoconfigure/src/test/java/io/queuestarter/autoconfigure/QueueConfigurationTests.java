@@ -652,17 +652,21 @@ class QueueConfigurationTests {
 	}
 
 	@Test
-	void whatOnlyPlainListenersDoIsReported() {
-		Map.of(Silent.class, "Silent.handle has @SendTo", Seeking.class,
-				"Seeking.handle is a ConsumerSeekAware, but queues do not seek", Recovering.class,
-				"Recovering.handle has a @DltHandler, which queues do not call")
-			.forEach((bean, problem) -> {
-				try (LogLines lines = LogLines.of("io.queuestarter", Level.WARN)) {
-					this.runner.withBean(bean).run((context) -> assertThat(context).hasNotFailed());
+	void sendToWithoutAResultIsReported() {
+		try (LogLines lines = LogLines.of("io.queuestarter", Level.WARN)) {
+			this.runner.withBean(Silent.class).run((context) -> assertThat(context).hasNotFailed());
 
-					assertThat(lines.texts(Level.WARN)).filteredOn((line) -> line.contains(problem)).hasSize(1);
-				}
-			});
+			assertThat(lines.texts(Level.WARN)).filteredOn((line) -> line.contains("Silent.handle has @SendTo"))
+				.hasSize(1);
+		}
+	}
+
+	@Test
+	void codeThatOnlyPlainListenersCallIsRefused() {
+		Map.of(Seeking.class, "Seeking.handle is a ConsumerSeekAware, but queues do not seek", Recovering.class,
+				"Recovering.handle has a @DltHandler, which queues do not call")
+			.forEach((bean, problem) -> this.runner.withBean(bean)
+				.run((context) -> refused(context.getStartupFailure()).hasMessageContaining(problem)));
 	}
 
 	@Test

@@ -1,7 +1,9 @@
 package io.queuestarter.internal.spring.listener.definition;
 
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
+import java.util.Arrays;
 import java.util.List;
 
 import org.slf4j.Logger;
@@ -10,8 +12,10 @@ import org.springframework.beans.BeanUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.annotation.DltHandler;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.annotation.KafkaListeners;
 import org.springframework.kafka.listener.ConsumerSeekAware;
 import org.springframework.messaging.handler.annotation.SendTo;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueLaneListener;
@@ -31,9 +35,9 @@ final class MethodWarnings {
 	}
 
 	/**
-	 * Reports features that work only for a {@code @KafkaListener} method. If the class
-	 * also has such a method, {@code ConsumerSeekAware} and {@code @DltHandler} are not
-	 * reported, because that method may need them.
+	 * Refuses features that work only for a {@code @KafkaListener}. If the class also has
+	 * such a listener, {@code ConsumerSeekAware} and {@code @DltHandler} are allowed,
+	 * because that listener may need them.
 	 */
 	static void reportUnsupported(String name, Method method) {
 		Class<?> type = method.getDeclaringClass();
@@ -46,25 +50,30 @@ final class MethodWarnings {
 			}
 			LOGGER.warn("Queue method {} has @SendTo, which queues ignore. Remove it.", name);
 		}
-		List<Method> methods = List.of(type.getDeclaredMethods());
-		// The queue annotations are meta-annotated with @KafkaListener, so exclude them.
-		if (methods.stream()
-			.anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, KafkaListener.class)
-					&& !AnnotatedElementUtils.hasAnnotation(other, QueueListener.class)
-					&& !AnnotatedElementUtils.hasAnnotation(other, QueueLaneListener.class))) {
+		List<Method> methods = List.of(ReflectionUtils.getAllDeclaredMethods(type));
+		if (hasPlainListener(type) || methods.stream().anyMatch(MethodWarnings::hasPlainListener)) {
 			return;
 		}
 		if (ConsumerSeekAware.class.isAssignableFrom(type)) {
-			LOGGER.warn("The class of queue method {} is a ConsumerSeekAware, but queues do not seek. Remove the "
-					+ "interface. To process records again, merge their dead letters, or stop the queue and reset "
-					+ "the group's offsets with kafka-consumer-groups.sh.", name);
+			throw new QueueConfigurationException(
+					"The class of queue method " + name + " is a ConsumerSeekAware, but queues do not seek.",
+					"Remove the interface, or keep the @KafkaListener. To process records again, merge their dead "
+							+ "letters, or stop the queue and reset the group's offsets with kafka-consumer-groups.sh.");
 		}
-		if (methods.stream().anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, DltHandler.class))) {
-			LOGGER.warn(
-					"The class of queue method {} has a @DltHandler, which queues do not call. "
-							+ "Remove it. To process dead letters, add a @KafkaListener for the dead-letter topic.",
-					name);
+		if (Arrays.stream(type.getDeclaredMethods())
+			.anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, DltHandler.class))) {
+			throw new QueueConfigurationException(
+					"The class of queue method " + name + " has a @DltHandler, which queues do not call.",
+					"Replace it by @QueueDeadLetterListener, or remove it.");
 		}
+	}
+
+	private static boolean hasPlainListener(AnnotatedElement element) {
+		// The queue annotations are meta-annotated with @KafkaListener.
+		return AnnotatedElementUtils.hasAnnotation(element, KafkaListeners.class)
+				|| (AnnotatedElementUtils.hasAnnotation(element, KafkaListener.class)
+						&& !AnnotatedElementUtils.hasAnnotation(element, QueueListener.class)
+						&& !AnnotatedElementUtils.hasAnnotation(element, QueueLaneListener.class));
 	}
 
 	/**
