@@ -69,6 +69,24 @@ class FilterOnceTests {
 		}
 	}
 
+	@Test
+	@Variant(of = "mergedLetterIsFilteredOnlyIfItHasNotPassed")
+	void mergedLetterOfABatchIsNotFiltered() {
+		this.payments.failure = new QueueRejectException("Declined");
+		Stream.of("fails", "unwanted", "fine").forEach(this::send);
+		try (QueueApp app = QueueApp.of()
+			.prepare((context) -> context.registerBean("batches", Batches.class, () -> new Batches(this.payments)))
+			.with("topic", this.topic)
+			.start()) {
+			QueueApp.eventually().until(() -> Broker.committedSum(this.topic, this.topic) == 3);
+			this.payments.failure = null;
+
+			Charges.runJob(app, JobAction.MERGE, new JobTarget(JobTarget.Kind.HANDLER, null));
+
+			assertThat(this.payments.paid).containsExactlyInAnyOrder("fine", "fails");
+		}
+	}
+
 	/** The later records of the key have waited, but have not been filtered. */
 	@ParameterizedTest
 	@Cases(value = { "restart" }, variants = "rebalance")
@@ -107,6 +125,16 @@ class FilterOnceTests {
 
 	private static void awaitSettled(QueueApp app, int count) {
 		QueueApp.eventually().until(() -> app.queue(Charges.ID).outcomes().acknowledgedCount() == count);
+	}
+
+	public record Batches(Payments payments) {
+
+		@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}", batchSize = "10",
+				filter = "#{__listener.payments().filter}")
+		void pay(List<String> batch) {
+			batch.forEach(this.payments::pay);
+		}
+
 	}
 
 	/** Outlives an instance, as a filter with a database does. */
