@@ -10,7 +10,7 @@ import org.springframework.kafka.listener.BatchListenerFailedException;
 
 import io.queuestarter.QueueBatchException;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.handler.decode.InvalidRecordsException;
+import io.queuestarter.internal.engine.handler.decode.PreparedMethod.InvalidRecordsException;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**

@@ -86,7 +86,7 @@ record ElementValidation(MethodParameter parameter, List<Object> groups, boolean
 			}
 		}
 		if (!failures.isEmpty()) {
-			throw new InvalidRecordsException(failures);
+			throw new PreparedMethod.InvalidRecordsException(failures);
 		}
 	}
 

@@ -1,9 +1,11 @@
 package io.queuestarter.internal.engine.handler.decode;
 
 import java.util.List;
+import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
@@ -60,6 +62,27 @@ public final class PreparedMethod extends InvocableHandlerMethod {
 		}
 		return this.delegate.invoke((this.unawaited != null) ? this.unawaited.removeFrom(message) : message,
 				providedArgs);
+	}
+
+	/**
+	 * Names the records of a batch that have failed validation. The handler was not
+	 * called, so the other records run again.
+	 */
+	@SuppressWarnings("serial") // Never leaves its worker thread
+	public static final class InvalidRecordsException extends ConversionException {
+
+		private final Map<Integer, Throwable> failures;
+
+		InvalidRecordsException(Map<Integer, Throwable> failures) {
+			super("The batch has invalid records at " + failures.keySet(), null);
+			this.failures = failures;
+		}
+
+		/** The failures by the index of their record. */
+		public Map<Integer, Throwable> failures() {
+			return this.failures;
+		}
+
 	}
 
 }
