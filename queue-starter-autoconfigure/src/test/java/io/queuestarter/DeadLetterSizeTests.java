@@ -106,22 +106,29 @@ class DeadLetterSizeTests {
 	}
 
 	@Test
-	void recordThatTheBrokerRefusesHoldsUpNoOther() {
-		String topic = Broker.newTopic("refused", 1);
+	void compactedTopicGetsItsLettersOnlyAfterTheCure() {
+		String topic = Broker.newTopic("compacted", 1);
 		Broker.createTopic(topic + "-dlq", 1,
 				Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT));
 		for (int number = 0; number < 20; number++) {
-			Broker.send(topic, (number == 7) ? null : "key-" + number, "value-" + number);
+			Broker.send(topic, "key-" + number % 2, "value-" + number);
 		}
 
 		try (QueueApp app = app(topic).start()) {
-			assertThat(DeadLetter.await(topic, 19)).hasSize(19);
+			QueueApp.eventually().until(() -> app.queue("size").copyWriter().counts().waiting() == 20);
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(app.queue("size").findings().all())
+					.anyMatch((finding) -> finding.text().contains("cleanup.policy=delete")));
+			assertThat(Broker.records(topic + "-dlq")).isEmpty();
+			assertThat(Broker.committedOffset("size", topic, 0)).isLessThan(1);
 
-			QueueApp.eventually().until(() -> app.queue("size").copyWriter().counts().published() == 19);
-			assertThat(app.queue("size").copyWriter().problem())
-				.isEqualTo("1 record is refused by '" + topic + "-dlq'; see the log for the cause");
-			assertThat(app.queue("size").copyWriter().counts().waiting()).isOne();
-			QueueApp.eventually().until(() -> Broker.committedOffset("size", topic, 0) == 7);
+			Broker.await(Broker.admin()
+				.incrementalAlterConfigs(Broker.topicConfig(topic + "-dlq",
+						Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE)))
+				.all());
+
+			assertThat(DeadLetter.await(topic, 20)).hasSize(20);
+			QueueApp.eventually().until(() -> Broker.committedOffset("size", topic, 0) == 20);
 		}
 	}
 

@@ -160,7 +160,7 @@ class OwnTransactionTests {
 
 		@Transactional
 		@QueueListener(id = "method", topics = "method", groupId = "g")
-		public void method(String name) throws IOException {
+		void method(String name) throws IOException {
 			debitAndConnect(name);
 		}
 
@@ -172,32 +172,32 @@ class OwnTransactionTests {
 
 		@jakarta.transaction.Transactional
 		@QueueListener(id = "jakarta", topics = "jakarta", groupId = "g")
-		public void jakarta(String name) throws IOException {
+		void jakarta(String name) throws IOException {
 			debitAndConnect(name);
 		}
 
 		@Transactional(noRollbackFor = SQLException.class)
 		@QueueListener(id = "other-rule", topics = "other-rule", groupId = "g")
-		public void otherRule(String name) throws IOException {
+		void otherRule(String name) throws IOException {
 			debitAndConnect(name);
 		}
 
 		@Transactional
 		@QueueListener(id = "future", topics = "future", groupId = "g")
-		public CompletableFuture<String> future(String name) {
+		CompletableFuture<String> future(String name) {
 			return debit(name) ? CompletableFuture.failedFuture(new ConnectException("refused"))
 					: CompletableFuture.completedFuture(name);
 		}
 
 		@Transactional
 		@QueueListener(id = "batch", topics = "batch", groupId = "g")
-		public void batch(List<String> names) throws IOException {
+		void batch(List<String> names) throws IOException {
 			debitAndConnect(names.get(0));
 		}
 
 		@Transactional
 		@QueueListener(id = "retry", topics = "retry", groupId = "g")
-		public void retry(String name, QueueContext context) {
+		void retry(String name, QueueContext context) {
 			if (debit(name)) {
 				context.retryAfter(Duration.ofSeconds(1));
 			}
@@ -205,31 +205,31 @@ class OwnTransactionTests {
 
 		@Transactional
 		@QueueListener(id = "reject", topics = "reject", groupId = "g")
-		public void reject(String name, QueueContext context) {
+		void reject(String name, QueueContext context) {
 			debit(name);
 			context.reject("declined");
 		}
 
 		@Transactional
 		@QueueDeadLetterListener(queue = "reject")
-		public void refund(QueueDeadLetter letter, @Nullable String name) throws IOException {
+		void refund(QueueDeadLetter letter, @Nullable String name) throws IOException {
 			debitAndConnect("refund");
 		}
 
 		@Transactional(noRollbackFor = IOException.class)
 		@QueueListener(id = "exempt", topics = "exempt", groupId = "g")
-		public void exempt(String name) throws IOException {
+		void exempt(String name) throws IOException {
 			debitAndConnect(name);
 		}
 
 		@jakarta.transaction.Transactional(dontRollbackOn = ConnectException.class)
 		@QueueListener(id = "jakarta-exempt", topics = "jakarta-exempt", groupId = "g")
-		public void jakartaExempt(String name) throws IOException {
+		void jakartaExempt(String name) throws IOException {
 			debitAndConnect(name);
 		}
 
 		@QueueListener(id = "other-bean", topics = "other-bean", groupId = "g")
-		public void otherBean(String name) throws IOException {
+		void otherBean(String name) throws IOException {
 			APPLICATION.context.getBean(Accounts.class).book(name);
 		}
 
@@ -238,7 +238,7 @@ class OwnTransactionTests {
 	static class Accounts {
 
 		@Transactional
-		public void book(String name) throws IOException {
+		void book(String name) throws IOException {
 			debitAndConnect(name);
 		}
 
@@ -249,7 +249,7 @@ class OwnTransactionTests {
 	static class ByType {
 
 		@KafkaHandler
-		public void handle(String name) throws IOException {
+		void handle(String name) throws IOException {
 			debitAndConnect(name);
 		}
 

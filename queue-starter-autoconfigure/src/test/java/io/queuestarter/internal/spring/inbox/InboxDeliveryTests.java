@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mockito.AdditionalAnswers;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -24,7 +25,6 @@ import io.queuestarter.testkit.LogLines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
-import static org.mockito.AdditionalAnswers.delegatesTo;
 import static org.mockito.Mockito.mock;
 
 /** Which records reach the handler, and which ids commit with its work. */
@@ -192,7 +192,7 @@ class InboxDeliveryTests {
 	}
 
 	private InboxCalls callsOfOwnTable() {
-		return new InboxCalls(mock(QueueInbox.class, delegatesTo(this.database.preparedInbox())),
+		return new InboxCalls(mock(QueueInbox.class, AdditionalAnswers.delegatesTo(this.database.preparedInbox())),
 				this.database.manager);
 	}
 
