@@ -117,7 +117,7 @@ class OwnTransactionTests {
 		target.setTargetBeanName("billing");
 		target.setTargetClass(Billing.class);
 		target.setBeanFactory(scope);
-		Billing handler = (Billing) new HandlerProxy(Billing.class.getMethod("method", String.class), true)
+		Billing handler = (Billing) new HandlerProxy(Billing.class.getDeclaredMethod("method", String.class), true)
 			.of(ProxyFactory.getProxy(target));
 
 		assertThatIOException().isThrownBy(() -> handler.method("scoped"));
