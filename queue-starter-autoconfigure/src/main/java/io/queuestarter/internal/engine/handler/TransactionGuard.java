@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.handler;
 
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 
 import org.jspecify.annotations.Nullable;
@@ -73,7 +74,11 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
 		if (bean instanceof ConfigurableTransactionManager manager) {
 			// The application's list may be immutable.
-			manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
+			List<TransactionExecutionListener> others = new ArrayList<>(manager.getTransactionExecutionListeners());
+			// Spring Boot has added this bean to its own manager. A second guard would
+			// count each transaction twice, so that none would be the outermost.
+			others.removeIf((listener) -> listener instanceof TransactionGuard || listener instanceof LateBeginGuard);
+			manager.setTransactionExecutionListeners(others);
 			manager.addListener(this);
 			if (bean instanceof PlatformTransactionManager blocking) {
 				manager.addListener(new LateBeginGuard(blocking));
