@@ -35,14 +35,13 @@ record HandlerProxy(Method method, boolean bypassesAsync) {
 		if (!(bean instanceof Advised proxy)) {
 			return bean;
 		}
-		Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
 		List<Advisor> advisors = new ArrayList<>();
 		for (Advisor advisor : proxy.getAdvisors()) {
-			if (advisor.getAdvice() instanceof TransactionInterceptor interceptor && applies(advisor, type)) {
+			if (advisor.getAdvice() instanceof TransactionInterceptor interceptor && applies(advisor, proxy)) {
 				advisors.addAll(new OwnTransaction(this.method, interceptor).replace(advisor));
 			}
 			else if (!(this.bypassesAsync && advisor.getAdvice() instanceof AsyncExecutionInterceptor
-					&& applies(advisor, type))) {
+					&& applies(advisor, proxy))) {
 				advisors.add(advisor);
 			}
 		}
@@ -54,6 +53,8 @@ record HandlerProxy(Method method, boolean bypassesAsync) {
 		factory.setTargetSource((target != null) ? target : proxy.getTargetSource());
 		factory.setProxyTargetClass(AopUtils.isCglibProxy(bean));
 		factory.setExposeProxy(proxy.isExposeProxy());
+		// A pointcut such as bean(billing) matches only while Spring proxies that bean.
+		factory.setPreFiltered(proxy.isPreFiltered());
 		factory.addAdvisors(advisors);
 		return factory.getProxy(bean.getClass().getClassLoader());
 	}
@@ -68,12 +69,17 @@ record HandlerProxy(Method method, boolean bypassesAsync) {
 		return (inner != null && inner != target) ? new SingletonTargetSource(inner) : null;
 	}
 
-	private boolean applies(Advisor advisor, Class<?> type) {
-		return !(advisor instanceof PointcutAdvisor some) || (some.getPointcut().getClassFilter().matches(type)
-				&& some.getPointcut().getMethodMatcher().matches(this.method, type));
+	private boolean applies(Advisor advisor, Advised proxy) {
+		Class<?> type = AopProxyUtils.ultimateTargetClass(proxy);
+		return !(advisor instanceof PointcutAdvisor some)
+				|| ((proxy.isPreFiltered() || some.getPointcut().getClassFilter().matches(type))
+						&& some.getPointcut().getMethodMatcher().matches(this.method, type));
 	}
 
-	/** A scope such as {@code @RefreshScope} replaces its bean from time to time. */
+	/**
+	 * A scope replaces its bean from time to time. The advice of {@code @RefreshScope}
+	 * passes this target by, and calls the bean itself.
+	 */
 	private final class ScopedTarget implements TargetSource {
 
 		private final SimpleBeanTargetSource scope;

@@ -6,6 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.net.ConnectException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.ClassFilter;
+import org.springframework.aop.MethodBeforeAdvice;
+import org.springframework.aop.Pointcut;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.ComposablePointcut;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.target.SimpleBeanTargetSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
@@ -31,6 +37,7 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
@@ -123,6 +130,28 @@ class OwnTransactionTests {
 		assertThatIOException().isThrownBy(() -> handler.method("scoped"));
 
 		assertThat(debits("scoped")).isZero();
+	}
+
+	/**
+	 * The class filter of AspectJ's {@code bean(…)} matches only while Spring proxies
+	 * that bean.
+	 */
+	@Test
+	void adviceThatSpringHasChosenByTheBeansNameStays() throws Exception {
+		Pointcut byName = new ComposablePointcut((ClassFilter) (type) -> false);
+		List<String> audited = new ArrayList<>();
+		ProxyFactory bean = new ProxyFactory(new Billing());
+		bean.setPreFiltered(true);
+		bean.addAdvisor(new DefaultPointcutAdvisor(byName,
+				(MethodBeforeAdvice) (method, arguments, target) -> audited.add(method.getName())));
+		bean.addAdvisor(new DefaultPointcutAdvisor(APPLICATION.context.getBean(TransactionInterceptor.class)));
+		Billing handler = (Billing) new HandlerProxy(Billing.class.getDeclaredMethod("method", String.class), true)
+			.of(bean.getProxy());
+
+		assertThatIOException().isThrownBy(() -> handler.method("audited"));
+
+		assertThat(audited).containsExactly("method");
+		assertThat(debits("audited")).isZero();
 	}
 
 	private static int debits(String name) {
