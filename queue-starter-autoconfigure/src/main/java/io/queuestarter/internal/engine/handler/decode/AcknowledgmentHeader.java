@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaHeaders;
@@ -45,40 +44,27 @@ final class AcknowledgmentHeader {
 				.map((each) -> (each instanceof Message<?> inner) ? removeFrom(inner) : each)
 				.collect(Collectors.toCollection(ArrayList::new));
 		}
-		return new GenericMessage<>(payload, new WatchedHeaders(message.getHeaders()));
+		OnDemandHeaders headers = (message.getHeaders() instanceof OnDemandHeaders own) ? own
+				: new OnDemandHeaders(message::getHeaders);
+		headers.withhold(this);
+		return (headers == message.getHeaders() && payload == message.getPayload()) ? message
+				: new GenericMessage<>(payload, headers);
+	}
+
+	static MessageHeaders without(MessageHeaders all) {
+		return new OtherHeaders(all);
 	}
 
 	/**
 	 * The attempt does not fail, because code that serves each of Spring Kafka's ack
 	 * modes looks for the header, too.
 	 */
-	private void noteLookup(Object name) {
+	void noteLookup(Object name) {
 		if (KafkaHeaders.ACKNOWLEDGMENT.equals(name) && !this.hasWarned.getAndSet(true)) {
 			LOGGER.warn("{}.{} looks for an Acknowledgment in the message headers, and finds none. "
 					+ "If its work continues on another thread, add a parameter of type Acknowledgment, so that the queue waits",
 					this.handler.getDeclaringClass().getSimpleName(), this.handler.getName());
 		}
-	}
-
-	@SuppressWarnings("serial") // Replaced by plain headers
-	private final class WatchedHeaders extends OnDemandHeaders {
-
-		WatchedHeaders(MessageHeaders all) {
-			super(() -> new OtherHeaders(all));
-		}
-
-		@Override
-		public @Nullable Object get(Object key) {
-			noteLookup(key);
-			return super.get(key);
-		}
-
-		@Override
-		public <T> @Nullable T get(Object key, Class<T> type) {
-			noteLookup(key);
-			return super.get(key, type);
-		}
-
 	}
 
 	/** Unlike the public constructor, this one generates no id and no timestamp. */

@@ -14,7 +14,7 @@ import org.springframework.messaging.MessageHeaders;
  * They equal other headers with the same content. The reverse does not hold: {@code
  * equals} of a plain {@link MessageHeaders} returns {@code false} for these.
  */
-class OnDemandHeaders extends MessageHeaders {
+final class OnDemandHeaders extends MessageHeaders {
 
 	private static final long serialVersionUID = 1L;
 
@@ -26,15 +26,33 @@ class OnDemandHeaders extends MessageHeaders {
 	 */
 	private transient volatile Object state;
 
+	/** Volatile; set before the handler gets these headers. */
+	private transient volatile @Nullable AcknowledgmentHeader withheld;
+
 	OnDemandHeaders(Source source) {
 		super(null, ID_VALUE_NONE, NO_TIMESTAMP);
 		this.state = source;
 	}
 
+	/** Leaves the acknowledgment out. That costs nothing unless the headers are read. */
+	void withhold(AcknowledgmentHeader header) {
+		this.withheld = header;
+		if (this.state instanceof MessageHeaders made) {
+			this.state = AcknowledgmentHeader.without(made);
+		}
+	}
+
+	private void noteLookup(Object key) {
+		AcknowledgmentHeader header = this.withheld;
+		if (header != null) {
+			header.noteLookup(key);
+		}
+	}
+
 	private MessageHeaders delegate() {
 		Object current = this.state;
 		if (current instanceof Source source) {
-			current = source.make();
+			current = (this.withheld != null) ? AcknowledgmentHeader.without(source.make()) : source.make();
 			this.state = current;
 		}
 		return (MessageHeaders) current;
@@ -47,11 +65,13 @@ class OnDemandHeaders extends MessageHeaders {
 
 	@Override
 	public @Nullable Object get(Object key) {
+		noteLookup(key);
 		return delegate().get(key);
 	}
 
 	@Override
 	public <T> @Nullable T get(Object key, Class<T> type) {
+		noteLookup(key);
 		return delegate().get(key, type);
 	}
 
@@ -106,7 +126,7 @@ class OnDemandHeaders extends MessageHeaders {
 	}
 
 	/** Serialized as plain message headers. */
-	Object writeReplace() {
+	private Object writeReplace() {
 		return delegate();
 	}
 
