@@ -1,8 +1,8 @@
 package io.queuestarter.internal.spring.adopt;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -23,7 +23,6 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.reflect.PrivateField;
-import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.spring.inbox.Inbox;
 
 /**
@@ -36,7 +35,9 @@ final class ReplyTemplate implements MethodInterceptor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ReplyTemplate.class);
 
-	/** Gets the results of the replies that the thread sends for a queue. */
+	/**
+	 * Gets the results of the replies that the thread sends for an asynchronous result.
+	 */
 	private static final ThreadLocal<@Nullable List<CompletableFuture<?>>> REPLIES = new ThreadLocal<>();
 
 	private final LogLimit warnings = new LogLimit(TimeSource.SYSTEM::nanoTime);
@@ -85,23 +86,6 @@ final class ReplyTemplate implements MethodInterceptor {
 		}
 	}
 
-	/** Runs the adapter, waits for its replies, and throws if one has failed. */
-	@SuppressWarnings("FutureReturnValueIgnored")
-	static void runAndAwaitReplies(Runnable adapter) {
-		List<CompletableFuture<?>> replies = new ArrayList<>();
-		collect(replies, adapter);
-		CallSends sends = replies.isEmpty() ? null : CallSends.ofWorker().orElse(null);
-		if (sends != null) {
-			try {
-				replies.forEach((reply) -> CallSends.track("The listener's reply", () -> reply));
-				sends.handlerReturned();
-			}
-			finally {
-				sends.forget();
-			}
-		}
-	}
-
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) {
 		if (!invocation.getMethod().getName().equals("send")) {
@@ -113,7 +97,9 @@ final class ReplyTemplate implements MethodInterceptor {
 			// The adapter ignores the result.
 			return new CompletableFuture<>();
 		}
-		List<CompletableFuture<?>> replies = REPLIES.get();
+		List<CompletableFuture<?>> replies = Optional.ofNullable(REPLIES.get())
+			.or(() -> WatchedCall.current().map(WatchedCall::replies))
+			.orElse(null);
 		try {
 			Object result = forward(invocation);
 			if (replies != null && result instanceof CompletableFuture<?> reply) {

@@ -1,7 +1,9 @@
 package io.queuestarter.internal.spring.adopt;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -10,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.handler.EarlierPasses;
 
@@ -41,6 +44,9 @@ final class WatchedCall {
 
 	private @Nullable Throwable failure;
 
+	/** Null until the adapter sends a reply. */
+	private @Nullable List<CompletableFuture<?>> replies;
+
 	/**
 	 * Creates a call.
 	 * @param passed gets the records that have passed the filter
@@ -67,7 +73,8 @@ final class WatchedCall {
 		WatchedCall outer = CURRENT.get();
 		CURRENT.set(this);
 		try {
-			ReplyTemplate.runAndAwaitReplies(code);
+			code.run();
+			awaitReplies();
 			// An advice may have caught it, and the inbox would then store the ids.
 			if (this.refusal != null) {
 				throw this.refusal;
@@ -76,6 +83,28 @@ final class WatchedCall {
 		}
 		finally {
 			CURRENT.set(outer);
+		}
+	}
+
+	/** Gets the results of the replies that the adapter sends during the call. */
+	List<CompletableFuture<?>> replies() {
+		if (this.replies == null) {
+			this.replies = new ArrayList<>();
+		}
+		return this.replies;
+	}
+
+	@SuppressWarnings("FutureReturnValueIgnored")
+	private void awaitReplies() {
+		CallSends sends = (this.replies != null) ? CallSends.ofWorker().orElse(null) : null;
+		if (sends != null) {
+			try {
+				replies().forEach((reply) -> CallSends.track("The listener's reply", () -> reply));
+				sends.handlerReturned();
+			}
+			finally {
+				sends.forget();
+			}
 		}
 	}
 
