@@ -327,15 +327,16 @@ class ArchitectureTests {
 		boolean creates = access.getName().equals("<init>")
 				&& Stream.of(Thread.class, Timer.class, ThreadPoolExecutor.class, CustomizableThreadCreator.class)
 					.anyMatch(owner::isAssignableTo);
-		// The compiler's bridge only calls the method that overrides it.
-		if (access.getOrigin().getModifiers().contains(JavaModifier.BRIDGE)) {
-			return false;
-		}
 		if (owner.isAssignableTo(ForkJoinPool.class)) {
 			return !access.getName().matches("commonPool|awaitQuiescence");
 		}
 		if (creates || owner.isEquivalentTo(Executors.class)) {
 			return !signature.contains(ThreadFactory.class.getName());
+		}
+		// A future that overrides such a method gets a bridge, which only calls that
+		// method.
+		if (owner.equals(access.getOriginOwner()) && access.getOrigin().getModifiers().contains(JavaModifier.BRIDGE)) {
+			return false;
 		}
 		return owner.isAssignableTo(CompletionStage.class) && access.getName().matches(".*Async|delayedExecutor")
 				&& !signature.contains(Executor.class.getName());
