@@ -87,7 +87,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				call.expectAsyncResult();
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
 				// A handler that acknowledges in thenAccept never hears of a failed send.
-				call.sends().then(() -> {
+				call.sends().then(call.attempts(), () -> {
 				});
 			}
 			case STAGE, MONO, PLAIN_FUTURE, JOB, DETACHED, ALL -> {
@@ -105,6 +105,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private @Nullable Object invoke(HandlerCall call, Message<?> message, @Nullable Object[] providedArgs)
 			throws Exception {
+		call.sends().begun();
 		try {
 			Object result = this.invocation.invoke(message, providedArgs, call::requireOpen);
 			call.called();

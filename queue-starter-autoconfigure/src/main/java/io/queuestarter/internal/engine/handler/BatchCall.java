@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.IntStream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -270,7 +271,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	private void handled(List<Attempt> records) {
-		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.callSends.then(() -> settle(records))),
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.callSends.then(records, () -> settle(records))),
 				this::rolledBack);
 	}
 
@@ -329,9 +330,11 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	public void failed(Throwable error) {
 		List<Attempt> records = this.passedToHandler;
 		BatchFailures failures = BatchFailures.of(error, records);
-		// The other records may count as processed, which needs their sends.
-		if (!failures.named().isEmpty() && failures.named().size() < records.size() && !this.undone) {
-			this.callSends.then(() -> apply(failures, error, records));
+		List<Attempt> done = this.undone ? List.of()
+				: IntStream.range(0, records.size()).filter(failures::isDone).mapToObj(records::get).toList();
+		// These records count as processed only with their sends.
+		if (!done.isEmpty()) {
+			this.callSends.then(done, () -> apply(failures, error, records));
 		}
 		else {
 			apply(failures, error, records);
@@ -353,7 +356,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 			else if (failures.named().isEmpty()) {
 				this.resultListener.failedTogether(attempt, error);
 			}
-			else if (index < failures.reached() && !this.undone) {
+			else if (failures.isDone(index) && !this.undone) {
 				this.resultListener.handled(attempt);
 			}
 			else {

@@ -28,6 +28,11 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 
 	private static final BatchFailures WHOLE = new BatchFailures(Map.of(), 0);
 
+	/** Whether the handler has got past a record without a failure. */
+	boolean isDone(int index) {
+		return index < this.reached && !this.named.containsKey(index);
+	}
+
 	static BatchFailures of(Throwable error, List<Attempt> records) {
 		if (Failures.isOutOfMemory(error)) {
 			return allFailed(error, records.size());

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.handler;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -23,7 +24,10 @@ import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
+
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 
 /**
  * Rolls back the transaction of a {@code @Transactional} handler whenever its attempt
@@ -78,13 +82,20 @@ record OwnTransaction(Method handler, TransactionInterceptor original) implement
 	private @Nullable Object callInTransaction(MethodInvocation invocation) throws Throwable {
 		Object result = invocation.proceed();
 		TransactionGuard.Call call = TransactionGuard.current();
-		if (call != null && call.hasReportedFailure() && isHandler(invocation.getMethod())) {
+		if (call == null || !isHandler(invocation.getMethod())) {
+			return result;
+		}
+		if (call.hasReportedFailure()) {
 			try {
 				TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
 			}
 			catch (NoTransactionException ex) {
 				LOGGER.debug("{} has no transaction on its thread to roll back", this.handler, ex);
 			}
+		}
+		else if (result instanceof Future && TransactionSynchronizationManager.isActualTransactionActive()
+				&& !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+			CallSends.ofWorker().ifPresent(CallSends::futureReturned);
 		}
 		return result;
 	}

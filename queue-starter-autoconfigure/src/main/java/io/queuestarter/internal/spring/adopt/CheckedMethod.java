@@ -3,12 +3,15 @@ package io.queuestarter.internal.spring.adopt;
 import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.adapter.AdapterUtils;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
+import io.queuestarter.QueueBatchException;
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.handler.CheckedInvocation;
+import io.queuestarter.internal.engine.handler.Failures;
 
 /**
  * Wraps a {@code @KafkaListener} method that runs as a queue, so that it is not called if
@@ -28,6 +31,7 @@ final class CheckedMethod extends InvocableHandlerMethod {
 	@Override
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
 		Optional<CallSends> sends = CallSends.ofWorker();
+		sends.ifPresent(CallSends::begun);
 		boolean isAsync = false;
 		try {
 			Object result = this.invocation.invoke(message, providedArgs,
@@ -41,6 +45,11 @@ final class CheckedMethod extends InvocableHandlerMethod {
 		}
 		catch (Exception ex) {
 			sends.ifPresent(CallSends::handlerThrew);
+			// Other records of the batch would count as processed, which needs their
+			// sends.
+			if (Failures.chain(ex).stream().anyMatch(CheckedMethod::namesRecords)) {
+				sends.ifPresent(CallSends::await);
+			}
 			throw ex;
 		}
 		finally {
@@ -48,6 +57,10 @@ final class CheckedMethod extends InvocableHandlerMethod {
 				sends.ifPresent(CallSends::forget);
 			}
 		}
+	}
+
+	private static boolean namesRecords(Throwable error) {
+		return error instanceof BatchListenerFailedException || error instanceof QueueBatchException;
 	}
 
 }

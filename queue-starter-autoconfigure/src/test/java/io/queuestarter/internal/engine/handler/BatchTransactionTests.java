@@ -81,6 +81,25 @@ class BatchTransactionTests {
 			.isEqualTo(isStored ? List.of("handled", "failed") : List.of("failedTogether", "failedTogether"));
 	}
 
+	/** The letter says that the work is done, so an operator would purge the record. */
+	@Test
+	void failedSendAfterACommitRejectsNoRecordWhoseWorkIsMissing() {
+		List<Attempt> attempts = twoAttempts();
+		Manager manager = new Manager();
+		new TransactionGuard().postProcessAfterInitialization(manager, "manager");
+		BatchCall call = new BatchCall(attempts, this.answers, (size) -> 0, BatchOrder.NONE);
+		call.enter();
+		new TransactionTemplate(manager).executeWithoutResult((first) -> {
+		});
+		CallSends.track("The send", () -> CompletableFuture.failedFuture(new IllegalStateException("refused")));
+
+		call.failed(new BatchListenerFailedException("bad", 1));
+		call.leave();
+
+		assertThat(attempts).extracting(Attempt::isDecided).containsExactly(true, false);
+		assertThat(this.answers.received()).containsOnlyOnce("failed").endsWith("failedTogether");
+	}
+
 	private List<Attempt> twoAttempts() {
 		Duration timeout = Duration.ofSeconds(30);
 		PartitionRange range = Records.range(new Dispatcher<>(8, 0, Runnable::run, (task, slot) -> true, () -> {

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -117,6 +118,32 @@ class HandlerSendTests {
 	void handlerWithItsOwnTimeLimitIsNotHeldUp() {
 		assertThat(attemptsOf(() -> assertThatExceptionOfType(TimeoutException.class)
 			.isThrownBy(() -> send(new CompletableFuture<>()).get(1, TimeUnit.MILLISECONDS)))).isOne();
+	}
+
+	@Test
+	void handlerWithAStageForItsOwnTimeLimitIsNotHeldUp() {
+		CompletableFuture<String> noted = new CompletableFuture<>();
+		HANDLERS.body = () -> {
+			CompletableFuture<String> answer = noted.isDone() ? stored() : new CompletableFuture<>();
+			CompletableFuture<String> result = send(answer).thenApply(String::trim);
+			result.exceptionally((error) -> "late").thenAccept(noted::complete);
+			result.orTimeout(1, TimeUnit.MILLISECONDS);
+			noted.join();
+		};
+
+		assertThat(queues.send("void", "trip").awaitProcessed().attempts()).isOne();
+		assertThat(noted).isCompletedWithValue("late");
+	}
+
+	@Test
+	void commitOfAFilterDoesNotPreventTheRetry() {
+		HANDLERS.body = () -> {
+			HANDLERS.body = () -> send(stored());
+			send(refusal());
+		};
+
+		assertThat(queues.send("filtered", "trip").awaitProcessed().attempts()).isEqualTo(2);
+		assertThat(debits()).as("rows of the filter").isOne();
 	}
 
 	@Test
@@ -275,7 +302,7 @@ class HandlerSendTests {
 		});
 	}
 
-	static class Handlers {
+	public static class Handlers {
 
 		Runnable body;
 
@@ -289,6 +316,19 @@ class HandlerSendTests {
 		/** The wait for a send takes real time. */
 		@QueueListener(id = "quick", topics = "quick", groupId = "g", timeout = "100ms")
 		void quick(String trip) {
+			this.body.run();
+		}
+
+		public RecordFilterStrategy<Object, Object> getFilter() {
+			return (record) -> {
+				debit(() -> {
+				});
+				return false;
+			};
+		}
+
+		@QueueListener(id = "filtered", topics = "filtered", groupId = "g", filter = "#{__listener.filter}")
+		void filtered(String trip) {
 			this.body.run();
 		}
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 import javax.sql.DataSource;
 
@@ -43,6 +44,7 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.test.QueueSimulator;
 import io.queuestarter.testkit.Database;
 
@@ -77,7 +79,8 @@ class OwnTransactionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "method", "composed", "jakarta", "class", "interface", "future", "other-rule", "retry" })
+	@ValueSource(strings = { "method", "composed", "jakarta", "class", "interface", "future", "logged-send",
+			"other-rule", "retry" })
 	void failedAttemptIsRolledBack(String queue) {
 		assertThat(queues.send(queue, queue).awaitProcessed().attempts()).isEqualTo(2);
 
@@ -216,6 +219,23 @@ class OwnTransactionTests {
 		CompletableFuture<String> future(String name) {
 			return debit(name) ? CompletableFuture.failedFuture(new ConnectException("refused"))
 					: CompletableFuture.completedFuture(name);
+		}
+
+		/** The stage for failures passes the failure on to the queue. */
+		@Transactional
+		@QueueListener(id = "logged-send", topics = "logged-send", groupId = "g")
+		CompletableFuture<String> loggedSend(String name) {
+			CompletableFuture<String> answer = new CompletableFuture<>();
+			CompletableFuture<String> result = CallSends.track("The send", () -> answer)
+				.whenComplete((stored, error) -> {
+				});
+			if (debit(name)) {
+				answer.orTimeout(50, TimeUnit.MILLISECONDS);
+			}
+			else {
+				answer.complete("stored");
+			}
+			return result;
 		}
 
 		@Transactional

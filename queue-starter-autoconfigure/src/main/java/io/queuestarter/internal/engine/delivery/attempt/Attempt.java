@@ -364,7 +364,8 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void handled() {
 		AfterCommit.run(
-				() -> OpenSends.after(this.sends, () -> this.callSends.then(() -> this.resultListener.handled(this))),
+				() -> OpenSends.after(this.sends,
+						() -> this.callSends.then(attempts(), () -> this.resultListener.handled(this))),
 				this::rolledBack);
 	}
 

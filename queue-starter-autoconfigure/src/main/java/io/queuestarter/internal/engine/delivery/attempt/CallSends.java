@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.delivery.attempt;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +54,9 @@ public final class CallSends {
 	/** Null until the first send, because most calls have none. */
 	@GuardedBy("this")
 	private @Nullable Set<Send> unfinishedOrFailed;
+
+	/** Volatile; spares a call without sends the lock. */
+	private volatile boolean hasSent;
 
 	/** Volatile; the thread that runs the handler, while it does. */
 	private volatile @Nullable Thread worker;
@@ -114,6 +118,7 @@ public final class CallSends {
 				this.unfinishedOrFailed = new LinkedHashSet<>();
 			}
 			this.unfinishedOrFailed.add(send);
+			this.hasSent = true;
 		}
 		answer.whenComplete((value, error) -> {
 			send.error = error;
@@ -151,20 +156,32 @@ public final class CallSends {
 		send.finished.complete(true);
 	}
 
-	private synchronized @Nullable Send find(Predicate<Send> wanted) {
-		return (this.unfinishedOrFailed != null)
-				? this.unfinishedOrFailed.stream().filter(wanted).findFirst().orElse(null) : null;
+	private @Nullable Send find(Predicate<Send> wanted) {
+		if (!this.hasSent) {
+			return null;
+		}
+		synchronized (this) {
+			return (this.unfinishedOrFailed != null)
+					? this.unfinishedOrFailed.stream().filter(wanted).findFirst().orElse(null) : null;
+		}
 	}
 
 	/**
 	 * Drops the sends so far, because an adopted listener may be called again within the
 	 * same attempt.
 	 */
-	public synchronized void forget() {
-		this.unfinishedOrFailed = null;
+	public void forget() {
+		if (this.hasSent) {
+			synchronized (this) {
+				this.unfinishedOrFailed = null;
+			}
+		}
 	}
 
-	/** The worker has begun an outermost transaction that may write. */
+	/**
+	 * The worker calls the handler, or has begun an outermost transaction that may write.
+	 * So an earlier commit, such as that of a filter, does not hold the call's work.
+	 */
 	public void begun() {
 		this.isCommitted = false;
 	}
@@ -196,6 +213,26 @@ public final class CallSends {
 	 */
 	public void await() {
 		await(!TransactionSynchronizationManager.isActualTransactionActive());
+	}
+
+	/**
+	 * Waits for the sends of a handler that returns a future from its open transaction. A
+	 * failed send gets a moment to fail that future, so that Spring rolls back. The
+	 * moment is short, because its callbacks may need the locks of that transaction.
+	 * Worker thread only.
+	 * @throws QueueException if one has failed unwatched, or has no answer in time
+	 */
+	public void futureReturned() {
+		if (isDecided()) {
+			return;
+		}
+		await(false);
+		Send failed;
+		do {
+			failed = find((send) -> send.error != null && !send.finished.isDone());
+		}
+		while (failed != null
+				&& failed.finished.copy().completeOnTimeout(false, MARGIN_NANOS, TimeUnit.NANOSECONDS).join());
 	}
 
 	private void await(boolean withCallbacks) {
@@ -243,7 +280,7 @@ public final class CallSends {
 			await();
 		}
 		catch (QueueException ex) {
-			throw rejectIfCommitted(ex) ? new AttemptEndedException() : ex;
+			throw rejectIfCommitted(this.call.attempts(), ex) ? new AttemptEndedException() : ex;
 		}
 	}
 
@@ -254,7 +291,7 @@ public final class CallSends {
 	 */
 	public void handlerThrew() {
 		Send failed = find((send) -> send.isInCommit && send.error != null);
-		if (failed != null && rejectIfCommitted(failed.failure())) {
+		if (failed != null && rejectIfCommitted(this.call.attempts(), failed.failure())) {
 			throw new AttemptEndedException();
 		}
 	}
@@ -262,10 +299,13 @@ public final class CallSends {
 	/**
 	 * Reports a success once the sends have ended, or fails the call instead. Never
 	 * blocks. A running commit is awaited too, because its callbacks may still send.
+	 * @param done the records whose work the handler has done. No other record of a batch
+	 * may get a letter that calls its work committed
 	 */
-	public void then(Runnable success) {
+	public void then(List<Attempt> done, Runnable success) {
 		whenEnded(success, (failure) -> {
-			if (!isDecided() && !rejectIfCommitted(failure)) {
+			rejectIfCommitted(done, failure);
+			if (!isDecided()) {
 				this.call.failed(failure);
 			}
 		});
@@ -298,11 +338,11 @@ public final class CallSends {
 		}
 	}
 
-	private boolean rejectIfCommitted(QueueException failure) {
+	private boolean rejectIfCommitted(List<Attempt> done, QueueException failure) {
 		if (!this.isCommitted) {
 			return false;
 		}
-		for (Attempt attempt : this.call.attempts()) {
+		for (Attempt attempt : done) {
 			attempt.partlyCommitted(new QueuePartialCommitException(failure));
 		}
 		return true;

@@ -54,6 +54,16 @@ final class SendFuture<T> extends CompletableFuture<T> {
 		return derived;
 	}
 
+	/** The timer of {@code orTimeout} calls this. */
+	@Override
+	public boolean completeExceptionally(Throwable error) {
+		boolean isCompleted = super.completeExceptionally(error);
+		if (isWatched()) {
+			this.joined.complete(true);
+		}
+		return isCompleted;
+	}
+
 	@Override
 	public T join() {
 		watch();
