@@ -71,6 +71,7 @@ import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.internal.spring.listener.definition.QueueSettingsSource;
 import io.queuestarter.internal.spring.registry.RuntimeQueues;
 import io.queuestarter.internal.spring.registry.UnregisteredQueues;
+import io.queuestarter.internal.spring.send.EventListenerFailures;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.QueueSnapshots;
@@ -126,6 +127,12 @@ public final class KafkaQueueAutoConfiguration {
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	static TransactionGuard queueStarterTransactionGuard() {
 		return new TransactionGuard();
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static EventListenerFailures queueStarterEventListenerFailures(ApplicationContext context) {
+		return new EventListenerFailures(context);
 	}
 
 	@Bean

@@ -18,6 +18,7 @@ import java.util.function.Supplier;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import io.queuestarter.QueueException;
@@ -32,7 +33,7 @@ import io.queuestarter.QueuePartialCommitException;
 /*
  * A send belongs to the call if the worker makes it, or a callback of an earlier send. So
  * a send is first "answered", and "finished" only after its callbacks have run. An open
- * transaction waits only for the answers, because a callback may need its locks.
+ * transaction waits only briefly for those, because a callback may need its locks.
  *
  * Each commit waits for the sends so far. So if a send fails although the call's last
  * transaction has committed, it was made after that commit. A retry would repeat the
@@ -48,6 +49,8 @@ public final class CallSends {
 	 * shorter time. Its failure then counts as an outage, and not as a slow record.
 	 */
 	private static final long MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	private static final String NO_ANSWER = " got no answer from Kafka within the attempt's timeout";
 
 	private final HandlerCall call;
 
@@ -98,21 +101,42 @@ public final class CallSends {
 		if (current == null) {
 			return send.get();
 		}
+		CompletableFuture<Boolean> answered = new CompletableFuture<>();
+		if (current.commit != null && current.isCommitted) {
+			current.rejectBeforeTimeout(name, answered);
+		}
 		try {
-			return current.add(name, send.get());
+			return current.add(name, send.get(), answered);
 		}
 		catch (RuntimeException ex) {
 			// Spring only logs the exception of a @TransactionalEventListener.
 			if (current.commit != null) {
-				current.add(name, CompletableFuture.failedFuture(ex));
+				current.add(name, CompletableFuture.failedFuture(ex), answered);
 			}
+			answered.complete(true);
 			throw ex;
 		}
 	}
 
-	private <T> CompletableFuture<T> add(String name, CompletableFuture<T> answer) {
+	/**
+	 * A callback of the commit can block in its send, or in a join. A timeout would then
+	 * retry the committed work, so the records are rejected just before it.
+	 */
+	private void rejectBeforeTimeout(String name, CompletableFuture<Boolean> answered) {
+		answered.copy()
+			.completeOnTimeout(false, remainingNanos() - marginNanos(), TimeUnit.NANOSECONDS)
+			.thenAccept((isInTime) -> {
+				if (!isInTime) {
+					this.call.run(() -> rejectIfCommitted(this.call.attempts(),
+							new QueueException(name + NO_ANSWER, new TimeoutException())));
+				}
+			});
+	}
+
+	private <T> CompletableFuture<T> add(String name, CompletableFuture<T> answer,
+			CompletableFuture<Boolean> answered) {
 		SendFuture<T> result = new SendFuture<>();
-		Send send = new Send(name, result, this.commit != null);
+		Send send = new Send(name, result, answered, this.commit != null);
 		synchronized (this) {
 			if (this.unfinishedOrFailed == null) {
 				this.unfinishedOrFailed = new LinkedHashSet<>();
@@ -192,9 +216,39 @@ public final class CallSends {
 	 */
 	public void beforeCommit(TransactionExecution transaction) {
 		if (!isDecided()) {
-			await(false);
+			awaitInTransaction();
 		}
 		this.commit = new Commit(transaction, new CompletableFuture<>());
+		if (TransactionSynchronizationManager.isSynchronizationActive()) {
+			TransactionSynchronizationManager.registerSynchronization(new FirstCallback());
+		}
+	}
+
+	/**
+	 * Waits for the answers, and a moment for their callbacks, which may send or fail the
+	 * handler's future. The moment is short, because they may need the transaction's
+	 * locks.
+	 */
+	private void awaitInTransaction() {
+		Send running;
+		do {
+			await(false);
+			running = find((send) -> !send.finished.isDone());
+		}
+		while (running != null
+				&& running.finished.copy().completeOnTimeout(false, marginNanos(), TimeUnit.NANOSECONDS).join());
+		await(false);
+	}
+
+	/**
+	 * Notes an exception that a callback of the commit has thrown. If a send has caused
+	 * it, the callback has not dealt with that failure. Worker thread only.
+	 */
+	public void callbackThrew(List<Throwable> causes) {
+		Send failed = find((send) -> send.isInCommit && send.error != null && causes.contains(send.cause()));
+		if (failed != null) {
+			failed.hasEscaped = true;
+		}
 	}
 
 	/** A transaction of the worker has ended, and its callbacks have run. */
@@ -217,28 +271,20 @@ public final class CallSends {
 
 	/**
 	 * Waits for the sends of a handler that returns a future from its open transaction. A
-	 * failed send gets a moment to fail that future, so that Spring rolls back. The
-	 * moment is short, because its callbacks may need the locks of that transaction.
-	 * Worker thread only.
+	 * failed send can then fail that future, so that Spring rolls back. Worker thread
+	 * only.
 	 * @throws QueueException if one has failed unwatched, or has no answer in time
 	 */
 	public void futureReturned() {
-		if (isDecided()) {
-			return;
+		if (!isDecided()) {
+			awaitInTransaction();
 		}
-		await(false);
-		Send failed;
-		do {
-			failed = find((send) -> send.error != null && !send.finished.isDone());
-		}
-		while (failed != null
-				&& failed.finished.copy().completeOnTimeout(false, MARGIN_NANOS, TimeUnit.NANOSECONDS).join());
 	}
 
 	private void await(boolean withCallbacks) {
 		Predicate<Send> isPending = (send) -> !send.end(withCallbacks).isDone();
 		Send pending = find(isPending);
-		long marginNanos = (pending != null) ? Math.min(MARGIN_NANOS, remainingNanos() / 10) : 0;
+		long marginNanos = (pending != null) ? marginNanos() : 0;
 		while (pending != null) {
 			try {
 				pending.end(withCallbacks).get(remainingNanos() - marginNanos, TimeUnit.NANOSECONDS);
@@ -248,7 +294,7 @@ public final class CallSends {
 				throw new QueueException(pending.name + " had no answer when its attempt was cancelled", ex);
 			}
 			catch (TimeoutException | ExecutionException ex) {
-				throw new QueueException(pending.name + " got no answer from Kafka within the attempt's timeout", ex);
+				throw new QueueException(pending.name + NO_ANSWER, ex);
 			}
 			pending = find(isPending);
 		}
@@ -256,6 +302,10 @@ public final class CallSends {
 		if (failed != null) {
 			throw failed.failure();
 		}
+	}
+
+	private long marginNanos() {
+		return Math.min(MARGIN_NANOS, remainingNanos() / 10);
 	}
 
 	private long remainingNanos() {
@@ -355,6 +405,21 @@ public final class CallSends {
 	private record Commit(TransactionExecution transaction, CompletableFuture<Boolean> end) {
 	}
 
+	/** Notes the commit before the application's callbacks run. */
+	private final class FirstCallback implements TransactionSynchronization {
+
+		@Override
+		public int getOrder() {
+			return HIGHEST_PRECEDENCE;
+		}
+
+		@Override
+		public void afterCommit() {
+			CallSends.this.isCommitted = true;
+		}
+
+	}
+
 	private static final class Send {
 
 		private final String name;
@@ -364,16 +429,20 @@ public final class CallSends {
 		/** Whether a callback of a commit has made it. */
 		private final boolean isInCommit;
 
-		private final CompletableFuture<Boolean> answered = new CompletableFuture<>();
+		private final CompletableFuture<Boolean> answered;
 
 		private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
 
 		/** Volatile; set before the send counts as answered. */
 		private volatile @Nullable Throwable error;
 
-		Send(String name, SendFuture<?> result, boolean isInCommit) {
+		/** Volatile; whether the callback that has joined it has thrown its failure. */
+		private volatile boolean hasEscaped;
+
+		Send(String name, SendFuture<?> result, CompletableFuture<Boolean> answered, boolean isInCommit) {
 			this.name = name;
 			this.result = result;
+			this.answered = answered;
 			this.isInCommit = isInCommit;
 		}
 
@@ -382,13 +451,16 @@ public final class CallSends {
 		}
 
 		boolean hasFailedUnwatched() {
-			return this.error != null && !this.result.isWatched();
+			return this.error != null && (this.hasEscaped || !this.result.isWatched());
 		}
 
 		QueueException failure() {
+			return new QueueException(this.name + " has failed", cause());
+		}
+
+		@Nullable Throwable cause() {
 			Throwable cause = this.error;
-			return new QueueException(this.name + " has failed",
-					(cause instanceof CompletionException) ? cause.getCause() : cause);
+			return (cause instanceof CompletionException) ? cause.getCause() : cause;
 		}
 
 	}
