@@ -1,11 +1,13 @@
 package io.queuestarter.pairwise;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
@@ -16,6 +18,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
@@ -173,6 +176,36 @@ class WrittenTopicTests {
 				Arguments.of(OffsetReset.DEFAULT_LATEST, 8), Arguments.of(OffsetReset.EXPLICIT_LATEST, 35));
 	}
 
+	/**
+	 * The groups of several lanes share their topics, and one of them may be stopped. Or
+	 * another member has started first, and has not committed yet.
+	 */
+	@ParameterizedTest
+	@CsvSource({ "earliest, true", "latest, true", "earliest, false" })
+	void copyAfterTheStopDoesNotShowThatAScheduledRecordHasRun(String reset, boolean isOfOtherGroup) {
+		prepare(new Setup(), LETTERS, Map.of());
+		this.world.join();
+		List<Trip> finished = this.world.send(3, (trip, number) -> trip.due = MINUTE);
+		List<Trip> waiting = this.world.send(3, (trip, number) -> trip.due = DAY);
+		this.world.run(2 * MINUTE);
+		stopFor(OffsetReset.of(reset), Duration.ofHours(23));
+		this.world.run(MINUTE);
+
+		this.world.kafka.onAppend = (record) -> {
+		};
+		ConsumerRecord<byte[], byte[]> old = this.world.kafka.records(SCHEDULE).get(0);
+		ProducerRecord<byte[], byte[]> copy = new ProducerRecord<>(SCHEDULE, old.partition(), old.key(), old.value(),
+				List.of(old.headers().toArray()));
+		if (isOfOtherGroup) {
+			copy.headers().add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, "canary".getBytes(StandardCharsets.UTF_8));
+		}
+		stopFor(OffsetReset.of(reset), Duration.ofDays(10), () -> this.world.kafka.append(copy));
+		this.world.run(MINUTE);
+
+		assertThat(waiting).allMatch((trip) -> trip.successes == 1);
+		assertThat(finished).allMatch((trip) -> trip.successes == 1);
+	}
+
 	@ParameterizedTest
 	@CsvSource({ "-scheduled, retention.ms, 604800000, 3196800000", "-scheduled, retention.bytes, 1000000, -1",
 			"'', retention.ms, 86400000, 604800000" })
@@ -204,8 +237,13 @@ class WrittenTopicTests {
 		});
 	}
 
-	/** Meanwhile, Kafka applies the retention of topics and offsets. */
 	private void stopFor(OffsetReset reset, Duration time) {
+		stopFor(reset, time, () -> {
+		});
+	}
+
+	/** Meanwhile, Kafka applies the retention of topics and offsets. */
+	private void stopFor(OffsetReset reset, Duration time, Runnable atItsEnd) {
 		FakeKafka kafka = this.world.kafka;
 		this.world.faults.restart(reset, () -> {
 			this.world.clock.advance(time);
@@ -221,6 +259,7 @@ class WrittenTopicTests {
 							&& record.timestamp() + retention < this.world.now().toEpochMilli())
 					.forEach(kafka.removed::add);
 			}
+			atItsEnd.run();
 		});
 	}
 

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -12,6 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -70,10 +72,10 @@ public final class OldCopies {
 
 	/**
 	 * A copy in the schedule topic counts as finished if it was due at least this long
-	 * before the last write to that topic. The queue was still running after the due
-	 * time, and retention may have deleted the record's next copy. For example, if the
-	 * last write was at 12:00, a copy that was due at 10:50 is skipped, and a copy that
-	 * was due at 11:10 is kept.
+	 * before its group's last write to that topic. The queue was still running after the
+	 * due time, and retention may have deleted the record's next copy. For example, if
+	 * the last write was at 12:00, a copy that was due at 10:50 is skipped, and a copy
+	 * that was due at 11:10 is kept.
 	 */
 	private static final long LATE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
@@ -179,7 +181,7 @@ public final class OldCopies {
 	private void read(CopyScanner scanner, TopicState topic) {
 		boolean isScheduleTopic = this.queue.topics().sideTopics().isScheduleTopic(topic.name());
 		if (isScheduleTopic || this.skipsBacklog) {
-			long finishedUntil = finishedUntil(topic, isScheduleTopic);
+			long finishedUntil = finishedUntil(scanner, topic, isScheduleTopic);
 			scanner
 				.read(topic.partitions(), this.queue.group(), Map.of(),
 						(record) -> note(record, isScheduleTopic, finishedUntil))
@@ -192,11 +194,11 @@ public final class OldCopies {
 	}
 
 	/** Copies that were due up to this time, in epoch milliseconds, count as finished. */
-	private long finishedUntil(TopicState topic, boolean isScheduleTopic) {
+	private long finishedUntil(CopyScanner scanner, TopicState topic, boolean isScheduleTopic) {
 		if (!isScheduleTopic) {
-			return Math.min(this.nowMillis, lastRunMillis(topic));
+			return Math.min(this.nowMillis, lastRunMillis(scanner, topic));
 		}
-		long overdue = Math.min(this.nowMillis, lastWriteMillis(topic)) - LATE_MILLIS;
+		long overdue = Math.min(this.nowMillis, lastWriteMillis(scanner, topic)) - LATE_MILLIS;
 		return this.skipsBacklog ? overdue : Math.min(overdue, this.nowMillis - TopicSafety.MIN_RETENTION_MS);
 	}
 
@@ -210,16 +212,32 @@ public final class OldCopies {
 	 * A time at which the queue still ran: that of the group's last report, or else that
 	 * of the last copy. A copy that was due later may not have run.
 	 */
-	private long lastRunMillis(TopicState side) {
-		return this.lastReport.map(Instant::toEpochMilli).orElseGet(() -> lastWriteMillis(side));
+	private long lastRunMillis(CopyScanner scanner, TopicState side) {
+		return this.lastReport.map(Instant::toEpochMilli).orElseGet(() -> lastWriteMillis(scanner, side));
 	}
 
-	private long lastWriteMillis(TopicState topic) {
-		return this.queue.cluster()
-			.topics()
-			.latestTimestamp(topic.partitions())
-			.map(Instant::toEpochMilli)
-			.orElse(this.nowMillis);
+	/**
+	 * The time of the group's last copy before its stop, or 0. Other groups can share the
+	 * topic, and may have run for longer. Usually the last records of the partitions
+	 * tell.
+	 */
+	private long lastWriteMillis(CopyScanner scanner, TopicState topic) {
+		Map<TopicPartition, OffsetAndMetadata> lasts = new HashMap<>();
+		TopicCatalog.ends(this.queue.cluster(), topic)
+			.forEach((partition, end) -> lasts.put(partition, new OffsetAndMetadata(end - 1)));
+		// Unless old records are skipped, other members write before their first commit.
+		long until = this.skipsBacklog ? Long.MAX_VALUE : this.nowMillis - LATE_MILLIS;
+		LongSummaryStatistics times = new LongSummaryStatistics();
+		Consumer<ConsumerRecord<byte[], byte[]>> visitor = (copy) -> {
+			if (copy.timestamp() <= until) {
+				times.accept(copy.timestamp());
+			}
+		};
+		scanner.read(topic.partitions(), this.queue.group(), lasts, visitor);
+		if (times.getCount() < lasts.size()) {
+			scanner.read(topic.partitions(), this.queue.group(), Map.of(), visitor);
+		}
+		return Math.max(0, times.getMax());
 	}
 
 	/**

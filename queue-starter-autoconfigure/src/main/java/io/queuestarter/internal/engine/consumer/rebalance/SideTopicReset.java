@@ -76,7 +76,7 @@ final class SideTopicReset {
 		}
 		catch (KafkaException | QueueException | IllegalStateException ex) {
 			LOGGER.warn(
-					"Queue '{}' starts {} at the end, but could not check their side and schedule topics; any records in those run, perhaps again: {}",
+					"Queue '{}' skips the old records of {}, but could not check their side and schedule topics; any records in those run, perhaps again: {}",
 					this.queue.id(), sources, ex.toString());
 			if (ex instanceof WakeupException) {
 				this.consumer.wakeup();
