@@ -2,12 +2,9 @@ package io.queuestarter.internal.spring.letters;
 
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -44,6 +41,10 @@ import io.queuestarter.internal.engine.queue.Queue;
  * and leaves. This class reads in the order member, commits, notes, resolved offsets. So
  * a merge that has left before the first read shows in the commits. Usually there is no
  * member and the letter is unresolved, and the first two requests are all.
+ *
+ * Kafka's client needs over 100 ms to describe that group. So these two answers serve all
+ * calls for MergeNotes.NOTICE, in which a job that joins later writes no note. While a
+ * job runs, each call still reads its newest notes.
  */
 final class MergedLetters {
 
@@ -54,8 +55,6 @@ final class MergedLetters {
 	private final Queue sourceQueue;
 
 	private final Lock lock = new ReentrantLock();
-
-	private final AtomicLong begunReadings = new AtomicLong();
 
 	private final Map<TopicPartition, ScannedNotes> scanned = new HashMap<>();
 
@@ -70,13 +69,13 @@ final class MergedLetters {
 	 * broker, and throws if that does not answer.
 	 */
 	State stateOf(DeadLetter letter) throws InterruptedException {
-		long outdated = this.begunReadings.get();
+		long askedNanos = this.sourceQueue.time().nanoTime();
 		this.lock.lockInterruptibly();
 		try {
-			if (this.reading == null || this.reading.number <= outdated) {
-				this.reading = new Reading(this.begunReadings.incrementAndGet());
+			if (this.reading == null || askedNanos - this.reading.begunNanos >= MergeNotes.NOTICE.toNanos()) {
+				this.reading = new Reading();
 			}
-			return this.reading.stateOf(letter);
+			return this.reading.stateOf(letter, askedNanos);
 		}
 		catch (ClusterException ex) {
 			if (!ex.isDenied() && !ex.isUnsupported()) {
@@ -115,28 +114,28 @@ final class MergedLetters {
 
 		private final GroupAdmin groups = this.queue.cluster().groups().withDenialBackoff();
 
-		private final long number;
+		private final long begunNanos = this.queue.time().nanoTime();
 
 		private final JobLock.@Nullable Owner job;
 
 		private final Map<TopicPartition, OffsetAndMetadata> commits;
 
-		private final Set<TopicPartition> scannedToEnd = new HashSet<>();
+		/** When the last scan began, if it has reached the end of its partition. */
+		private final Map<TopicPartition, Long> scannedNanos = new HashMap<>();
 
 		private final Map<TopicPartition, LetterLog> logs = new HashMap<>();
 
-		Reading(long number) {
-			this.number = number;
+		Reading() {
 			String group = Resolved.group(this.queue.group());
 			this.job = JobLock.owner(this.groups, group, null);
 			this.commits = this.groups.commits(group);
 		}
 
-		State stateOf(DeadLetter letter) {
+		State stateOf(DeadLetter letter, long askedNanos) {
 			if (this.job == null && !mayBeResolved(letter)) {
 				return State.NOT_MERGED;
 			}
-			MergeNotes notes = notesBehind(letter);
+			MergeNotes notes = notesBehind(letter, askedNanos);
 			if (notes == null) {
 				return State.UNDECIDED;
 			}
@@ -168,14 +167,18 @@ final class MergedLetters {
 		}
 
 		/** Null if the end of the partition is not reached; the next call continues. */
-		private @Nullable MergeNotes notesBehind(DeadLetter letter) {
+		private @Nullable MergeNotes notesBehind(DeadLetter letter, long askedNanos) {
 			TopicPartition partition = letter.partition();
 			ScannedNotes known = MergedLetters.this.scanned.get(partition);
-			if (known != null && known.from() <= letter.offset() && this.scannedToEnd.contains(partition)) {
+			Long lastNanos = this.scannedNanos.get(partition);
+			if (known == null || lastNanos == null || letter.offset() < known.from()) {
+				known = toContinue(known, letter);
+			}
+			else if (this.job == null || lastNanos - askedNanos > 0) {
 				return known.notes();
 			}
-			this.scannedToEnd.remove(partition);
-			known = toContinue(known, letter);
+			this.scannedNanos.remove(partition);
+			long nowNanos = this.queue.time().nanoTime();
 			try (LetterScanner scanner = LetterScanner.openRecurring(this.queue.cluster())) {
 				long end = Objects.requireNonNull(scanner.spans(List.of(partition), TIMEOUT).get(partition)).end();
 				MergeNotes notes = known.notes();
@@ -189,7 +192,7 @@ final class MergedLetters {
 				if (scan.stoppedBy() != StoppedBy.END) {
 					return null;
 				}
-				this.scannedToEnd.add(partition);
+				this.scannedNanos.put(partition, nowNanos);
 				return notes;
 			}
 		}

@@ -1,11 +1,14 @@
 package io.queuestarter.internal.spring.letters;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +28,7 @@ import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
@@ -59,6 +63,37 @@ class MergedLetterTests {
 
 			assertThat(app.bean(Billing.class).charged).containsExactly("merged");
 			assertThat(callsOf(app)).containsExactlyInAnyOrder("purged 0", "hopeless 1", "left 0");
+		}
+	}
+
+	/** Kafka's client needs over 100 ms to describe the group of the jobs. */
+	@ParameterizedTest
+	@Cases(value = "false", variants = "true")
+	void listenerDoesNotAskForJobsBeforeEachCall(boolean doesJobRun) {
+		try (QueueApp app = app(Failures.class).with("kafka-queue.listeners.charges-letters.dispatch.max-in-flight", 1)
+			.start()) {
+			MessageListenerContainer container = app.bean(KafkaListenerEndpointRegistry.class)
+				.getListenerContainer(Charges.ID + "-letters");
+			container.pause();
+			Broker.sendAll(Stream.generate(() -> new ProducerRecord<>(this.topic, Broker.bytes("a"), Broker.bytes("a")))
+				.limit(10));
+			DeadLetter.await(this.topic, 10);
+			Billing billing = app.bean(Billing.class);
+			billing.hold = new Hold();
+			billing.isRepaired = true;
+			if (doesJobRun) {
+				start(app, JobAction.MERGE, JobTarget.HANDLER, 1);
+				billing.hold.awaitArrived(1);
+			}
+			List<Long> nanos = app.bean(Failures.class).nanos;
+
+			container.resume();
+			QueueApp.eventually().until(() -> nanos.size() >= 9);
+			billing.hold.release();
+
+			assertThat(
+					IntStream.range(1, 9).mapToObj((call) -> Duration.ofNanos(nanos.get(call) - nanos.get(call - 1))))
+				.anyMatch((gap) -> gap.toMillis() < 100);
 		}
 	}
 
@@ -197,10 +232,13 @@ class MergedLetterTests {
 
 		final List<String> calls = new CopyOnWriteArrayList<>();
 
+		final List<Long> nanos = new CopyOnWriteArrayList<>();
+
 		volatile boolean isBroken;
 
 		@QueueDeadLetterListener(queue = Charges.ID)
 		void failed(QueueDeadLetter letter) {
+			this.nanos.add(System.nanoTime());
 			this.tried.add(letter.key());
 			Assert.state(!this.isBroken, "No such order");
 			this.calls.add(letter.key() + " " + letter.mergeCount());

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.control.browse.resolved;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,12 @@ public final class MergeNotes {
 
 	/** Header with {@code takes <job>} or {@code returns <job>}. */
 	public static final String HEADER = "kafka_queue-merge";
+
+	/**
+	 * A job waits this long between joining its group and its first note. So a listener
+	 * needs to ask only once in this time which job runs.
+	 */
+	public static final Duration NOTICE = Duration.ofSeconds(1);
 
 	private static final String TAKES = "takes ";
 

@@ -14,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.control.browse.resolved.ListenerProgress;
 import io.queuestarter.internal.control.browse.resolved.MergeNotes;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
@@ -54,14 +55,18 @@ final class AnnouncingMover implements Mover {
 	/** Letters in flight that a note lists. */
 	private final Set<DeadLetter> announced = new HashSet<>();
 
+	private final Deadline notice;
+
 	private @Nullable String writeProblem;
 
+	/** The job must have joined its group. */
 	AnnouncingMover(Mover target, Job job, LetterSource source, ListenerProgress listener) {
 		this.target = target;
 		this.job = job;
 		this.group = source.group();
 		this.listener = listener;
 		this.notes = new NoteStore(source);
+		this.notice = new Deadline(MergeNotes.NOTICE, job.time()::nanoTime);
 	}
 
 	@Override
@@ -95,7 +100,7 @@ final class AnnouncingMover implements Mover {
 
 	@Override
 	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
-		if (!this.waiting.isEmpty() && announce()) {
+		if (!this.waiting.isEmpty() && this.notice.isOver() && announce()) {
 			this.announced.addAll(this.waiting);
 			this.waiting.forEach(this.target::move);
 			this.waiting.clear();
