@@ -578,11 +578,11 @@ public final class LaneEngine {
 		return this.settler;
 	}
 
-	/** Receives what an adopted {@code @KafkaListener} decides about its records. */
 	public EarlierPasses passes() {
 		return this.passes;
 	}
 
+	/** Receives what an adopted {@code @KafkaListener} decides about its records. */
 	public ListenerDecisions decisions() {
 		return this.settler.listenerDecisions();
 	}

@@ -208,7 +208,6 @@ final class InboxCall {
 		else if (this.reservation != null) {
 			storeAfterHandler(this.reservation, hasPendingSends);
 		}
-
 	}
 
 	private void storeAfterHandler(Reservation made, boolean hasPendingSends) {

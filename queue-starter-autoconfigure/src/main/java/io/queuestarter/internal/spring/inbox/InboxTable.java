@@ -113,7 +113,6 @@ public final class InboxTable {
 	 * no row addresses.
 	 */
 	private void checkReservations(String name, PlatformTransactionManager manager) {
-
 		Set<String> ids = Set.of(UUID.randomUUID().toString(), UUID.randomUUID().toString());
 		this.isPostgres = withConnection(
 				(connection) -> connection.getMetaData().getDatabaseProductName().equals("PostgreSQL"))
