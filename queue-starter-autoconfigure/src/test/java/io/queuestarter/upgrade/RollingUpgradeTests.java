@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.internal.control.browse.resolved.MergeNotes;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.DeadLetter;
@@ -114,6 +116,7 @@ class RollingUpgradeTests {
 			.isEqualTo("77");
 		send("bad", 30);
 		DeadLetter.await(this.topic, 30);
+		writeMergeNotes();
 		assertThat(List.of(merge(old, 10), merge(upgraded, 10), merge(old, 5), merge(upgraded, 99), merge(old, 99)))
 			.containsExactly(10, 10, 5, 5, 0);
 
@@ -237,6 +240,13 @@ class RollingUpgradeTests {
 		held.forEach((value) -> this.sent.put(value, System.currentTimeMillis()));
 		assertThat(http(resuming).post("queues/billing", Map.of("action", "resume")).status()).isEqualTo(200);
 		awaitWork(pausing);
+	}
+
+	/** The release must take them neither for letters nor for lists of resolved ones. */
+	private void writeMergeNotes() {
+		Broker.sendAll(IntStream.range(0, PARTITIONS)
+			.mapToObj((partition) -> new TopicPartition(this.topic + "-dlq", partition))
+			.flatMap((partition) -> MergeNotes.taking(this.topic, "crashed", partition, List.of(0L, 1L)).stream()));
 	}
 
 	/** Returns the number of merged dead letters. */
