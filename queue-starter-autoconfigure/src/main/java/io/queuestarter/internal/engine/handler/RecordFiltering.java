@@ -165,11 +165,20 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		passed.stream()
 			.filter((record) -> !notYetAccepted.containsValue(record))
 			.forEach((record) -> replacements.put(positionOf(record), record));
-		notYetAccepted.forEach((attempt, record) -> records.compute(attempt, (same, own) -> {
+		List<Attempt> dropped = new ArrayList<>();
+		notYetAccepted.forEach((attempt, record) -> {
 			ConsumerRecord<Object, Object> kept = passed.contains(record) ? record
 					: replacements.get(positionOf(record));
-			return (kept == null && this.passes.overruleDrop(attempt)) ? record : kept;
-		}));
+			if (kept != null) {
+				records.put(attempt, kept);
+				markPassed(attempt.delivery());
+			}
+			else {
+				dropped.add(attempt);
+			}
+		});
+		// This comes last, because a timeout can interrupt it.
+		dropped.stream().filter((attempt) -> !this.passes.overruleDrop(attempt)).forEach(records::remove);
 	}
 
 	private static String positionOf(ConsumerRecord<?, ?> record) {

@@ -60,8 +60,10 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 		}
 		List<ConsumerRecord<Object, Object>> fresh = new ArrayList<>(records);
 		boolean haveAllPassed = fresh.removeIf(call::hasPassed) && fresh.isEmpty();
-		List<ConsumerRecord<Object, Object>> passed = Batch.restore(records,
-				haveAllPassed ? fresh : this.delegate.filterBatch(fresh), call::overrulesDrop);
+		List<ConsumerRecord<Object, Object>> kept = haveAllPassed ? fresh : this.delegate.filterBatch(fresh);
+		// A timeout can interrupt the look-up of the dropped records.
+		call.passed(kept);
+		List<ConsumerRecord<Object, Object>> passed = Batch.restore(records, kept, call::overrulesDrop);
 		call.passed(passed);
 		return passed;
 	}

@@ -10,6 +10,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +37,10 @@ import io.queuestarter.internal.view.report.journal.JournalLookup;
 public final class JournalAttempts implements Predicate<Delivery> {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(JournalAttempts.class);
+
+	private static final int MAX_RETRIES = 5;
+
+	private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
 	private final Map<PartitionRanges, Assignment> assignments = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -88,6 +94,8 @@ public final class JournalAttempts implements Predicate<Delivery> {
 
 		private boolean isUnreadable;
 
+		private int failedReads;
+
 		Assignment(long polledNanos) {
 			this.completeNanos = polledNanos + RecordOutcomes.MAX_PAGE_DELAY.toNanos();
 		}
@@ -111,25 +119,34 @@ public final class JournalAttempts implements Predicate<Delivery> {
 			if (this.isUnreadable) {
 				return;
 			}
-			DeadLetterBrowser scanners = JournalAttempts.this.browser;
-			String problem;
-			try {
-				problem = scanners.lend(ReadAccess.of(JournalAttempts.this.queue), (scanner) -> {
-					this.journal.readAttempts(scanner, record, scanners.settings().timeout());
-					return this.journal;
-				}).problem();
-			}
-			catch (BrowseException | ClusterException ex) {
-				if (Thread.currentThread().isInterrupted()) {
-					throw ex;
-				}
-				problem = ex.getMessage();
-			}
+			String problem = readPatiently(record);
 			this.isUnreadable = problem != null;
 			if (this.isUnreadable) {
 				LOGGER.warn(
 						"Queue '{}' filters the unfinished records of {}-{} again, because the journal does not show which have passed before: {}",
 						JournalAttempts.this.queue.id(), record.topic(), record.partition(), problem);
+			}
+		}
+
+		/** Returns why the journal is incomplete, or null. */
+		private @Nullable String readPatiently(Origin record) {
+			DeadLetterBrowser scanners = JournalAttempts.this.browser;
+			while (true) {
+				try {
+					return scanners.lend(ReadAccess.of(JournalAttempts.this.queue), (scanner) -> {
+						this.journal.readAttempts(scanner, record, scanners.settings().timeout());
+						return this.journal;
+					}).problem();
+				}
+				catch (BrowseException | ClusterException ex) {
+					if (Thread.currentThread().isInterrupted()) {
+						throw ex;
+					}
+					if (ex.getCause() instanceof AuthorizationException || ++this.failedReads > MAX_RETRIES) {
+						return ex.getMessage();
+					}
+					JournalAttempts.this.queue.time().sleep(RETRY_DELAY);
+				}
 			}
 		}
 
