@@ -11,9 +11,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 
 import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.scan.BrowseException;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.commands.RetryAll;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
@@ -26,6 +30,9 @@ import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.BDDMockito.willThrow;
+import static org.mockito.Mockito.spy;
 
 /** A filter for duplicates cannot drop a record that it has passed before. */
 @Tag("broker")
@@ -89,7 +96,7 @@ class FilterOnceTests {
 
 	/** The later records of the key have waited, but have not been filtered. */
 	@ParameterizedTest
-	@Cases(value = { "restart" }, variants = "rebalance")
+	@Cases(value = { "restart" }, variants = { "rebalance", "busy" })
 	void nextOwnerFiltersOnlyTheRecordsThatHaveNotPassed(String change) {
 		this.payments.failure = new QueueRetryException(Duration.ofSeconds(50));
 		Stream.of("fails", "unwanted", "follows").forEach((value) -> Broker.send(this.topic, "card", value));
@@ -105,6 +112,9 @@ class FilterOnceTests {
 			if (change.equals("rebalance")) {
 				next.add(ordered.start());
 			}
+		}
+		if (change.equals("busy")) {
+			ordered.prepare((context) -> context.getBeanFactory().addBeanPostProcessor(new BusyScanners()));
 		}
 		try (QueueApp second = next.isEmpty() ? ordered.start() : next.get(0)) {
 			QueueApp.eventually().until(() -> Broker.committedSum(this.topic, this.topic) == 4);
@@ -125,6 +135,23 @@ class FilterOnceTests {
 
 	private static void awaitSettled(QueueApp app, int count) {
 		QueueApp.eventually().until(() -> app.queue(Charges.ID).outcomes().acknowledgedCount() == count);
+	}
+
+	/** Refuses the first read of the journal. */
+	static class BusyScanners implements BeanPostProcessor {
+
+		@Override
+		public Object postProcessAfterInitialization(Object bean, String name) {
+			if (!(bean instanceof DeadLetterBrowser browser)) {
+				return bean;
+			}
+			DeadLetterBrowser busy = spy(browser);
+			willThrow(new BrowseException("Too many searches", null)).willCallRealMethod()
+				.given(busy)
+				.lend(any(ReadAccess.class), any());
+			return busy;
+		}
+
 	}
 
 	public record Batches(Payments payments) {
