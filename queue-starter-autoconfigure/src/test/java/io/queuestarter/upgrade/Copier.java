@@ -5,23 +5,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 import io.queuestarter.testkit.Broker;
 
 /**
  * Stands in for MirrorMaker 2 with its identity policy. Like it, it keeps partitions,
- * timestamps, headers and commit metadata, drops leader epochs, and never lowers or
- * repeats a commit. It rounds commits far down: to the third record, or to the start of a
- * schedule topic.
+ * retention, timestamps, headers and commit metadata, drops leader epochs, and never
+ * lowers or repeats a commit. It rounds commits far down: to the third record, or to the
+ * start of a schedule topic.
  */
 final class Copier implements AutoCloseable {
 
@@ -56,7 +60,16 @@ final class Copier implements AutoCloseable {
 	}
 
 	private void create(String topic, int partitions) {
-		Broker.await(this.admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all());
+		ConfigResource original = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+		Map<String, String> retention = Broker.await(Broker.admin().describeConfigs(List.of(original)).all())
+			.get(original)
+			.entries()
+			.stream()
+			.filter((entry) -> entry.source() == ConfigSource.DYNAMIC_TOPIC_CONFIG
+					&& entry.name().contains("retention"))
+			.collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
+		Broker.await(
+				this.admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1).configs(retention))).all());
 		if (shiftOf(topic) > 0) {
 			for (int filler = 0; filler < SHIFT; filler++) {
 				Broker.await(this.producer.send(new ProducerRecord<>(topic, new byte[0])));

@@ -61,18 +61,18 @@ class CheckedMethodTests {
 			.sends();
 		sends.enter();
 		try {
-			return catchThrowable(
-					() -> new CheckedMethod(new InvocableHandlerMethod(new Listener(answer, error), "listen"))
-						.invoke(new GenericMessage<>(List.of("first", "second"))));
+			return catchThrowable(() -> new CheckedMethod(
+					new InvocableHandlerMethod(new Listener(answer, error), Listener.class.getDeclaredMethod("listen")))
+				.invoke(new GenericMessage<>(List.of("first", "second"))));
 		}
 		finally {
 			sends.leave();
 		}
 	}
 
-	public record Listener(CompletableFuture<String> answer, RuntimeException error) {
+	record Listener(CompletableFuture<String> answer, RuntimeException error) {
 
-		public void listen() {
+		void listen() {
 			CallSends.track("The send", () -> this.answer);
 			throw this.error;
 		}
