@@ -63,7 +63,7 @@ public record TopicRetention(boolean isCompacted, @Nullable Duration time, @Null
 		return Map.of(TopicConfig.DELETE_RETENTION_MS_CONFIG, Long.toString(marked(millis)));
 	}
 
-	/** The same for a cluster that refuses {@link #mark}. */
+	/** The mark in retention.bytes, for a cluster that refuses delete.retention.ms. */
 	static Map<String, String> markInSize(long millis) {
 		return Map.of(TopicConfig.RETENTION_BYTES_CONFIG, Long.toString(NO_LIMIT + marked(millis)));
 	}
