@@ -3,6 +3,7 @@ package io.queuestarter.actuate;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntFunction;
+import java.util.regex.Pattern;
 
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -101,7 +102,9 @@ class KeyPageTests extends BrowserVisits {
 				ledger.isBroken = false;
 
 				link(page, "Dead letters").click();
-				sees(page, "entry29");
+				// Letters of different keys have no order, so any 20 can be the newest.
+				sees(page, "All 20 on this page");
+				PlaywrightAssertions.assertThat(page.getByText(Pattern.compile("^entry\\d+$"))).hasCount(20);
 				look(page, "keys-letters");
 				button(page, "Retry all matches").click();
 				page.locator("#before-waiting").uncheck();
