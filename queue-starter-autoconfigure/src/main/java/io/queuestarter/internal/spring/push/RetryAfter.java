@@ -13,6 +13,8 @@ import java.util.Locale;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.names.TimeParser;
+
 /**
  * Reads the header {@code Retry-After} of RFC 9110.
  */
@@ -43,11 +45,21 @@ final class RetryAfter {
 			return Duration.ofSeconds((digits.length() <= MAX_DIGITS) ? Long.parseLong(digits) : Integer.MAX_VALUE);
 		}
 		try {
-			Instant end = DATE.parse(text, Instant::from);
+			Instant end = dateOf(text);
 			return end.isAfter(now) ? Duration.between(now, end) : Duration.ZERO;
 		}
-		catch (DateTimeParseException ex) {
+		catch (TimeParser.NoTimeException ex) {
 			return null;
+		}
+	}
+
+	/** Some services write a time in another form than those of HTTP. */
+	private static Instant dateOf(String text) {
+		try {
+			return DATE.parse(text, Instant::from);
+		}
+		catch (DateTimeParseException ex) {
+			return Instant.ofEpochMilli(TimeParser.toMillis(text));
 		}
 	}
 

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.control.browse.search;
 
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.LenientHeaders;
+import io.queuestarter.internal.base.names.TimeParser;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
 
@@ -182,9 +182,6 @@ public final class LetterFilter {
 	/** Parses conditions. <em>Not thread-safe.</em> */
 	private static final class Parser {
 
-		/** Kafka stores timestamps as milliseconds in a {@code long}. */
-		private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE);
-
 		private final Map<String, Object> parsedValues = new LinkedHashMap<>();
 
 		private final List<Predicate<DeadLetter>> conditions = new ArrayList<>();
@@ -264,7 +261,8 @@ public final class LetterFilter {
 		private void header(String value) {
 			int separator = value.indexOf('=');
 			String name = ((separator < 0) ? value : value.substring(0, separator)).trim();
-			if (name.isEmpty()) {
+			// Taken as a name, "tenant: blue" would find nothing, and not say why.
+			if (name.isEmpty() || name.contains(": ")) {
 				throw new InvalidParameterException("header", value, "name=value", "name");
 			}
 			if (separator < 0) {
@@ -322,16 +320,18 @@ public final class LetterFilter {
 		}
 
 		private static Instant instant(String name, String value) {
+			long millis;
 			try {
-				Instant instant = Instant.parse(value);
-				if (!instant.isBefore(Instant.EPOCH) && instant.isBefore(LATEST)) {
-					return instant;
-				}
+				millis = TimeParser.toMillis(LenientHeaders.unquoted(value));
 			}
-			catch (DateTimeException ex) {
-				// Reported below.
+			catch (TimeParser.NoTimeException ex) {
+				throw new InvalidParameterException(name, value,
+						ex.getMessage() + (value.contains(" ") ? "; in a URL, write + as %2B" : ""));
 			}
-			throw new InvalidParameterException(name, value, "an ISO-8601 time such as 2026-11-01T00:00:00Z");
+			if (millis < 0) {
+				throw new InvalidParameterException(name, value, "a time since 1970");
+			}
+			return Instant.ofEpochMilli(millis);
 		}
 
 	}
