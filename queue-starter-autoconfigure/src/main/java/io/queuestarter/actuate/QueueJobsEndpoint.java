@@ -19,6 +19,7 @@ import org.springframework.lang.Nullable;
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.command.GroupCommands;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
@@ -162,7 +163,7 @@ public class QueueJobsEndpoint {
 	private WebEndpointResponse<?> unknown(String id) {
 		GroupJobs all = this.reports.jobs();
 		return new Problem("queue/unknown-job", "No such job", 404,
-				"Instance " + this.jobs.instance() + " knows no job '" + id + "'.",
+				"Instance " + this.jobs.instance() + " knows no job '" + Text.shortened(id) + "'.",
 				(all.problem() != null) ? "Ask the instance that runs the job. " + all.problem()
 						: "The last 100 jobs that ended are kept for a week.",
 				all.jobs().stream().map(JobView::id).toList())

@@ -196,7 +196,7 @@ paths:
         - { name: topic, in: query, schema: { type: string }, description: A dead-letter topic }
         - { name: partition, in: query, schema: { type: string }, description: A partition of that topic }
         - { name: offsets, in: query, schema: { type: string }, description: "Partitions with offsets or ranges, such as `0@88,0@90-120`" }
-        - { name: from, in: query, schema: { type: string }, description: "Earliest time of dead-lettering, inclusive" }
+        - { name: from, in: query, schema: { type: string }, description: "Earliest time of dead-lettering, inclusive, such as `2026-11-30T08:00:00Z`" }
         - { name: to, in: query, schema: { type: string }, description: "Latest time of dead-lettering, exclusive" }
         - { name: lane, in: query, schema: { type: string }, description: Lane of the record }
         - { name: resolved, in: query, schema: { type: string }, description: "`include` also finds merged and purged letters" }
@@ -299,7 +299,7 @@ components:
         action: { type: string, enum: [pause, resume, retry, dead-letter, skip, retry-all, end-search, skip-key, dead-letter-key, cancel-key], description: "`retry`, `dead-letter` and `skip` act on one record. `skip-key` and `dead-letter-key` only return a plan, unless `planId` is set" }
         target: { type: string, description: "The lane or partition to pause or resume, a record such as `trips-0@1042`, the first unfinished record of a key, or the action to cancel. Omit it for the whole queue" }
         duration: { type: string, description: "Time after which a pause ends by itself, such as `15m`" }
-        reason: { type: string, description: "For the audit trail; required except for `resume` and plans" }
+        reason: { type: string, maxLength: 300, description: "For the audit trail; required except for `resume` and plans" }
         planId: { type: string, description: "The plan that `skip-key` or `dead-letter-key` executes. It replaces the target" }
     LimitRequest:
       description: A new limit
@@ -310,7 +310,7 @@ components:
         value: { type: string, description: "The new value, such as `50` or `30s`; or `configured` to end the change" }
         target: { type: string, description: A lane. Omit it for the whole queue }
         duration: { type: string, description: "Time after which the change ends by itself, such as `1h`" }
-        reason: { type: string, description: "For the audit trail; required for a new value" }
+        reason: { type: string, maxLength: 300, description: "For the audit trail; required for a new value" }
     LetterRequest:
       description: An action on dead letters. The filters are those of a search
       type: object
@@ -321,7 +321,7 @@ components:
         dryRun: { type: boolean, default: true, description: Whether to only return a plan }
         planId: { type: string, description: "The plan to carry out, with `dryRun` false. It replaces the filters" }
         confirm: { type: string, description: The text that the plan or a refusal asks for }
-        reason: { type: string, description: "For the audit trail. This is no filter; see `deadLetterReason`" }
+        reason: { type: string, maxLength: 300, description: "For the audit trail. This is no filter; see `deadLetterReason`" }
         target: { type: string, description: "Where a merge sends the letters: `handler` (the default), `source` or a topic" }
         rate: { type: integer, minimum: 0, description: "Maximum number of letters per second; 0 for no limit" }
         max: { type: integer, format: int64, minimum: 1, description: Maximum number of letters }
@@ -330,7 +330,7 @@ components:
         ignoreMaxMerges: { type: boolean, description: "Whether to run letters that have reached `kafka-queue.dlq.max-merges`" }
         ignoreListener: { type: boolean, description: Whether a purge of all may delete letters that the dead-letter listener has not finished }
         value: { type: string, description: New payload for a replay }
-        headers: { type: string, description: "New headers for a replay, one per line: `name=value` sets a header, `name` removes it" }
+        headers: { type: string, description: "New headers for a replay, one per line: `name=value` or `name: value` sets a header, `name` removes it" }
         deadLetterReason: { type: string, description: Why the letters were dead-lettered }
         exception: { type: string, description: "Class of the exception or its cause, with or without its package" }
         header: { type: string, description: "`name=value`, or `name` for any value" }
@@ -339,7 +339,7 @@ components:
         topic: { type: string, description: A dead-letter topic }
         partition: { type: string, description: A partition of that topic }
         offsets: { type: string, description: "Partitions with offsets or ranges, such as `0@88,0@90-120`" }
-        from: { type: string, description: "Earliest time of dead-lettering, inclusive" }
+        from: { type: string, description: "Earliest time of dead-lettering, inclusive, such as `2026-11-30T08:00:00Z`" }
         to: { type: string, description: "Latest time of dead-lettering, exclusive" }
         lane: { type: string, description: Lane of the record }
     JobRequest:

@@ -117,7 +117,7 @@ function editor({ payload, payloadSize, verbatim, decoded }, plan) {
     return parts.length > 0 ? plan(changes, 'with ' + parts.join(' and ')) : say('Change the payload or a header first. To run the record as it is, use Retry.', true);
   } }, h('label', {}, verbatim ? 'New payload' : 'New payload. ' + whyEmpty, text),
   decoded?.payload && quiet('What you type is sent as UTF-8 text. It is not converted to the format that the deserializer expects.'),
-  h('label', {}, 'Headers to change, one on each line: name=value sets one, and a name alone removes it', headers), h('button', { className: 'go' }, 'Show the plan'));
+  h('label', {}, 'Headers to change, one on each line: name=value or name: value sets one, and a name alone removes it', headers), h('button', { className: 'go' }, 'Show the plan'));
 }
 
 /**

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.MimeType;
 
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.jobs.JobRunningException;
@@ -42,21 +43,21 @@ public record Problem(String type, String title, int status, String detail, @Nul
 
 	public static Problem unknownQueue(String id, Queues queues) {
 		List<String> known = queues.all().stream().map(Queue::id).toList();
-		return new Problem("queue/unknown-queue", "No such queue", 404, "There is no queue '" + id + "'.",
-				hint(Spelling.suggestion(id, known)), known);
+		return new Problem("queue/unknown-queue", "No such queue", 404,
+				"There is no queue '" + Text.shortened(id) + "'.", suggestion(id, known), known);
 	}
 
 	public static Problem unknownParameter(String name, List<String> allowed) {
 		return new Problem("queue/unknown-parameter", "No such parameter", 400,
-				"There is no parameter '" + name + "' here; nothing was done.",
-				hint(Spelling.suggestion(name, allowed)), allowed);
+				"There is no parameter '" + Text.shortened(name) + "' here; nothing was done.",
+				suggestion(name, allowed), allowed);
 	}
 
 	public static Problem invalidParameter(String name, String value, List<String> allowed) {
 		return new Problem("queue/invalid-parameter", "Invalid parameter", 400,
 				value.isEmpty() ? "'" + name + "' is missing or empty; nothing was done."
-						: "'" + name + "' is '" + value + "', which is not valid; nothing was done.",
-				hint(Spelling.suggestion(value, allowed)), allowed);
+						: "'" + name + "' is '" + Text.shortened(value) + "', which is not valid; nothing was done.",
+				suggestion(value, allowed), allowed);
 	}
 
 	/**
@@ -74,7 +75,8 @@ public record Problem(String type, String title, int status, String detail, @Nul
 		return new Problem(type, title, status, detail, hint, null);
 	}
 
-	private static @Nullable String hint(String sentence) {
+	private static @Nullable String suggestion(String word, List<String> candidates) {
+		String sentence = Spelling.suggestion(Text.shortened(word), candidates);
 		return sentence.isEmpty() ? null : sentence.trim();
 	}
 

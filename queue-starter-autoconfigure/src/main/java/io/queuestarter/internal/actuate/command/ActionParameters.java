@@ -1,9 +1,7 @@
 package io.queuestarter.internal.actuate.command;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -29,8 +27,11 @@ public final class ActionParameters {
 
 	private final Map<String, String> given;
 
+	private final @Nullable String reason;
+
 	public ActionParameters(Map<String, String> given) {
 		this.given = given;
+		this.reason = OperatorText.of("reason", given.get("reason"));
 		refuseBlank();
 	}
 
@@ -55,6 +56,11 @@ public final class ActionParameters {
 	String text(String name, String defaultValue) {
 		String text = text(name);
 		return (text != null) ? text : defaultValue;
+	}
+
+	/** The reason for the audit trail, or null. */
+	@Nullable String reason() {
+		return this.reason;
 	}
 
 	String required(String name, List<String> allowed) {
@@ -160,18 +166,7 @@ public final class ActionParameters {
 	 */
 	Edit edit() {
 		String value = this.given.get("value");
-		Map<String, @Nullable String> headers = new LinkedHashMap<>();
-		List<String> lines = new ArrayList<>(List.of(text("headers", "").split("\n")));
-		lines.removeIf(String::isBlank);
-		for (String line : lines) {
-			int separator = line.indexOf('=');
-			String name = ((separator < 0) ? line : line.substring(0, separator)).trim();
-			if (name.isEmpty() || name.startsWith("kafka_")) {
-				throw new InvalidParameterException("headers", line, List.of("one header per line: name=value sets it, "
-						+ "name removes it; names starting with 'kafka_' are reserved"));
-			}
-			headers.put(name, (separator < 0) ? null : line.substring(separator + 1));
-		}
+		Map<String, @Nullable String> headers = HeaderLines.parse(text("headers", ""));
 		if (value == null && headers.isEmpty()) {
 			throw new InvalidParameterException("value", "", List.of("a new value or new headers"));
 		}

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.actuate.command;
 
+import java.security.Principal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.search.ContentSearch;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
@@ -116,12 +118,14 @@ public final class DeadLetterActions {
 	}
 
 	/**
-	 * Name of the user.
+	 * Name of the user, as one line of limited length. Some logins let users choose it.
 	 * @param context security context of the web or JMX request
-	 * @return the name, or {@code anonymous}
+	 * @return the name, or {@code anonymous} without a login or name
 	 */
 	public static String nameOf(@Nullable SecurityContext context) {
-		return (context != null && context.getPrincipal() != null) ? context.getPrincipal().getName() : "anonymous";
+		Principal user = (context != null) ? context.getPrincipal() : null;
+		String name = (user != null) ? user.getName() : null;
+		return (name != null) ? Text.shortened(Text.oneLine(name), OperatorText.MAX_LENGTH) : "anonymous";
 	}
 
 	public WebEndpointResponse<?> act(Queue queue, Map<String, String> given, @Nullable SecurityContext user) {
@@ -179,10 +183,10 @@ public final class DeadLetterActions {
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
 		GivenUp result = dryRun ? GivenUp.count(queue, this.reports) : QueueCommands.auditedIfUnconfirmed(
-				() -> GivenUp.execute(queue, this.reports, by, parameters.text("reason", "")),
-				() -> this.audit.publishCommand("QUEUE_GIVEN_UP", queue.id(), "", by, parameters.text("reason"), null));
+				() -> GivenUp.execute(queue, this.reports, by, Objects.toString(parameters.reason(), "")),
+				() -> this.audit.publishCommand("QUEUE_GIVEN_UP", queue.id(), "", by, parameters.reason(), null));
 		if (!dryRun) {
-			this.audit.publishGiveUp(queue.id(), result.records(), by, parameters.text("reason"));
+			this.audit.publishGiveUp(queue.id(), result.records(), by, parameters.reason());
 		}
 		return new WebEndpointResponse<>(result);
 	}
@@ -220,7 +224,7 @@ public final class DeadLetterActions {
 			parameters.refuse("omit it unless the action is purge", JobOptions.IGNORE_LISTENER);
 		}
 		JobRequest request = new JobRequest(action, filter, target(queue, action, parameters.text("target", "handler")),
-				rate, max, edit, null, nameOf(user), parameters.text("reason"), options);
+				rate, max, edit, null, nameOf(user), parameters.reason(), options);
 		OrderedMerge.checkOption(queue, request);
 		return request;
 	}
@@ -310,7 +314,7 @@ public final class DeadLetterActions {
 		}
 		JobRequest request = request(queue, action, new ActionParameters(planned), user)
 			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PlanId.VALIDITY)))
-			.by(nameOf(user), parameters.text("reason"));
+			.by(nameOf(user), parameters.reason());
 		request.filter()
 			.content()
 			.leaveUndecoded(StringUtils.commaDelimitedListToSet(plan.parameters().get(UNDECODED)));

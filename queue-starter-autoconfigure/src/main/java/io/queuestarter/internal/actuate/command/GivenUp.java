@@ -39,7 +39,7 @@ public record GivenUp(boolean dryRun, int records, boolean complete) {
 	static GivenUp execute(Queue queue, Reports reports, String by, String reason) {
 		Instant now = queue.time().brokerNow();
 		Command command = new Command(Command.Action.GIVE_UP, "/outage", now, now.plus(GroupCommands.SHORT_VALIDITY),
-				by, reason.substring(0, Math.min(reason.length(), QueueCommands.MAX_REASON_LENGTH)));
+				by, reason);
 		try {
 			Group group = new GroupCommands(reports).askAll(queue, command);
 			return new GivenUp(false, group.results(command).stream().mapToInt(Integer::intValue).sum(),

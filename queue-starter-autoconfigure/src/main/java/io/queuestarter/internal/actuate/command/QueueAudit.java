@@ -9,6 +9,7 @@ import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
 
 import io.queuestarter.internal.actuate.answer.KeyPlan;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.JobListener;
 import io.queuestarter.internal.control.jobs.model.JobOptions;
@@ -117,7 +118,11 @@ public final class QueueAudit implements JobListener {
 		data.put("job", job.id());
 		data.put("queue", job.queue());
 		data.put("action", job.action().name());
-		data.put("filter", job.filter());
+		// Applications log these events, and a filter may have any text.
+		Map<String, Object> filter = new LinkedHashMap<>(job.filter());
+		filter.replaceAll((name, value) -> (value instanceof String text)
+				? Text.oneLine(Text.shortened(text, JobView.MAX_CONDITION_LENGTH)) : value);
+		data.put("filter", filter);
 		data.put("status", job.status().name());
 		data.put("moved", job.moved());
 		data.put("failedAgain", job.failedAgain());

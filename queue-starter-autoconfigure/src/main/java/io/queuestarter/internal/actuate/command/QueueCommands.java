@@ -67,12 +67,6 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		.sorted()
 		.toList();
 
-	/**
-	 * Maximum length of a reason. Commands are stored as commit metadata, whose size the
-	 * broker limits.
-	 */
-	static final int MAX_REASON_LENGTH = 300;
-
 	/** Time in which the instance that has the record must carry out the command. */
 	private static final Duration RECORD_COMMAND_VALIDITY = Duration.ofMinutes(1);
 
@@ -412,7 +406,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		}
 		try {
 			Duration length = ValueParser.tryParse(duration, Duration.class).orElse(Duration.ZERO);
-			if (length.compareTo(Duration.ofSeconds(1)) < 0 || isBareNumber(duration.strip())) {
+			if (length.compareTo(Duration.ofSeconds(1)) < 0 || isBareNumber(duration)) {
 				throw new IllegalArgumentException("Too short, or without a unit");
 			}
 			return now.plus(length);
@@ -432,8 +426,14 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 	 */
 	public record Request(@Nullable String target, @Nullable String duration, @Nullable String reason, String by) {
 
+		public Request {
+			target = OperatorText.of("target", target);
+			duration = OperatorText.of("duration", duration);
+			reason = OperatorText.of("reason", reason);
+		}
+
 		String targetOrEmpty() {
-			return (this.target != null) ? this.target.trim() : "";
+			return (this.target != null) ? this.target : "";
 		}
 
 		/** Creates a command for the whole queue that expires after a few seconds. */
@@ -449,9 +449,8 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		}
 
 		String requiredReason() {
-			if (!StringUtils.hasText(this.reason) || this.reason.length() > MAX_REASON_LENGTH) {
-				throw new InvalidParameterException("reason", (this.reason != null) ? this.reason : "",
-						List.of("a text of up to " + MAX_REASON_LENGTH + " characters"));
+			if (!StringUtils.hasText(this.reason)) {
+				throw OperatorText.invalid("reason", "");
 			}
 			return this.reason;
 		}

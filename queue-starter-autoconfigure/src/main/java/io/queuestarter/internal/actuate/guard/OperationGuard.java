@@ -21,6 +21,7 @@ import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
 
 /**
@@ -142,7 +143,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 				String name = this.selectors.get(index);
 				if (!path.get(first + index).equals(arguments.get(name))) {
 					return Problem.of("queue/path-overridden", "Parameter contradicts the path", 400,
-							"'" + name + "' is '" + path.get(first + index)
+							"'" + name + "' is '" + Text.shortened(path.get(first + index))
 									+ "' in the path, but the body or query has another value; nothing was done.",
 							"Set it in the path only.");
 				}

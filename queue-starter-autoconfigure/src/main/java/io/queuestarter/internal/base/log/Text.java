@@ -1,11 +1,15 @@
 package io.queuestarter.internal.base.log;
 
+import java.util.regex.Pattern;
+
 /**
- * Makes text from records safe for log lines, the MDC and names.
+ * Makes text from records and requests safe for log lines, the MDC and names.
  */
 public final class Text {
 
 	private static final int MAX_LENGTH = 100;
+
+	private static final Pattern BREAKS = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}]+");
 
 	private Text() {
 	}
@@ -22,6 +26,25 @@ public final class Text {
 			}
 		}
 		return cut;
+	}
+
+	/**
+	 * Joins the lines of a text that somebody has typed. Each run of line breaks and
+	 * other control characters becomes one space, or nothing at the start and the end.
+	 */
+	public static String oneLine(String text) {
+		return String.join(" ", BREAKS.splitAsStream(text).filter((line) -> !line.isEmpty()).toList());
+	}
+
+	/** Shortens a text to 100 characters, so that an error can quote it. */
+	public static String shortened(String text) {
+		return shortened(text, MAX_LENGTH);
+	}
+
+	/** Shortens a text to a number of code points, of which the last marks the cut. */
+	public static String shortened(String text, int length) {
+		return (text.codePointCount(0, text.length()) > length)
+				? text.substring(0, text.offsetByCodePoints(0, length - 1)) + "\u2026" : text;
 	}
 
 }

@@ -7,6 +7,8 @@ import java.util.Locale;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.log.Text;
+
 /**
  * A command of an operator to a queue, on all its instances. Pauses and limits stay in
  * force until they expire or are ended; all other commands are carried out once. A new
@@ -77,15 +79,17 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		return Long.parseLong(this.target.substring(this.target.lastIndexOf('@') + 1));
 	}
 
+	/** One line for the log, although a stored command may have any text. */
 	@Override
 	public String toString() {
 		String subject = (this.action == Action.GIVE_UP) ? "records that wait for the end of an outage"
 				: this.target.replaceFirst("^/", "");
-		return (subject.isEmpty() ? "" : subject + " ") + this.action.pastTense
-				+ ((this.action == Action.LIMIT) ? " to " + this.value : "") + " by " + this.by
-				+ ((this.action.lasts() && this.until != null) ? " until " + this.until.truncatedTo(ChronoUnit.SECONDS)
-						: "")
-				+ (this.reason.isEmpty() ? "" : ": " + this.reason);
+		return Text
+			.oneLine((subject.isEmpty() ? "" : subject + " ") + this.action.pastTense
+					+ ((this.action == Action.LIMIT) ? " to " + this.value : "") + " by " + this.by
+					+ ((this.action.lasts() && this.until != null)
+							? " until " + this.until.truncatedTo(ChronoUnit.SECONDS) : "")
+					+ (this.reason.isEmpty() ? "" : ": " + this.reason));
 	}
 
 	/**

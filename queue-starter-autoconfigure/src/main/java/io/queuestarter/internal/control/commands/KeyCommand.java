@@ -9,6 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 
 /**
@@ -93,8 +94,8 @@ public record KeyCommand(boolean skips, TopicPartition partition, long firstOffs
 
 	/** The text for the log and for dead letters. */
 	String describe(Command stored) {
-		return "records of one key in " + range() + (this.skips ? " skipped" : " dead-lettered") + " by " + stored.by()
-				+ ": " + stored.reason();
+		return Text.oneLine("records of one key in " + range() + (this.skips ? " skipped" : " dead-lettered") + " by "
+				+ stored.by() + ": " + stored.reason());
 	}
 
 }

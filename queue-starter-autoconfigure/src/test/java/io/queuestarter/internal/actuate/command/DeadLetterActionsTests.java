@@ -390,7 +390,7 @@ class DeadLetterActionsTests {
 		assertThat(copy.value()).isEqualTo(Broker.bytes("good-2"));
 		assertThat(header(copy, "tenant")).isEqualTo("blue");
 		assertThat(header(copy, "trace")).isNull();
-		assertThat(header(copy, "fixed")).isEqualTo(" by ana");
+		assertThat(header(copy, "fixed")).isEqualTo("by ana");
 		assertThat(header(copy, Edit.EDITED_FROM)).isEqualTo(topic("replaying") + "-dlq-0@1");
 		QueueApp.eventually().until(() -> handlers().of("replaying").contains("good-2 1"));
 

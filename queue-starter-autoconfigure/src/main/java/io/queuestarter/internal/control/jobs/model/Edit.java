@@ -39,8 +39,10 @@ public record Edit(byte @Nullable [] value, Map<String, @Nullable String> header
 	public ConsumerRecord<byte[], byte[]> apply(ConsumerRecord<byte[], byte[]> letter) {
 		Headers changed = new RecordHeaders(letter.headers());
 		this.headers.forEach((name, text) -> {
-			changed.remove(name);
-			if (text != null) {
+			// The line "a:b" has set header "a", unless it is the name of a header.
+			boolean isName = letter.headers().lastHeader(name + ":" + text) != null;
+			changed.remove(isName ? name + ":" + text : name);
+			if (text != null && !isName) {
 				changed.add(name, text.getBytes(StandardCharsets.UTF_8));
 			}
 		});

@@ -39,6 +39,8 @@ public final class Job {
 
 	private final JobRequest request;
 
+	private final Map<String, Object> shownFilter;
+
 	private final Instant created;
 
 	private final Map<JobTotals.Result, LongAdder> totals = new EnumMap<>(JobTotals.Result.class);
@@ -86,6 +88,7 @@ public final class Job {
 		this.queue = queue;
 		this.instance = instance;
 		this.request = request;
+		this.shownFilter = JobView.shortened(request.filter().parsedValues());
 		this.created = time.now();
 		this.progressNanos = time.nanoTime();
 		for (JobTotals.Result result : JobTotals.Result.values()) {
@@ -242,8 +245,7 @@ public final class Job {
 		this.skipped.forEach((reason, count) -> reasons.put(reason.tag(), count));
 		boolean merges = this.request.action() != JobAction.PURGE;
 		return new JobView(this.id, this.queue, this.request.action(), this.status, this.request.by(),
-				this.request.reason(), this.request.filter().parsedValues(),
-				merges ? this.request.target().toString() : null,
+				this.request.reason(), this.shownFilter, merges ? this.request.target().toString() : null,
 				(this.request.edit() != null) ? this.request.edit().parts() : null, this.request.rate(),
 				(this.request.max() < Long.MAX_VALUE) ? this.request.max() : null, this.instance, this.created,
 				this.started, this.ended, text(this.ends), text(this.positions), this.toScan, this.scanned, this.moved,

@@ -2,6 +2,7 @@ package io.queuestarter.internal.control.jobs.model;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,8 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.log.Text;
 
 /**
  * Snapshot of a job.
@@ -53,8 +56,23 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 	/** Replaces the value of a filter condition that must not be shown. */
 	public static final String HIDDEN = "(hidden)";
 
+	/** Maximum length of a filter's value in a report or audit event. */
+	public static final int MAX_CONDITION_LENGTH = 1_000;
+
 	/** Filter conditions whose values may contain data of records. */
 	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
+
+	/**
+	 * Shortens the values of a filter, such as a long list of offsets, so that a report
+	 * has room for them. Those with data of records stay whole, because a mask would not
+	 * recognize a part, and no report has them.
+	 */
+	static Map<String, Object> shortened(Map<String, Object> filter) {
+		Map<String, Object> conditions = new LinkedHashMap<>(filter);
+		conditions.replaceAll((name, value) -> (value instanceof String text && !CONTENT.contains(name))
+				? Text.shortened(text, MAX_CONDITION_LENGTH) : value);
+		return Collections.unmodifiableMap(conditions);
+	}
 
 	/**
 	 * Returns a copy in which the filter values that may contain data of records are

@@ -1,7 +1,5 @@
 package io.queuestarter.internal.control.jobs.run;
 
-import org.springframework.util.StringUtils;
-
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobView;
@@ -19,12 +17,6 @@ import io.queuestarter.internal.engine.journal.RecordJournal;
  */
 record JobJournal(RecordJournal journal, RecordEvent.Kind kind, OperatorAction action) {
 
-	/**
-	 * The operator's reason is cut to this length, because it is stored once for each
-	 * source partition.
-	 */
-	private static final int LONGEST_REASON = 300;
-
 	static JobJournal of(Job job, RecordJournal journal) {
 		JobView view = job.view();
 		RecordEvent.Kind kind = switch (view.action()) {
@@ -32,9 +24,8 @@ record JobJournal(RecordJournal journal, RecordEvent.Kind kind, OperatorAction a
 			case REPLAY -> RecordEvent.Kind.REPLAYED;
 			case PURGE -> RecordEvent.Kind.PURGED;
 		};
-		String reason = (view.reason() != null) ? StringUtils.truncate(view.reason(), LONGEST_REASON) : null;
 		return new JobJournal(journal, kind,
-				new OperatorAction(view.created(), view.by(), reason, view.id(), view.target()));
+				new OperatorAction(view.created(), view.by(), view.reason(), view.id(), view.target()));
 	}
 
 	/**
