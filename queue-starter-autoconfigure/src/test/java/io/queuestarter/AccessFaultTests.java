@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 import javax.security.auth.callback.Callback;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -237,8 +235,8 @@ class AccessFaultTests {
 			assertThat(details(app, queue).get("pollProblem")).asString().contains(problem);
 			QueueDetail detail = Objects.requireNonNull(new QueuesEndpoint(app.bean(Queues.class),
 					app.bean(Doctor.class), app.bean(DeadLetterWatch.class), new QueueAudit((event) -> {
-					}), new PayloadAccess(Show.NEVER, Set.of(), List.of(), Show.NEVER, Set.of()),
-					app.bean(Reports.class), app.bean(DeadLetterBrowser.class), null)
+					}), new PayloadAccess((user) -> false, (user) -> false, List.of()), app.bean(Reports.class),
+					app.bean(DeadLetterBrowser.class), null)
 				.detail(queue, null));
 			assertThat(detail.pollProblem()).contains(problem);
 		});

@@ -107,7 +107,8 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * dead letters, and of payloads and keys of unfinished records: 'never',
 	 * 'when-authorized' or 'always'.
 	 * @param roles Roles that may see payloads with 'when-authorized'. One of them is
-	 * enough. If empty, every authenticated user may.
+	 * enough. By default, the roles that 'kafka-queue.security.write-roles' names, or
+	 * else nobody.
 	 * @param maxMerges Maximum number of merges per dead letter. After that, merge jobs
 	 * skip it.
 	 * @param warnAge Age from which merging a dead letter logs a warning. Services may
@@ -117,8 +118,8 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	 * @param search Limits of a search.
 	 * @param keyLookup Who may find records by their whole key without the right to see
 	 * payloads: 'never', 'when-authorized' or 'always'.
-	 * @param keyLookupRoles Roles that may do that with 'when-authorized'. If empty,
-	 * every authenticated user may.
+	 * @param keyLookupRoles Roles that may do that with 'when-authorized'. By default,
+	 * the roles that 'kafka-queue.security.write-roles' names, or else nobody.
 	 */
 	public record Dlq(@DefaultValue("never") ShowPayloads showPayloads, @DefaultValue Set<String> roles,
 			@DefaultValue("3") int maxMerges, @DefaultValue("1d") Duration warnAge, @DefaultValue("50") int mergeRate,
@@ -260,13 +261,14 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Nulla
 	}
 
 	/**
-	 * Roles that may use the endpoints and the page. Without any, the application's own
-	 * rules apply.
+	 * Roles that may use the endpoints and the page over HTTP.
 	 *
 	 * @param readRoles Roles or authorities that may read the queue endpoints and the
-	 * page. Needs Spring Security.
+	 * page. With "*", or if neither list names a role, the application's own rules decide
+	 * who may read.
 	 * @param writeRoles Roles or authorities that may read them, and also pause queues,
-	 * change limits and act on records. Needs Spring Security.
+	 * change limits and act on records. Without any, nobody may do that over HTTP. "*"
+	 * leaves it to the application's own rules, and needs no Spring Security.
 	 */
 	public record Security(@DefaultValue Set<String> readRoles, @DefaultValue Set<String> writeRoles) {
 	}

@@ -6,9 +6,7 @@ import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.EndpointAutoConfiguration;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
-import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
-import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -19,8 +17,8 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
-import org.springframework.core.env.ConfigurableEnvironment;
 
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.actuate.QueueDlqEndpoint;
@@ -37,9 +35,8 @@ import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.actuate.guard.RequestPathFilter;
 import io.queuestarter.internal.actuate.guard.StandardJson;
 import io.queuestarter.internal.autoconfigure.security.EndpointRoles;
-import io.queuestarter.internal.autoconfigure.security.IgnoredRolesGuard;
 import io.queuestarter.internal.autoconfigure.security.PageAddress;
-import io.queuestarter.internal.autoconfigure.security.RoleNames;
+import io.queuestarter.internal.autoconfigure.security.Roles;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
@@ -96,19 +93,9 @@ public final class QueueEndpointAutoConfiguration {
 	}
 
 	@Bean
-	IgnoredRolesGuard queueStarterIgnoredRolesGuard(KafkaQueueProperties properties,
-			ConfigurableEnvironment environment) {
-		return new IgnoredRolesGuard(environment, properties.security());
-	}
-
-	@Bean
 	@ConditionalOnMissingBean
-	PayloadAccess queueStarterPayloadAccess(KafkaQueueProperties properties, ObjectProvider<QueuePayloadMask> masks,
-			IgnoredRolesGuard ignoredRoles) {
-		KafkaQueueProperties.Dlq settings = properties.dlq();
-		return new PayloadAccess(Show.valueOf(settings.showPayloads().name()), RoleNames.of(settings.roles()),
-				masks.orderedStream().toList(), Show.valueOf(settings.keyLookup().name()),
-				RoleNames.of(settings.keyLookupRoles()), ignoredRoles);
+	PayloadAccess queueStarterPayloadAccess(EndpointRoles roles, ObjectProvider<QueuePayloadMask> masks) {
+		return new PayloadAccess(roles::maySeePayloads, roles::mayLookUpKeys, masks.orderedStream().toList());
 	}
 
 	@Bean
@@ -149,20 +136,19 @@ public final class QueueEndpointAutoConfiguration {
 		return new JobFilterMask(queues::getObject, access::getObject);
 	}
 
-	// Applied after the guard and the mask, because it writes their results.
+	// Applied after the guard, so that it sees a request first. Never lazy, because wrong
+	// roles must fail startup.
+	@Bean
+	@Lazy(false)
+	EndpointRoles queueStarterEndpointRoles(KafkaQueueProperties properties, ApplicationContext context) {
+		return new EndpointRoles(Roles.of(properties), context);
+	}
+
+	// Applied after the other advisors, because it writes their results.
 	@Bean
 	@ConditionalOnWebApplication
 	StandardJson queueStarterStandardJson(ObjectProvider<AnswerWriter> writer) {
 		return new StandardJson(writer.getIfAvailable());
-	}
-
-	// The last advisor, so that it sees a request first.
-	@Bean
-	@ConditionalOnWebApplication
-	UnsecuredEndpoints queueStarterUnsecuredEndpoints(KafkaQueueProperties properties,
-			ObjectProvider<EndpointRoles> roles, ObjectProvider<WebEndpointsSupplier> endpoints,
-			IgnoredRolesGuard ignoredRoles) {
-		return new UnsecuredEndpoints(properties.security(), roles, endpoints, ignoredRoles);
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -16,8 +16,8 @@ import ch.qos.logback.classic.Level;
 import jakarta.servlet.http.HttpServletResponse;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
@@ -25,11 +25,17 @@ import org.springframework.core.annotation.Order;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.http.MediaType;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
+import org.springframework.security.access.hierarchicalroles.RoleHierarchy;
+import org.springframework.security.access.hierarchicalroles.RoleHierarchyImpl;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configuration.WebSecurityCustomizer;
+import org.springframework.security.config.core.GrantedAuthorityDefaults;
 import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.config.web.server.ServerHttpSecurity;
 import org.springframework.security.core.authority.AuthorityUtils;
+import org.springframework.security.core.userdetails.ReactiveUserDetailsService;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.oauth2.client.registration.ClientRegistration;
@@ -40,12 +46,13 @@ import org.springframework.security.oauth2.core.DefaultOAuth2AuthenticatedPrinci
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.authentication.www.BasicAuthenticationFilter;
 import org.springframework.security.web.csrf.CookieCsrfTokenRepository;
+import org.springframework.security.web.server.SecurityWebFilterChain;
+import org.springframework.security.web.server.util.matcher.ServerWebExchangeMatchers;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
+import reactor.core.publisher.Mono;
 
-import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
-import io.queuestarter.autoconfigure.QueueSecurityAutoConfiguration;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Http;
@@ -147,7 +154,7 @@ class EndpointSecurityTests {
 	@Test
 	void startFailsWithoutSpringSecurityOrWithAnEmptyRole() {
 		assertThatException().isThrownBy(withRoles(List.of()).web()::start)
-			.withStackTraceContaining("Spring Security for servlets is missing");
+			.withStackTraceContaining("Spring Security is missing");
 		assertThatException().isThrownBy(service(List.of()).with("kafka-queue.security.write-roles", "")::start)
 			.withStackTraceContaining("names no role");
 	}
@@ -163,7 +170,8 @@ class EndpointSecurityTests {
 			requireRoles(http, Http::as);
 			assertThat(http.as("support").get("queuedlq/charges?key=1").status()).isEqualTo(200);
 			assertThat(http.as("dev").get("queuedlq/charges?key=1").status()).isEqualTo(403);
-			assertThat(http.as("ops").get("queuedlq/charges?contains=1").status()).isEqualTo(403);
+			assertThat(http.as("ops").get("queuedlq/charges?contains=1").status()).isEqualTo(200);
+			assertThat(http.as("support").get("queuedlq/charges?contains=1").status()).isEqualTo(403);
 			assertThat(app.log().texts(Level.WARN)).isEmpty();
 		}
 	}
@@ -176,8 +184,70 @@ class EndpointSecurityTests {
 	}
 
 	@Test
-	void reactiveApplicationDoesNotStartWithTheVariable() {
-		WebFlux.assertThatRolesFailTheStart();
+	void reactiveApplicationWithTheDefaultLoginLetsOperatorsAct() {
+		try (QueueApp app = reactive(List.of()).with("management.server.port", 0).start()) {
+			Http http = Http.actuator(app.context().getEnvironment().getProperty("local.management.port"));
+			Http page = http.as("ops").with("Origin", "http://localhost").with("Cookie", "XSRF-TOKEN=secret");
+
+			requireRolesForData(http, Http::as);
+			assertThat(page.post("queues/charges", RESUME).status()).isEqualTo(403);
+			assertThat(page.with("X-XSRF-TOKEN", "secret").post("queues/charges", RESUME).status()).isEqualTo(200);
+			assertThat(RestClient.create()
+				.get()
+				.uri("http://localhost:{port}/actuator/queues",
+						app.context().getEnvironment().getProperty("local.management.port"))
+				.headers((headers) -> headers.setBasicAuth("dev", "dev"))
+				.retrieve()
+				.toBodilessEntity()
+				.getHeaders()
+				.getFirst("Set-Cookie")).startsWith("XSRF-TOKEN=");
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { ReactiveOpen.class, ReactiveOnlyOrders.class, ReactiveOptionalLogin.class })
+	@Variant(of = "reactiveApplicationWithTheDefaultLoginLetsOperatorsAct")
+	void reactiveChainThatRequiresNoLoginStaysAndOurEndpointsAskForAPassword(Class<?> chain) {
+		try (QueueApp app = reactive(List.of(chain)).start()) {
+			requireRolesForData(Http.actuator(app), Http::as);
+			assertThat(Http.actuator(app).get("metrics").status()).isEqualTo(200);
+		}
+	}
+
+	@Test
+	@Variant(of = "reactiveApplicationWithTheDefaultLoginLetsOperatorsAct")
+	void reactiveChainKeepsItsTokensAndItsRules() {
+		try (QueueApp app = reactive(List.of(ReactiveTokens.class)).start()) {
+			Http http = Http.actuator(app);
+
+			requireRolesForData(http, (caller, user) -> caller.with("Authorization", "Bearer " + user));
+			assertThat(http.as("ops").get("queues").status()).isEqualTo(401);
+			assertThat(http.with("Authorization", "Bearer ops").get("queues/secret").status()).isEqualTo(403);
+			assertThat(http.get("queueui/index.html").status()).isEqualTo(200);
+		}
+	}
+
+	@Test
+	@Variant(of = "serviceWithoutLoginStaysOpenAndOurEndpointsAskForAPassword")
+	void roleHierarchyAndPrefixOfTheApplicationApply() {
+		try (QueueApp app = withRoles(List.of(Groups.class)).with("kafka-queue.dlq.show-payloads", "when-authorized")
+			.start()) {
+			Http admin = Http.actuator(app).as("admin");
+
+			requireRolesForData(Http.actuator(app), Http::as);
+			assertThat(admin.post("queues/charges", RESUME).status()).isEqualTo(200);
+			assertThat(admin.get("queues/charges/access").at("/payloads")).isEqualTo("true");
+		}
+	}
+
+	@Test
+	@Variant(of = "withoutRolesNobodyChangesAnythingOrSeesPayloads")
+	void readingCanBeLeftToTheApplication() {
+		try (QueueApp app = withRoles(List.of(Passwords.class)).with("kafka-queue.security.read-roles", "*").start()) {
+			assertThat(statuses(Http.actuator(app), Http::as, (caller) -> caller.get("queuedlq"))).containsOnly(200);
+			assertThat(statuses(Http.actuator(app), Http::as, (caller) -> caller.post("queues/charges", RESUME)))
+				.containsExactly(403, 403, 403, 200);
+		}
 	}
 
 	/** Only the binder sees the properties of a placeholder configurer. */
@@ -187,23 +257,30 @@ class EndpointSecurityTests {
 		roles.setProperty("kafka-queue.security.write-roles", "OPS");
 		PropertySourcesPlaceholderConfigurer late = new PropertySourcesPlaceholderConfigurer();
 		late.setProperties(roles);
-		try (QueueApp app = service(List.of(Passwords.class)).logging("io.queuestarter", Level.WARN)
+		try (QueueApp app = service(List.of(Passwords.class))
 			.prepare((context) -> context.registerBean(PropertySourcesPlaceholderConfigurer.class, () -> late))
 			.start()) {
 			assertThat(statuses(Http.actuator(app), Http::as, (caller) -> caller.post("queues/charges", RESUME)))
 				.containsExactly(403, 403, 403, 200);
 			assertThat(statuses(Http.actuator(app), Http::as, (caller) -> caller.get("queuedlq"))).containsExactly(403,
 					403, 403, 200);
-			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("too late");
 		}
 	}
 
 	@Test
-	void writableEndpointsWithoutOurRolesAreNamed() {
-		try (QueueApp app = service(List.of()).logging("io.queuestarter", Level.WARN)
+	void withoutRolesNobodyChangesAnythingOrSeesPayloads() {
+		try (QueueApp app = service(List.of(Passwords.class)).with("kafka-queue.dlq.show-payloads", "when-authorized")
+			.with("kafka-queue.dlq.key-lookup", "when-authorized")
 			.with("spring.main.lazy-initialization", true)
 			.start()) {
-			assertThat(app.log().texts(Level.WARN)).singleElement().asString().contains("[queues] accept changes");
+			Http http = Http.actuator(app);
+
+			assertThat(statuses(http, Http::as, (caller) -> caller.get("queuedlq"))).containsOnly(200);
+			assertThat(statuses(http, Http::as, (caller) -> caller.post("queues/charges", RESUME))).containsOnly(403);
+			assertThat(statuses(http, Http::as, (caller) -> caller.get("queuedlq/charges?key=1"))).containsOnly(403);
+			assertThat(http.post("queues/unknown", Map.of("unknown", "1")).body())
+				.contains("kafka-queue.security.write-roles")
+				.doesNotContain("charges");
 		}
 	}
 
@@ -229,12 +306,18 @@ class EndpointSecurityTests {
 			assertThat(statuses(http, login, (caller) -> caller.get(path))).as(path)
 				.containsExactly(takesTokens ? 200 : 401, 403, 200, 200);
 		}
+		requireRolesForData(http, login);
+	}
+
+	private static void requireRolesForData(Http http, BiFunction<Http, String, Http> login) {
 		for (String path : List.of("queues/charges", "queuedlq", "queuejobs", "queuesearch/charges?scheduled=true")) {
 			assertThat(statuses(http, login, (caller) -> caller.get(path))).as(path)
 				.containsExactly(401, 403, 200, 200);
 		}
 		assertThat(statuses(http, login, (caller) -> caller.post("queues/charges", RESUME))).containsExactly(401, 403,
 				403, 200);
+		assertThat(login.apply(http, "dev").post("queues/charges", RESUME).at("/detail"))
+			.contains("kafka-queue.security.write-roles");
 	}
 
 	/** As the page does after a login by form. */
@@ -308,6 +391,11 @@ class EndpointSecurityTests {
 	private static QueueApp.Builder withRoles(List<Class<?>> security) {
 		return service(security).with("kafka-queue.security.read-roles", "DEV")
 			.with("kafka-queue.security.write-roles", "OPS");
+	}
+
+	private static QueueApp.Builder reactive(List<Class<?>> security) {
+		return withRoles(Stream.concat(Stream.of(ReactiveUsers.class), security.stream()).toList())
+			.with("spring.main.web-application-type", "reactive");
 	}
 
 	private static QueueApp.Builder service(List<Class<?>> security) {
@@ -431,15 +519,83 @@ class EndpointSecurityTests {
 
 	}
 
-	/** Apart from the tests, so that Spring Boot 3 can load them. */
-	private static final class WebFlux {
+	static class Groups {
 
-		static void assertThatRolesFailTheStart() {
-			new ReactiveWebApplicationContextRunner()
-				.withConfiguration(
-						AutoConfigurations.of(KafkaQueueAutoConfiguration.class, QueueSecurityAutoConfiguration.class))
-				.withInitializer((context) -> addVariables(context, Map.of("KAFKA_QUEUE_SECURITY_WRITEROLES", "OPS")))
-				.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("With WebFlux"));
+		@Bean
+		static GrantedAuthorityDefaults prefix() {
+			return new GrantedAuthorityDefaults("GROUP_");
+		}
+
+		@Bean
+		static RoleHierarchy hierarchy() {
+			return RoleHierarchyImpl.fromHierarchy("GROUP_ADMIN > GROUP_OPS");
+		}
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http.httpBasic(Customizer.withDefaults())
+				.authenticationManager((login) -> UsernamePasswordAuthenticationToken.authenticated(login.getName(),
+						null, AuthorityUtils.createAuthorityList("GROUP_" + login.getName().toUpperCase(Locale.ROOT))))
+				.build();
+		}
+
+	}
+
+	static class ReactiveUsers {
+
+		@Bean
+		ReactiveUserDetailsService reactiveUsers(UserDetailsService users) {
+			return (name) -> Mono.just(users.loadUserByUsername(name));
+		}
+
+	}
+
+	static class ReactiveOpen {
+
+		@Bean
+		SecurityWebFilterChain chain(ServerHttpSecurity http) {
+			return http.build();
+		}
+
+	}
+
+	static class ReactiveOnlyOrders {
+
+		@Bean
+		SecurityWebFilterChain chain(ServerHttpSecurity http) {
+			return http.securityMatcher(ServerWebExchangeMatchers.pathMatchers("/orders"))
+				.authorizeExchange((requests) -> requests.anyExchange().denyAll())
+				.build();
+		}
+
+	}
+
+	static class ReactiveOptionalLogin {
+
+		@Bean
+		SecurityWebFilterChain chain(ServerHttpSecurity http) {
+			return http.authorizeExchange((requests) -> requests.anyExchange().permitAll())
+				.httpBasic(Customizer.withDefaults())
+				.build();
+		}
+
+	}
+
+	static class ReactiveTokens {
+
+		@Bean
+		SecurityWebFilterChain chain(ServerHttpSecurity http) {
+			return http
+				.authorizeExchange((requests) -> requests.pathMatchers("/actuator/queues/secret")
+					.denyAll()
+					.pathMatchers("/actuator/queueui/**")
+					.permitAll()
+					.anyExchange()
+					.authenticated())
+				.oauth2ResourceServer((server) -> server.opaqueToken((tokens) -> tokens
+					.introspector((token) -> Mono.just(new DefaultOAuth2AuthenticatedPrincipal(Map.of("sub", token),
+							AuthorityUtils.createAuthorityList("ROLE_" + token.toUpperCase(Locale.ROOT)))))))
+				.build();
 		}
 
 	}

@@ -254,6 +254,7 @@ class LaneLettersTests {
 			.with("kafka-queue.listeners.lanes.lanes.named.test.values", "test,load-test")
 			.with("management.endpoints.web.exposure.include", "*")
 			.with("management.endpoint.queuedlq.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.with("management.endpoint.queuedlq.cache.time-to-live", "0s");
 	}
 

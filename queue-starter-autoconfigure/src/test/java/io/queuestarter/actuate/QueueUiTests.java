@@ -309,7 +309,8 @@ class QueueUiTests extends BrowserVisits {
 			.with("management.endpoints.web.exposure.include", "queues,queueui,queuedlq,queuejobs,queuesearch")
 			.with("management.endpoint.queues.access", "unrestricted")
 			.with("management.endpoint.queuedlq.access", "unrestricted")
-			.with("management.endpoint.queuejobs.access", "unrestricted");
+			.with("management.endpoint.queuejobs.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*");
 	}
 
 	static class Handler {

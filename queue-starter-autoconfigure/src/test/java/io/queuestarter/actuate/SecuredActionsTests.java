@@ -34,7 +34,8 @@ import io.queuestarter.testkit.QueueApp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The recipe of the guide for Spring Security: 'dev' may look, 'ops' may act as well.
+ * With {@code write-roles: "*"}, the application's chain decides: 'dev' may look, 'ops'
+ * may act as well.
  */
 @Tag("broker")
 class SecuredActionsTests {
@@ -131,6 +132,7 @@ class SecuredActionsTests {
 			.with("management.endpoints.web.exposure.include", "queuedlq,queuejobs")
 			.with("management.endpoint.queuedlq.access", "unrestricted")
 			.with("management.endpoint.queuejobs.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.start();
 	}
 

@@ -50,8 +50,8 @@ final class MainJob {
 				Broker.bootstrap(), "kafka-queue.listeners.billing.lanes.header", "tenancy",
 				"kafka-queue.listeners.billing.lanes.named.test.values", "test",
 				"management.endpoints.web.exposure.include", "queues,queuedlq,queuejobs",
-				"management.endpoints.access.default", "unrestricted", "server.port", "0", "server.address",
-				"localhost");
+				"management.endpoints.access.default", "unrestricted", "kafka-queue.security.write-roles", "*",
+				"server.port", "0", "server.address", "localhost");
 	}
 
 	void run(Http first, Http second) throws IOException {

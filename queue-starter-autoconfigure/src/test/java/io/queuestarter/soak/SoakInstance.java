@@ -45,7 +45,7 @@ final class SoakInstance implements AutoCloseable {
 				"--soak.folder=" + folder, "--soak.instance=" + name, "--server.port=0", "--server.address=localhost",
 				"--logging.level.org.apache.kafka=" + System.getProperty("test.kafka-log", "WARN"),
 				"--management.endpoints.web.exposure.include=queues,queuedlq,queuejobs,queueui,prometheus",
-				"--management.endpoints.access.default=unrestricted",
+				"--management.endpoints.access.default=unrestricted", "--kafka-queue.security.write-roles=*",
 				"--spring.datasource.url=" + Database.through(this.toDatabase.port(), database),
 				"--spring.kafka.bootstrap-servers="
 						+ this.toBrokers.stream().map(Relay::bootstrap).collect(Collectors.joining(",")),

@@ -57,6 +57,7 @@ public class Checkout {
 			.with("management.endpoint.queues.access", "unrestricted")
 			.with("management.endpoint.queuedlq.access", "unrestricted")
 			.with("management.endpoint.queuejobs.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.with("kafka-queue.dlq.show-payloads", "always")
 			.with("spring.kafka.consumer.heartbeat-interval", "500ms")
 			.with("server.shutdown", "immediate")

@@ -22,6 +22,7 @@ public record LetterDesk(QueueApp app) implements AutoCloseable {
 		return new LetterDesk(app.web()
 			.with("management.endpoints.web.exposure.include", "*")
 			.with("management.endpoints.access.default", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.start());
 	}
 

@@ -71,6 +71,7 @@ class Billing {
 					"health,prometheus,queues,queuedlq,queuejobs,queuesearch")
 			.with("kafka-queue.dlq.show-payloads", "always")
 			.with("management.endpoints.access.default", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.with("management.endpoint.health.show-details", "always");
 	}
 

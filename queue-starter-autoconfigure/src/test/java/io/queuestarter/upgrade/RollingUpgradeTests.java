@@ -184,6 +184,10 @@ class RollingUpgradeTests {
 				"management.endpoints.web.exposure.include=queues,queuedlq,queuejobs,queuesearch",
 				"kafka-queue.dlq.show-payloads=always", "management.endpoints.access.default=unrestricted"));
 		properties.addAll(this.settings);
+		// The release would take "*" for a role, and needs none.
+		if (classPath.equals(System.getProperty("java.class.path"))) {
+			properties.add("kafka-queue.security.write-roles=*");
+		}
 		if (protocol.equals("classic")) {
 			properties.add("spring.kafka.consumer.properties.session.timeout.ms=20000");
 		}

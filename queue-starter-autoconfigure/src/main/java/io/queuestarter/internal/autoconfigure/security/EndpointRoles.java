@@ -1,11 +1,9 @@
 package io.queuestarter.internal.autoconfigure.security;
 
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.OperationType;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
@@ -14,24 +12,19 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
+import org.springframework.context.ApplicationContext;
+import org.springframework.http.HttpStatus;
+import org.springframework.util.ClassUtils;
 
-import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.autoconfigure.KafkaQueueProperties;
-import io.queuestarter.internal.base.names.Quotes;
+import io.queuestarter.internal.actuate.answer.Problem;
 
 /**
- * The roles of {@code kafka-queue.security}, which may use the queues' actuator
- * endpoints. {@link EndpointSecurityChain} checks them in a servlet filter. As an
- * advisor, this record checks them again in each web operation, because an application
- * can exempt paths from all filter chains. JMX calls are not checked, nor are the static
- * files of the page, which hold no data.
- *
- * @param readers roles that may read; the writers are among them
- * @param writers roles that may also use write and delete operations
- * @param refusal returns the answer for a caller without them
+ * Applies the {@link Roles} to the callers of the queues' actuator endpoints. As an
+ * advisor, it checks each web operation, whichever filter chains the request has passed.
+ * JMX calls are not checked, nor are the static files of the page, which hold no data.
+ * <em>Thread-safe.</em>
  */
-public record EndpointRoles(Set<String> readers, Set<String> writers,
-		Supplier<Object> refusal) implements OperationInvokerAdvisor {
+public final class EndpointRoles implements OperationInvokerAdvisor {
 
 	/** Id of the endpoint that serves the page. */
 	public static final String PAGE = "queueui";
@@ -39,28 +32,33 @@ public record EndpointRoles(Set<String> readers, Set<String> writers,
 	/** Ids of all endpoints that the roles protect. */
 	public static final List<String> ENDPOINTS = List.of(PAGE, "queues", "queuesearch", "queuedlq", "queuejobs");
 
-	public static EndpointRoles of(KafkaQueueProperties.Security settings, Supplier<Object> refusal) {
-		Set<String> writers = names(settings.writeRoles());
-		Set<String> readers = new HashSet<>(names(settings.readRoles()));
-		readers.addAll(writers);
-		if (readers.isEmpty()) {
-			throw new QueueConfigurationException("kafka-queue.security is set, but names no role.",
-					"Set write-roles or read-roles to a role such as OPS, or remove these keys.");
+	private final Roles roles;
+
+	/** Null without Spring Security. */
+	private final @Nullable RoleCheck check;
+
+	public EndpointRoles(Roles roles, ApplicationContext context) {
+		this.roles = roles;
+		this.check = ClassUtils.isPresent("org.springframework.security.config.core.GrantedAuthorityDefaults",
+				EndpointRoles.class.getClassLoader()) ? new RoleCheck(context) : null;
+	}
+
+	public boolean maySeePayloads(SecurityContext user) {
+		return has(user, this.roles.payloads());
+	}
+
+	public boolean mayLookUpKeys(SecurityContext user) {
+		return has(user, this.roles.keyLookup());
+	}
+
+	private boolean has(@Nullable SecurityContext user, Set<String> needed) {
+		if (needed.equals(Roles.ANY)) {
+			return true;
 		}
-		return new EndpointRoles(readers, writers, refusal);
-	}
-
-	private static Set<String> names(Set<String> roles) {
-		return RoleNames.of(roles).stream().filter((role) -> !Quotes.strip(role).isEmpty()).collect(Collectors.toSet());
-	}
-
-	/**
-	 * Whether a user may read or write. Roles are matched in the same way as for {@code
-	 * kafka-queue.dlq.roles} and Spring Boot's health details.
-	 */
-	boolean allow(SecurityContext user, boolean isRead) {
-		Set<String> roles = isRead ? this.readers : this.writers;
-		return !roles.isEmpty() && Show.WHEN_AUTHORIZED.isShown(user, roles);
+		if (user == null || needed.isEmpty()) {
+			return false;
+		}
+		return (this.check != null) ? this.check.allows(user, needed) : Show.WHEN_AUTHORIZED.isShown(user, needed);
 	}
 
 	@Override
@@ -69,12 +67,30 @@ public record EndpointRoles(Set<String> readers, Set<String> writers,
 		if (!ENDPOINTS.contains(endpoint.toLowerCaseString()) || endpoint.toLowerCaseString().equals(PAGE)) {
 			return invoker;
 		}
+		boolean isRead = type == OperationType.READ;
+		Set<String> needed = isRead ? this.roles.read() : this.roles.write();
 		return (context) -> {
-			SecurityContext user = context.resolveArgument(SecurityContext.class);
 			boolean isJmx = !context.canResolve(WebServerNamespace.class);
-			return (isJmx || (user != null && allow(user, type == OperationType.READ))) ? invoker.invoke(context)
-					: this.refusal.get();
+			return (isJmx || has(context.resolveArgument(SecurityContext.class), needed)) ? invoker.invoke(context)
+					: (isRead ? readRefusal() : changeRefusal(this.roles)).response();
 		};
+	}
+
+	private static Problem readRefusal() {
+		return refusal("Reading needs one of the roles in kafka-queue.security.read-roles or write-roles.",
+				"Log in with such a role, and with each factor that the application requires.");
+	}
+
+	static Problem changeRefusal(Roles roles) {
+		return roles.write().isEmpty() ? refusal(
+				"kafka-queue.security.write-roles names no role, so nobody may make changes; nothing was done.",
+				"Set kafka-queue.security.write-roles to a role such as OPS. If your own rules or a closed port protect the endpoints, set it to '*'.")
+				: refusal("A change needs one of the roles in kafka-queue.security.write-roles; nothing was done.",
+						"Log in with one of the kafka-queue.security.write-roles, and with each factor that the application requires.");
+	}
+
+	private static Problem refusal(String detail, String hint) {
+		return Problem.of("queue/role-missing", "A role is missing", HttpStatus.FORBIDDEN.value(), detail, hint);
 	}
 
 }

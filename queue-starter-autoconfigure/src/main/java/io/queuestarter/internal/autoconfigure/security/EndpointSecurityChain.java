@@ -1,11 +1,11 @@
 package io.queuestarter.internal.autoconfigure.security;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.Locale;
 import java.util.function.Supplier;
 
 import jakarta.servlet.Filter;
@@ -17,13 +17,17 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.PriorityOrdered;
-import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
-import org.springframework.security.access.AccessDeniedException;
+import org.springframework.http.MediaType;
+import org.springframework.security.authorization.AuthorizationDeniedException;
+import org.springframework.security.authorization.AuthorizationResult;
+import org.springframework.security.core.Authentication;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.access.ExceptionTranslationFilter;
 import org.springframework.security.web.access.intercept.AuthorizationFilter;
+import org.springframework.security.web.access.intercept.RequestAuthorizationContext;
 import org.springframework.security.web.authentication.AuthenticationFilter;
 import org.springframework.security.web.authentication.Http403ForbiddenEntryPoint;
 import org.springframework.security.web.authentication.preauth.AbstractPreAuthenticatedProcessingFilter;
@@ -35,6 +39,8 @@ import org.springframework.security.web.util.matcher.RequestMatcher;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.filter.CompositeFilter;
 
+import io.queuestarter.internal.actuate.answer.Problem;
+
 /**
  * Secures the queues' actuator endpoints with the application's own login.
  * <em>Thread-safe.</em>
@@ -42,8 +48,9 @@ import org.springframework.web.filter.CompositeFilter;
  * A request passes the filters of the application's chain that would otherwise have
  * handled it, so a form, OAuth2 or a token works as on any other path. Only that chain's
  * access rules and CSRF check are replaced, by a check of the roles in {@code
- * kafka-queue.security} and a CSRF cookie. If that chain has no login, the request needs
- * HTTP Basic. If a browser cannot use the login, it gets the {@link PageWithoutLogin}.
+ * kafka-queue.security} and a CSRF cookie. A factor that those rules require is still
+ * required. If that chain has no login, the request needs HTTP Basic. If a browser cannot
+ * use the login, it gets the {@link PageWithoutLogin}.
  */
 public final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdered {
 
@@ -51,9 +58,9 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 
 	private final RequestMatcher page;
 
-	private final EndpointRoles roles;
+	private final Roles roles;
 
-	private final BooleanSupplier hasIgnoredRoles;
+	private final RoleCheck check;
 
 	private final Supplier<List<SecurityFilterChain>> chains;
 
@@ -66,17 +73,16 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 	 * @param endpoints matches the requests to our endpoints
 	 * @param page matches those for the static files of the page
 	 * @param roles who may read and write
-	 * @param hasIgnoredRoles whether further roles are set under a wrong key
+	 * @param context has the application's rules for roles
 	 * @param chains returns all chains of the application in their order
 	 * @param basicLogin returns a chain with HTTP Basic
 	 */
-	public EndpointSecurityChain(RequestMatcher endpoints, RequestMatcher page, EndpointRoles roles,
-			BooleanSupplier hasIgnoredRoles, Supplier<List<SecurityFilterChain>> chains,
-			Supplier<SecurityFilterChain> basicLogin) {
+	public EndpointSecurityChain(RequestMatcher endpoints, RequestMatcher page, Roles roles, ApplicationContext context,
+			Supplier<List<SecurityFilterChain>> chains, Supplier<SecurityFilterChain> basicLogin) {
 		this.endpoints = endpoints;
 		this.page = page;
 		this.roles = roles;
-		this.hasIgnoredRoles = hasIgnoredRoles;
+		this.check = new RoleCheck(context);
 		this.chains = SingletonSupplier.of(chains)::obtain;
 		this.basicLogin = SingletonSupplier.of(basicLogin)::obtain;
 		CsrfTokenRequestAttributeHandler tokens = new CsrfTokenRequestAttributeHandler();
@@ -84,25 +90,10 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 		// first response.
 		tokens.setCsrfRequestAttributeName(null);
 		this.csrf.setRequestHandler(tokens);
-		this.csrf.setRequireCsrfProtectionMatcher((request) -> !isRead(request) && !isFromScript(request));
+		this.csrf.setRequireCsrfProtectionMatcher(
+				(request) -> CsrfRule.needsToken(request.getMethod(), (name) -> request.getHeader(name) != null));
 		this.csrf
 			.setAccessDeniedHandler((request, response, error) -> response.setStatus(HttpStatus.FORBIDDEN.value()));
-	}
-
-	private static boolean isRead(HttpServletRequest request) {
-		return Set.of("GET", "HEAD", "OPTIONS").contains(request.getMethod());
-	}
-
-	/**
-	 * Whether a request comes from a tool such as curl, which needs no CSRF token. It
-	 * must have no {@code Origin} header, and must not rely on a session cookie: it has
-	 * an {@code Authorization} header, or no cookie at all. {@code Authorization} alone
-	 * is not enough, because a browser also adds a remembered password to the request of
-	 * another site. But the browser then sends {@code Origin}.
-	 */
-	private static boolean isFromScript(HttpServletRequest request) {
-		return request.getHeader(HttpHeaders.ORIGIN) == null && (request.getHeader(HttpHeaders.AUTHORIZATION) != null
-				|| request.getHeader(HttpHeaders.COOKIE) == null);
 	}
 
 	@Override
@@ -123,13 +114,15 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 	private void filter(ServletRequest request, ServletResponse response, FilterChain rest)
 			throws IOException, ServletException {
 		HttpServletRequest http = (HttpServletRequest) request;
-		List<Filter> filters = new ArrayList<>(loginFor(http).getFilters());
+		List<Filter> own = loginFor(http).getFilters();
+		List<Filter> filters = new ArrayList<>(own);
 		filters.removeIf((filter) -> isReplaced(filter, http));
-		filters.add(this::requireRole);
+		filters.add((passed, answer, next) -> requireRole((HttpServletRequest) passed, (HttpServletResponse) answer,
+				next, own));
 		filters.add(this.csrf);
 		CompositeFilter all = new CompositeFilter();
 		all.setFilters(filters);
-		if (isRead(http) && this.page.matches(http) && PageWithoutLogin.appliesTo(http)) {
+		if (CsrfRule.isRead(http.getMethod()) && this.page.matches(http) && PageWithoutLogin.appliesTo(http)) {
 			PageWithoutLogin.serve(http, (HttpServletResponse) response, all, rest);
 		}
 		else {
@@ -173,16 +166,45 @@ public final class EndpointSecurityChain implements SecurityFilterChain, Priorit
 				|| !filter.getClass().getName().startsWith("org.springframework.");
 	}
 
-	private void requireRole(ServletRequest request, ServletResponse response, FilterChain rest)
-			throws IOException, ServletException {
-		HttpServletRequest http = (HttpServletRequest) request;
-		// The operation checks the roles, too, and its refusal names the wrong key.
-		boolean isLeftToOperation = !isRead(http) && http.getUserPrincipal() != null && !this.page.matches(http)
-				&& this.hasIgnoredRoles.getAsBoolean();
-		if (!isLeftToOperation && !this.roles.allow(new RequestUser(http), isRead(http))) {
-			throw new AccessDeniedException("A role of kafka-queue.security is needed");
+	private void requireRole(HttpServletRequest request, HttpServletResponse response, FilterChain rest,
+			List<Filter> own) throws IOException, ServletException {
+		boolean isRead = CsrfRule.isRead(request.getMethod());
+		AuthorizationResult result = this.check.decide(new RequestUser(request),
+				isRead ? this.roles.read() : this.roles.write(), new RequestAuthorizationContext(request));
+		if (result.isGranted()) {
+			requireFactors(request, own);
+			rest.doFilter(request, response);
 		}
-		rest.doFilter(request, response);
+		else if (isRead || request.getUserPrincipal() == null || RoleCheck.lacksFactor(result)) {
+			// The application answers, and may ask for a login.
+			throw new AuthorizationDeniedException("A role of kafka-queue.security is needed", result);
+		}
+		else {
+			send(EndpointRoles.changeRefusal(this.roles), response);
+		}
+	}
+
+	/** An application may require a factor only in the rules for some paths. */
+	private static void requireFactors(HttpServletRequest request, List<Filter> own) {
+		for (Filter filter : own) {
+			if (filter instanceof AuthorizationFilter rules
+					&& request.getUserPrincipal() instanceof Authentication login) {
+				AuthorizationResult result = rules.getAuthorizationManager().authorize(() -> login, request);
+				if (result != null && RoleCheck.lacksFactor(result)) {
+					throw new AuthorizationDeniedException("The application requires another factor", result);
+				}
+			}
+		}
+	}
+
+	/** The texts are constants that need no escaping. */
+	private static void send(Problem problem, HttpServletResponse response) throws IOException {
+		String json = String.format(Locale.ROOT, """
+				{"type":"%s","title":"%s","status":%d,"detail":"%s","hint":"%s","allowed":null,"job":null}""",
+				problem.type(), problem.title(), problem.status(), problem.detail(), problem.hint());
+		response.setStatus(problem.status());
+		response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+		response.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
 	}
 
 	private record RequestUser(HttpServletRequest request) implements SecurityContext {

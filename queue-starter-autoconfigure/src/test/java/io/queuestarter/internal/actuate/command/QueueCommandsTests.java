@@ -30,6 +30,7 @@ class QueueCommandsTests {
 			.with("topic", topic)
 			.with("management.endpoints.web.exposure.include", "queues")
 			.with("management.endpoint.queues.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.start()) {
 			Http http = Http.actuator(app);
 			Broker.send(topic, null, "fine");

@@ -55,7 +55,7 @@ class PayloadAccessTests {
 
 	@ParameterizedTest
 	@CsvSource({ "never, '', ops, false", "always, '', '', true", "when-authorized, '', '', false",
-			"when-authorized, '', dev, true", "when-authorized, OPS, dev, false", "when-authorized, OPS, ops, true",
+			"when-authorized, '', dev, false", "when-authorized, OPS, dev, false", "when-authorized, OPS, ops, true",
 			"always, OPS, dev, true" })
 	void payloadsAreShownToWhomTheyAreAllowed(String show, String roles, String user, boolean shown) {
 		try (QueueApp app = app(show).with("kafka-queue.dlq.roles", roles).start()) {

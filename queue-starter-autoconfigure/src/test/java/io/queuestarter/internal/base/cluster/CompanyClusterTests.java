@@ -188,6 +188,7 @@ class CompanyClusterTests {
 			.with("spring.kafka.consumer.properties.group.protocol", protocol)
 			.with("management.endpoints.web.exposure.include", "queues,queuedlq")
 			.with("management.endpoint.queues.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.start();
 	}
 

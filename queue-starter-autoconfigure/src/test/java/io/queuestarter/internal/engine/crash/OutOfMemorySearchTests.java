@@ -61,6 +61,7 @@ class OutOfMemorySearchTests {
 		try (QueueApp app = app(this.hold).web()
 			.with("management.endpoints.web.exposure.include", "queues")
 			.with("management.endpoint.queues.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.start()) {
 			QueueApp.eventually().until(() -> findings(app).contains(Finding.Kind.CRASH_SEARCH));
 

@@ -72,6 +72,7 @@ class InboxSendTests {
 			.with("spring.kafka.listener.poll-timeout", "200ms")
 			.with("management.endpoints.web.exposure.include", "*")
 			.with("management.endpoints.access.default", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.with("kafka-queue.dlq.show-payloads", "always")
 			.with("kafka-queue.inbox.initialize-schema", "always")
 			.with("kafka-queue.adopt", "charges, bookings")
