@@ -60,17 +60,6 @@ public record Problem(String type, String title, int status, String detail, @Nul
 				suggestion(value, allowed), allowed);
 	}
 
-	/**
-	 * The refusal of a caller who lacks a role that is set under a wrong key.
-	 * @param cure how to correct the configuration, without a full stop
-	 * @return the problem
-	 */
-	public static Problem ignoredRoles(String cure) {
-		return of("queue/roles-misconfigured", "A role is missing", 403,
-				"Roles for the queue endpoints are set under a wrong key, and you have none that allows this; nothing was done.",
-				cure + ".");
-	}
-
 	public static Problem of(String type, String title, int status, String detail, @Nullable String hint) {
 		return new Problem(type, title, status, detail, hint, null);
 	}

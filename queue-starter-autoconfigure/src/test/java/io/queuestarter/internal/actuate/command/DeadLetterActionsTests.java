@@ -83,6 +83,7 @@ class DeadLetterActionsTests {
 			.with("management.endpoints.web.exposure.include", "*")
 			.with("management.endpoint.queuedlq.access", "unrestricted")
 			.with("management.endpoint.queuejobs.access", "unrestricted")
+			.with("kafka-queue.security.write-roles", "*")
 			.with("management.endpoint.queuedlq.cache.time-to-live", "0s")
 			.with("management.endpoints.jmx.exposure.include", "queuedlq,queuejobs")
 			.with("spring.jmx.enabled", "true")
