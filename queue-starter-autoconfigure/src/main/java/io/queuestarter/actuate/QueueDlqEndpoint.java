@@ -13,6 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.FilteredEndpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
@@ -25,6 +26,7 @@ import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.answer.SearchProgress;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.content.ContentView;
+import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.Queues;
@@ -49,6 +51,7 @@ import io.queuestarter.internal.view.search.RecordStatus;
  * no offsets and joins no consumer group.
  */
 @Endpoint(id = "queuedlq", defaultAccess = Access.READ_ONLY)
+@FilteredEndpoint(NotOnCloudFoundry.class)
 public class QueueDlqEndpoint {
 
 	/** Maximum length of a key, payload or header in the results of a search. */

@@ -10,6 +10,7 @@ import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.FilteredEndpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
@@ -19,6 +20,7 @@ import org.springframework.lang.Nullable;
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.command.DeadLetterActions;
 import io.queuestarter.internal.actuate.command.GroupCommands;
+import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
@@ -36,6 +38,7 @@ import io.queuestarter.internal.view.report.Reports;
  * jobs and the last 100 that ended.
  */
 @Endpoint(id = "queuejobs", defaultAccess = Access.READ_ONLY)
+@FilteredEndpoint(NotOnCloudFoundry.class)
 public class QueueJobsEndpoint {
 
 	/**

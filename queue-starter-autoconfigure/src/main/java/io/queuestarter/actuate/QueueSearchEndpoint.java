@@ -7,6 +7,7 @@ import java.util.Map;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.FilteredEndpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
@@ -18,6 +19,7 @@ import io.queuestarter.internal.actuate.answer.SearchProgress;
 import io.queuestarter.internal.actuate.command.ActionParameters;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.ShownRecord;
+import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.Queues;
@@ -44,6 +46,7 @@ import io.queuestarter.internal.view.search.RecordStatus;
  * runs one step, which reads a part of the topics and returns a cursor for the next step.
  */
 @Endpoint(id = "queuesearch", defaultAccess = Access.READ_ONLY)
+@FilteredEndpoint(NotOnCloudFoundry.class)
 public class QueueSearchEndpoint {
 
 	/** Maximum length of a key or payload, in characters. */

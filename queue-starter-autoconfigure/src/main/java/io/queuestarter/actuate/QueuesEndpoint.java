@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.FilteredEndpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
@@ -29,6 +30,7 @@ import io.queuestarter.internal.actuate.command.QueueAudit;
 import io.queuestarter.internal.actuate.command.QueueCommands;
 import io.queuestarter.internal.actuate.content.ContentView;
 import io.queuestarter.internal.actuate.content.GroupContents;
+import io.queuestarter.internal.actuate.guard.NotOnCloudFoundry;
 import io.queuestarter.internal.actuate.guard.OperationGuard;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
 import io.queuestarter.internal.base.clock.Deadline;
@@ -54,6 +56,7 @@ import io.queuestarter.internal.view.report.verdict.KeyVerdict;
  * cover all instances; for them, a request waits up to two seconds for the broker.
  */
 @Endpoint(id = "queues", defaultAccess = Access.READ_ONLY)
+@FilteredEndpoint(NotOnCloudFoundry.class)
 public class QueuesEndpoint {
 
 	private static final String INSTANCE = ManagementFactory.getRuntimeMXBean().getName();

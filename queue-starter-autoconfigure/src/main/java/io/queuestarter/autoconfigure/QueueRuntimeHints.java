@@ -55,6 +55,9 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 					InvocableHandlerMethod.class)
 			.forEach((type) -> hints.reflection()
 				.registerType(type, MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS, MemberCategory.INVOKE_DECLARED_METHODS));
+		hints.reflection()
+			.registerType(TypeReference.of("io.queuestarter.internal.actuate.guard.NotOnCloudFoundry"),
+					MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS);
 		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class,
 				Status.class, Sample.class, JournalPage.class, JobView.class, LastHour.class, PartitionRecords.class,
 				QueuesEndpoint.TenantList.class, QueuesEndpoint.ContentRights.class, QueueSearchEndpoint.Found.class);
