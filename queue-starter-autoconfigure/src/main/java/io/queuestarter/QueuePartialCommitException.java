@@ -25,7 +25,7 @@ public final class QueuePartialCommitException extends QueueRejectException {
 	 */
 	public QueuePartialCommitException(@Nullable Throwable cause) {
 		super("The handler's database work is committed, but its Kafka sends or other work after that commit may be missing. "
-				+ "Send what is missing, and purge this letter. A merge cannot send them without repeating the database work",
+				+ "Do what is missing, and purge this letter. A merge cannot do it without repeating the database work",
 				cause);
 	}
 

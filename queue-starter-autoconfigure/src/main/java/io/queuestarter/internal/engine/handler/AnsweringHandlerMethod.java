@@ -21,6 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
 /**
@@ -105,7 +106,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private @Nullable Object invoke(HandlerCall call, Message<?> message, @Nullable Object[] providedArgs)
 			throws Exception {
-		call.sends().begun();
+		call.sends().handlerStarts();
 		try {
 			Object result = this.invocation.invoke(message, providedArgs, call::requireOpen);
 			call.called();
@@ -114,7 +115,9 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		catch (Exception ex) {
 			if (!isArgumentFailure(ex)) {
 				call.called();
-				call.sends().handlerThrew();
+				if (call.sends().handlerFailed(Failures.chain(ex))) {
+					throw new AttemptEndedException();
+				}
 			}
 			else if (message.getPayload() instanceof KafkaNull && ex instanceof MethodArgumentNotValidException) {
 				throw new ConversionException("The record is a tombstone, but the parameter of " + getMethod().getName()
@@ -159,7 +162,9 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		// Runs on a user thread; call.run() restores its log context afterwards.
 		stage.whenComplete((value, error) -> call.run(() -> {
 			if (error != null) {
-				call.failed(error);
+				if (!call.sends().handlerFailed(Failures.chain(error))) {
+					call.failed(error);
+				}
 			}
 			else if (isRolledBack) {
 				call.failed(rolledBack());

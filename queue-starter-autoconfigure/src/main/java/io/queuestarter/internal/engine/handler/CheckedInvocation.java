@@ -5,9 +5,14 @@ import java.lang.reflect.Method;
 import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.BridgeMethodResolver;
+import org.springframework.core.KotlinDetector;
+import org.springframework.kafka.listener.adapter.KotlinAwareInvocableHandlerMethod;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import org.springframework.util.ReflectionUtils;
+
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 
 /**
  * Invokes a handler method with a check between resolving its arguments and calling it.
@@ -26,8 +31,12 @@ public final class CheckedInvocation {
 	/** Whether the application has replaced {@code invoke}, which must then be used. */
 	private final boolean isCustom;
 
+	private final boolean isSuspending;
+
 	public CheckedInvocation(InvocableHandlerMethod method) {
 		this.method = method;
+		this.isSuspending = method.getClass() == KotlinAwareInvocableHandlerMethod.class
+				&& KotlinDetector.isSuspendingFunction(method.getMethod());
 		this.isCustom = Objects
 			.requireNonNull(ReflectionUtils.findMethod(method.getClass(), "invoke", Message.class, Object[].class))
 			.getDeclaringClass() != InvocableHandlerMethod.class;
@@ -52,6 +61,11 @@ public final class CheckedInvocation {
 		try {
 			Object arguments = RESOLVE.invoke(this.method, message, provided);
 			check.run();
+			if (this.isSuspending && CallSends.current().isPresent()) {
+				return Coroutines.call(this.method.getBean(),
+						BridgeMethodResolver.findBridgedMethod(this.method.getMethod()), arguments,
+						CallSends.OF_HANDLER);
+			}
 			return CALL.invoke(this.method, arguments);
 		}
 		catch (InvocationTargetException ex) {

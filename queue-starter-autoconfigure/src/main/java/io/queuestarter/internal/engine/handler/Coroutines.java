@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.CoroutinesUtils;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -75,6 +76,38 @@ public final class Coroutines {
 		ReflectionUtils.invokeMethod(Objects.requireNonNull(START), job);
 		return (CompletionStage<?>) Objects
 			.requireNonNull(ReflectionUtils.invokeMethod(Objects.requireNonNull(AS_FUTURE), null, job));
+	}
+
+	/**
+	 * Calls a {@code suspend} function as Spring Kafka does. The thread-local keeps its
+	 * present value on each thread of the coroutine and of its children.
+	 */
+	static @Nullable Object call(Object bean, Method method, Object arguments, ThreadLocal<?> local)
+			throws ReflectiveOperationException {
+		Object context = Calls.PLUS.invoke(Calls.UNCONFINED.invoke(null),
+				Calls.ELEMENT.invoke(null, local, local.get()));
+		return Calls.INVOKE.invoke(null, context, method, bean, arguments);
+	}
+
+	/** Loaded only for a {@code suspend} function. */
+	private static final class Calls {
+
+		static final Class<?> CONTEXT = type("kotlin.coroutines.CoroutineContext");
+
+		static final Method PLUS = ClassUtils.getMethod(CONTEXT, "plus", CONTEXT);
+
+		static final Method UNCONFINED = ClassUtils.getMethod(type("kotlinx.coroutines.Dispatchers"), "getUnconfined");
+
+		static final Method ELEMENT = ClassUtils.getMethod(type("kotlinx.coroutines.ThreadContextElementKt"),
+				"asContextElement", ThreadLocal.class, Object.class);
+
+		static final Method INVOKE = ClassUtils.getMethod(CoroutinesUtils.class, "invokeSuspendingFunction", CONTEXT,
+				Method.class, Object.class, Object[].class);
+
+		private static Class<?> type(String name) {
+			return Objects.requireNonNull(find(name), name);
+		}
+
 	}
 
 }

@@ -1,19 +1,24 @@
 package io.queuestarter.internal.engine.handler;
 
 import java.lang.reflect.Method;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
+import org.aopalliance.aop.Advice;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
+import org.springframework.aop.Pointcut;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.TargetSource;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.interceptor.AsyncExecutionInterceptor;
+import org.springframework.aop.scope.ScopedProxyFactoryBean;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.target.SimpleBeanTargetSource;
 import org.springframework.aop.target.SingletonTargetSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
@@ -27,25 +32,29 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
  * @param bypassesAsync whether an {@code @Async} method runs on the queue's worker.
  * Without a result it would return at once, and its record would be committed before it
  * has run
+ * @param isAdopted whether the handler is an adopted listener, which keeps Spring's
+ * rollback rules
  */
-record HandlerProxy(Method method, boolean bypassesAsync) {
+public record HandlerProxy(Method method, boolean bypassesAsync, boolean isAdopted) {
+
+	HandlerProxy(Method method, boolean bypassesAsync) {
+		this(method, bypassesAsync, false);
+	}
+
+	/** For an adopted listener, the proxy only adds {@link AsyncSends}. */
+	public static Object ofAdopted(Object bean, Method method) {
+		return (method.getReturnType() != void.class) ? new HandlerProxy(method, false, true).of(bean) : bean;
+	}
 
 	/** Returns the proxy, or the bean itself if its advice needs no change. */
 	Object of(Object bean) {
 		if (!(bean instanceof Advised proxy)) {
 			return bean;
 		}
-		List<Advisor> advisors = new ArrayList<>();
-		for (Advisor advisor : proxy.getAdvisors()) {
-			if (advisor.getAdvice() instanceof TransactionInterceptor interceptor && applies(advisor, proxy)) {
-				advisors.addAll(new OwnTransaction(this.method, interceptor).replace(advisor));
-			}
-			else if (!(this.bypassesAsync && advisor.getAdvice() instanceof AsyncExecutionInterceptor
-					&& applies(advisor, proxy))) {
-				advisors.add(advisor);
-			}
-		}
 		TargetSource target = changedTargetOf(proxy);
+		List<Advisor> advisors = Stream.of(proxy.getAdvisors())
+			.flatMap((advisor) -> replace(advisor, proxy, target).stream())
+			.toList();
 		if (target == null && advisors.equals(List.of(proxy.getAdvisors()))) {
 			return bean;
 		}
@@ -59,6 +68,22 @@ record HandlerProxy(Method method, boolean bypassesAsync) {
 		return factory.getProxy(bean.getClass().getClassLoader());
 	}
 
+	private List<Advisor> replace(Advisor advisor, Advised proxy, @Nullable TargetSource target) {
+		Advice advice = advisor.getAdvice();
+		Pointcut pointcut = (advisor instanceof PointcutAdvisor some) ? some.getPointcut() : Pointcut.TRUE;
+		if (advice instanceof TransactionInterceptor interceptor && !this.isAdopted && applies(pointcut, proxy)) {
+			return new OwnTransaction(this.method, interceptor).advisorsFor(pointcut);
+		}
+		if (advice instanceof AsyncExecutionInterceptor && applies(pointcut, proxy)) {
+			return this.bypassesAsync ? List.of() : AsyncSends.around(advisor, pointcut);
+		}
+		if (advice instanceof ScopedProxyFactoryBean && advice instanceof MethodInterceptor lock && target != null) {
+			return List.of(new DefaultPointcutAdvisor(pointcut,
+					(MethodInterceptor) (call) -> lock.invoke(new LockedCall(call, target))));
+		}
+		return List.of(advisor);
+	}
+
 	/** The target may be a proxy, too. Returns null if it needs no change. */
 	private @Nullable TargetSource changedTargetOf(Advised proxy) {
 		if (proxy.getTargetSource() instanceof SimpleBeanTargetSource scope) {
@@ -69,17 +94,13 @@ record HandlerProxy(Method method, boolean bypassesAsync) {
 		return (inner != null && inner != target) ? new SingletonTargetSource(inner) : null;
 	}
 
-	private boolean applies(Advisor advisor, Advised proxy) {
+	private boolean applies(Pointcut pointcut, Advised proxy) {
 		Class<?> type = AopProxyUtils.ultimateTargetClass(proxy);
-		return !(advisor instanceof PointcutAdvisor some)
-				|| ((proxy.isPreFiltered() || some.getPointcut().getClassFilter().matches(type))
-						&& some.getPointcut().getMethodMatcher().matches(this.method, type));
+		return (proxy.isPreFiltered() || pointcut.getClassFilter().matches(type))
+				&& pointcut.getMethodMatcher().matches(this.method, type);
 	}
 
-	/**
-	 * A scope replaces its bean from time to time. The advice of {@code @RefreshScope}
-	 * passes this target by, and calls the bean itself.
-	 */
+	/** A scope replaces its bean from time to time. */
 	private final class ScopedTarget implements TargetSource {
 
 		private final SimpleBeanTargetSource scope;

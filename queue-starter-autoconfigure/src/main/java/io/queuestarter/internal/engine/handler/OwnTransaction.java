@@ -12,7 +12,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.Pointcut;
-import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.BeanInstantiationException;
 import org.springframework.beans.BeanUtils;
@@ -44,8 +43,7 @@ record OwnTransaction(Method handler, TransactionInterceptor original) implement
 	private static final Logger LOGGER = LoggerFactory.getLogger(OwnTransaction.class);
 
 	/** The advisors that take the place of the one with the original interceptor. */
-	List<Advisor> replace(Advisor advisor) {
-		Pointcut pointcut = (advisor instanceof PointcutAdvisor some) ? some.getPointcut() : Pointcut.TRUE;
+	List<Advisor> advisorsFor(Pointcut pointcut) {
 		return List.of(new DefaultPointcutAdvisor(pointcut, copy()),
 				new DefaultPointcutAdvisor(pointcut, (MethodInterceptor) this::callInTransaction));
 	}
@@ -82,10 +80,10 @@ record OwnTransaction(Method handler, TransactionInterceptor original) implement
 	private @Nullable Object callInTransaction(MethodInvocation invocation) throws Throwable {
 		Object result = invocation.proceed();
 		TransactionGuard.Call call = TransactionGuard.current();
-		if (call == null || !isHandler(invocation.getMethod())) {
+		if (!isHandler(invocation.getMethod())) {
 			return result;
 		}
-		if (call.hasReportedFailure()) {
+		if (call != null && call.hasReportedFailure()) {
 			try {
 				TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
 			}
@@ -95,7 +93,8 @@ record OwnTransaction(Method handler, TransactionInterceptor original) implement
 		}
 		else if (result instanceof Future && TransactionSynchronizationManager.isActualTransactionActive()
 				&& !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-			CallSends.ofWorker().ifPresent(CallSends::futureReturned);
+			// A failed send can then fail that future, so that Spring rolls back.
+			CallSends.current().ifPresent(CallSends::awaitInTransaction);
 		}
 		return result;
 	}

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.handler;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
 import org.jspecify.annotations.Nullable;
@@ -104,9 +105,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		if (failure == null && transaction instanceof TransactionStatus) {
 			AfterCommit.begun(transaction);
 			Call call = CURRENT.get();
-			if (isOutermostWrite(call, transaction)) {
-				CallSends.ofWorker().ifPresent(CallSends::begun);
-			}
+			sendsAround(transaction).ifPresent(CallSends::begun);
 			if (needsRollbackCheck(call, transaction)) {
 				HiddenRollback.watchCurrent();
 			}
@@ -117,9 +116,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	public void beforeCommit(TransactionExecution transaction) {
 		Call call = CURRENT.get();
 		// This may wait, so the timeout is checked afterwards.
-		if (isOutermostWrite(call, transaction)) {
-			CallSends.ofWorker().ifPresent((sends) -> sends.beforeCommit(transaction));
-		}
+		sendsAround(transaction).ifPresent((sends) -> sends.beforeCommit(transaction));
 		if (call != null && call.isCutOff()) {
 			throw new CancellationException("The attempt timed out or was cancelled; its transaction is rolled back");
 		}
@@ -129,9 +126,13 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		AfterCommit.committing(transaction);
 	}
 
-	private static boolean isOutermostWrite(@Nullable Call call, TransactionExecution transaction) {
-		return call != null && transaction instanceof TransactionStatus && !transaction.isReadOnly()
-				&& AfterCommit.isInOneTransaction();
+	/**
+	 * The sends of this thread's handler, for an outermost transaction that may write.
+	 */
+	private static Optional<CallSends> sendsAround(TransactionExecution transaction) {
+		return CallSends.current()
+			.filter((sends) -> transaction instanceof TransactionStatus && !transaction.isReadOnly()
+					&& AfterCommit.isInOneTransaction());
 	}
 
 	private static boolean needsRollbackCheck(@Nullable Call call, TransactionExecution transaction) {
@@ -150,7 +151,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 	private static void ended(TransactionExecution transaction, boolean committed) {
 		SendTransaction.resumeAfter(transaction);
-		CallSends.ofWorker().ifPresent((sends) -> sends.ended(transaction, committed));
+		CallSends.current().ifPresent((sends) -> sends.ended(transaction, committed));
 		AfterCommit.ended(transaction, committed);
 		Call call = CURRENT.get();
 		if (call != null) {
@@ -177,12 +178,15 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	 */
 	public static void runUnguarded(Runnable transaction) {
 		Call call = CURRENT.get();
+		CallSends sends = CallSends.OF_HANDLER.get();
 		CURRENT.remove();
+		CallSends.OF_HANDLER.remove();
 		try {
 			transaction.run();
 		}
 		finally {
 			CURRENT.set(call);
+			CallSends.OF_HANDLER.set(sends);
 		}
 	}
 

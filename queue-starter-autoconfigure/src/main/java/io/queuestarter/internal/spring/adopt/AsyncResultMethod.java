@@ -12,6 +12,7 @@ import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import reactor.core.publisher.Mono;
 
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
+import io.queuestarter.internal.engine.handler.Failures;
 
 /**
  * Wraps a {@code @KafkaListener} method that runs as a queue and may return a future or
@@ -52,10 +53,13 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 	}
 
 	private static CompletableFuture<?> withSends(CompletableFuture<?> result) {
-		return CallSends.ofWorker()
-			.<CompletableFuture<?>>map(
-					(sends) -> result.thenCompose((value) -> sends.outcome().thenCompose((sent) -> result)))
-			.orElse(result);
+		CallSends sends = CallSends.current().orElse(null);
+		if (sends == null) {
+			return result;
+		}
+		return result.thenCompose((value) -> sends.outcome().thenCompose((sent) -> result))
+			.exceptionallyCompose((error) -> CompletableFuture
+				.failedFuture(sends.partialCommit(Failures.chain(error)).map(Throwable.class::cast).orElse(error)));
 	}
 
 	private static CompletableFuture<?> futureOf(Object result) {

@@ -9,6 +9,7 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.QueueBatchException;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.handler.CheckedInvocation;
 import io.queuestarter.internal.engine.handler.Failures;
@@ -30,8 +31,8 @@ final class CheckedMethod extends InvocableHandlerMethod {
 
 	@Override
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
-		Optional<CallSends> sends = CallSends.ofWorker();
-		sends.ifPresent(CallSends::begun);
+		Optional<CallSends> sends = CallSends.current();
+		sends.ifPresent(CallSends::handlerStarts);
 		boolean isAsync = false;
 		try {
 			Object result = this.invocation.invoke(message, providedArgs,
@@ -44,7 +45,9 @@ final class CheckedMethod extends InvocableHandlerMethod {
 			return result;
 		}
 		catch (Exception ex) {
-			sends.ifPresent(CallSends::handlerThrew);
+			if (sends.isPresent() && sends.get().handlerFailed(Failures.chain(ex))) {
+				throw new AttemptEndedException();
+			}
 			// Other records of the batch would count as processed, which needs their
 			// sends.
 			if (Failures.chain(ex).stream().anyMatch(CheckedMethod::namesRecords)) {

@@ -25,6 +25,7 @@ import org.springframework.messaging.handler.annotation.support.MessageHandlerMe
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.engine.handler.HandlerProxy;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
@@ -194,7 +195,8 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		MessageHandlerMethodFactory methods = this.context.getBean(KafkaListenerAnnotationBeanPostProcessor.class)
 			.getMessageHandlerMethodFactory();
 		listener.methodEndpoint().setMessageHandlerMethodFactory((bean, method) -> {
-			CheckedMethod checked = new CheckedMethod(methods.createInvocableHandlerMethod(bean, method));
+			CheckedMethod checked = new CheckedMethod(
+					methods.createInvocableHandlerMethod(HandlerProxy.ofAdopted(bean, method), method));
 			return listener.isAsync() ? new AsyncResultMethod(checked, listener.declaresAsync() && listener.hasSendTo())
 					: checked;
 		});

@@ -17,6 +17,7 @@ import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.serializer.DeserializationException;
 import org.springframework.kafka.support.serializer.SerializationUtils;
 
+import io.queuestarter.QueuePartialCommitException;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.handler.Failures;
@@ -112,6 +113,11 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		Consumer<Object, Object> consumer = (Consumer<Object, Object>) Objects.requireNonNull(untyped);
 		addHeaders(record, attempt);
 		RuntimeException failure = this.results.takeFailure(attempt.delivery());
+		if (failure != null && failure.getCause() instanceof QueuePartialCommitException error) {
+			attempt.called();
+			this.lane.decisions().rejectPartlyCommitted(attempt, error);
+			return;
+		}
 		// Older versions of Spring Kafka do not pass a failed result to the error
 		// handler.
 		if (failure != null && this.rule != null && !ErrorHandlerSettings.seesFailedResults()

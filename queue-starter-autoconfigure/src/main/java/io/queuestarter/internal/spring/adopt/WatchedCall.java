@@ -96,7 +96,7 @@ final class WatchedCall {
 
 	@SuppressWarnings("FutureReturnValueIgnored")
 	private void awaitReplies() {
-		CallSends sends = (this.replies != null) ? CallSends.ofWorker().orElse(null) : null;
+		CallSends sends = (this.replies != null) ? CallSends.current().orElse(null) : null;
 		if (sends != null) {
 			try {
 				replies().forEach((reply) -> CallSends.track("The listener's reply", () -> reply));

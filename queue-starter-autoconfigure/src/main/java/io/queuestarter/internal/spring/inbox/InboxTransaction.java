@@ -61,7 +61,7 @@ final class InboxTransaction {
 		if (end == End.COMMIT) {
 			this.status = TransactionSynchronization.STATUS_COMMITTED;
 			sendAndWait();
-			CallSends.ofWorker().ifPresent(CallSends::await);
+			CallSends.current().ifPresent(CallSends::await);
 		}
 		return end;
 	}

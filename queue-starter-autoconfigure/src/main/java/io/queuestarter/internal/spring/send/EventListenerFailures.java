@@ -40,7 +40,7 @@ public final class EventListenerFailures
 	@Override
 	public void postProcessEvent(ApplicationEvent event, @Nullable Throwable failure) {
 		if (failure != null) {
-			CallSends.ofWorker().ifPresent((sends) -> sends.callbackThrew(Failures.chain(failure)));
+			CallSends.current().ifPresent((sends) -> sends.callbackThrew(Failures.chain(failure)));
 		}
 	}
 

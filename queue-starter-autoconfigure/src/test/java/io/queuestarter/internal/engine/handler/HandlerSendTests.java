@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.handler;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -7,6 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -31,6 +33,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePartialCommitException;
+import io.queuestarter.QueueRetryException;
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.test.QueueSimulator;
 import io.queuestarter.test.TestRecord;
@@ -38,6 +41,7 @@ import io.queuestarter.testkit.Database;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchRuntimeException;
 
 /**
  * Handlers that send as the {@code QueueTemplate} does. The tests give Kafka's answers.
@@ -180,7 +184,13 @@ class HandlerSendTests {
 		return Stream.of(Named.of("in the handler", () -> {
 			debit(() -> send(stored()));
 			send(later(refusal()));
-		}), Named.of("afterCommit", () -> debit(() -> afterCommit(() -> send(later(refusal()))))),
+		}), Named.of("joined", afterDebit(() -> send(later(refusal())).join())),
+				Named.of("call that throws", afterDebit(throwing)),
+				Named.of("between two transactions", afterDebit(() -> {
+					send(later(refusal()));
+					debit(() -> {
+					});
+				})), Named.of("afterCommit", () -> debit(() -> afterCommit(() -> send(later(refusal()))))),
 				Named.of("afterCommit, joined", () -> debit(() -> afterCommit(() -> send(refusal()).join()))),
 				Named.of("event listener whose call throws", () -> debit(() -> afterCompletion(throwing))));
 	}
@@ -194,6 +204,75 @@ class HandlerSendTests {
 
 		assertThat(record.exception()).isEqualTo(QueuePartialCommitException.class.getName());
 		assertThat(debits()).isOne();
+	}
+
+	@Test
+	void returnedSendAfterTheCommitRepeatsNoDebit() {
+		HANDLERS.returning = () -> {
+			debit(() -> {
+			});
+			return send(refusal());
+		};
+
+		assertThat(queues.send("returning", "trip").awaitDeadLettered().exception())
+			.isEqualTo(QueuePartialCommitException.class.getName());
+		assertThat(debits()).isOne();
+	}
+
+	@Test
+	void sendWithoutAnAnswerBetweenTwoTransactionsRepeatsNoDebit() {
+		HANDLERS.body = afterDebit(() -> {
+			send(new CompletableFuture<>());
+			debit(() -> {
+			});
+		});
+
+		assertThat(queues.send("quick", "trip").awaitDeadLettered().exception())
+			.isEqualTo(QueuePartialCommitException.class.getName());
+		assertThat(debits()).isOne();
+	}
+
+	static Stream<Named<Runnable>> retriedDespiteACommit() {
+		return Stream.of(Named.of("send in a later transaction", afterDebit(() -> debit(() -> send(refusal())))),
+				Named.of("other exception", afterDebit(() -> {
+					send(refusal()).exceptionally(String::valueOf);
+					throw new IllegalStateException("No mail server");
+				})), Named.of("requested retry", afterDebit(() -> {
+					throw new QueueRetryException(Duration.ZERO, catchRuntimeException(send(refusal())::join));
+				})), Named.of("commit that notes the failure", () -> {
+					RuntimeException failure = catchRuntimeException(send(refusal())::join);
+					debit(() -> {
+					});
+					throw failure;
+				}));
+	}
+
+	@ParameterizedTest
+	@MethodSource("retriedDespiteACommit")
+	void otherFailuresAfterACommitAreRetried(Runnable firstAttempt) {
+		assertThat(attemptsOf(firstAttempt)).isEqualTo(2);
+	}
+
+	@Test
+	void acknowledgmentDoesNotHideTheFailedJoinOfACallback() {
+		HANDLERS.acknowledging = (acknowledgment) -> debit(() -> {
+			acknowledgment.acknowledge();
+			afterCommit(() -> send(later(refusal())).join());
+		});
+
+		assertThat(queues.send("manual", "trip").awaitDeadLettered().exception())
+			.isEqualTo(QueuePartialCommitException.class.getName());
+		assertThat(debits()).isOne();
+	}
+
+	@Test
+	void acknowledgmentCountsIfTheCallbackCatchesTheFailure() {
+		HANDLERS.acknowledging = (acknowledgment) -> debit(() -> {
+			acknowledgment.acknowledge();
+			afterCommit(() -> assertThatExceptionOfType(CompletionException.class).isThrownBy(send(refusal())::join));
+		});
+
+		assertThat(queues.send("manual", "trip").awaitProcessed().attempts()).isOne();
 	}
 
 	@Test
@@ -275,6 +354,14 @@ class HandlerSendTests {
 		});
 	}
 
+	private static Runnable afterDebit(Runnable rest) {
+		return () -> {
+			debit(() -> {
+			});
+			rest.run();
+		};
+	}
+
 	private static int debits() {
 		return JDBC.queryForObject("SELECT COUNT(*) FROM debit", Integer.class);
 	}
@@ -308,6 +395,8 @@ class HandlerSendTests {
 
 		Consumer<Acknowledgment> acknowledging;
 
+		Supplier<CompletableFuture<String>> returning;
+
 		@QueueListener(id = "void", topics = "void", groupId = "g")
 		void plain(String trip) {
 			this.body.run();
@@ -335,6 +424,11 @@ class HandlerSendTests {
 		@QueueListener(id = "manual", topics = "manual", groupId = "g")
 		void manual(String trip, Acknowledgment acknowledgment) {
 			this.acknowledging.accept(acknowledgment);
+		}
+
+		@QueueListener(id = "returning", topics = "returning", groupId = "g")
+		CompletableFuture<String> returning(String trip) {
+			return this.returning.get();
 		}
 
 		@QueueListener(id = "async", topics = "async", groupId = "g")

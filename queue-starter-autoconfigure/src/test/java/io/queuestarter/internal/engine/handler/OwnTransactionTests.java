@@ -12,9 +12,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 
 import javax.sql.DataSource;
 
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,11 +27,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.ClassFilter;
 import org.springframework.aop.MethodBeforeAdvice;
 import org.springframework.aop.Pointcut;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedProxyFactoryBean;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.ComposablePointcut;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.target.SimpleBeanTargetSource;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanDefinitionHolder;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Configuration;
@@ -70,7 +83,7 @@ class OwnTransactionTests {
 	static void start() {
 		JDBC.execute("CREATE TABLE debit (name VARCHAR)");
 		queues = QueueSimulator.of(APPLICATION, new JdbcTransactionManager(DATABASE), new Billing(), new Accounts(),
-				new ByType(), new BehindInterface());
+				new ByType(), new BehindInterface(), new Refreshing());
 	}
 
 	@AfterAll
@@ -102,6 +115,14 @@ class OwnTransactionTests {
 
 		assertThat(debits("reject")).isZero();
 		assertThat(debits("refund")).isOne();
+	}
+
+	@Test
+	void deadLetterListenerInARefreshScopeIsRolledBackAndHoldsTheLockOfItsScope() {
+		queues.send("refreshed", "refreshed").awaitDeadLettered();
+		queues.advance(Duration.ofSeconds(5));
+
+		assertThat(debits("refund with 1 lock")).isOne();
 	}
 
 	@ParameterizedTest
@@ -265,6 +286,11 @@ class OwnTransactionTests {
 			debitAndConnect("refund");
 		}
 
+		@QueueListener(id = "refreshed", topics = "refreshed", groupId = "g")
+		void refreshed(String name, QueueContext context) {
+			context.reject("declined");
+		}
+
 		@Transactional(noRollbackFor = IOException.class)
 		@QueueListener(id = "exempt", topics = "exempt", groupId = "g")
 		void exempt(String name) throws IOException {
@@ -280,6 +306,57 @@ class OwnTransactionTests {
 		@QueueListener(id = "other-bean", topics = "other-bean", groupId = "g")
 		void otherBean(String name) throws IOException {
 			APPLICATION.context.getBean(Accounts.class).book(name);
+		}
+
+	}
+
+	/** Gives a bean the kind of proxy that {@code @RefreshScope} gives it. */
+	static class Refreshing implements BeanDefinitionRegistryPostProcessor {
+
+		@Override
+		public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {
+			RootBeanDefinition target = new RootBeanDefinition(Refunds.class);
+			target.setScope(BeanDefinition.SCOPE_PROTOTYPE);
+			BeanDefinition proxy = ScopedProxyUtils
+				.createScopedProxy(new BeanDefinitionHolder(target, "refunds"), registry, true)
+				.getBeanDefinition();
+			proxy.setBeanClassName(LockingProxy.class.getName());
+			registry.registerBeanDefinition("refunds", proxy);
+		}
+
+	}
+
+	/** Like Spring Cloud's advice, it calls the bean itself instead of proceeding. */
+	static class LockingProxy extends ScopedProxyFactoryBean implements MethodInterceptor {
+
+		private static final ReentrantLock LOCK = new ReentrantLock();
+
+		@Override
+		public void setBeanFactory(BeanFactory beans) {
+			super.setBeanFactory(beans);
+			((Advised) getObject()).addAdvice(0, this);
+		}
+
+		@Override
+		public Object invoke(MethodInvocation call) throws Throwable {
+			LOCK.lock();
+			try {
+				return AopUtils.invokeJoinpointUsingReflection(((Advised) getObject()).getTargetSource().getTarget(),
+						call.getMethod(), call.getArguments());
+			}
+			finally {
+				LOCK.unlock();
+			}
+		}
+
+	}
+
+	static class Refunds {
+
+		@Transactional
+		@QueueDeadLetterListener(queue = "refreshed")
+		void refund(QueueDeadLetter letter) throws IOException {
+			debitAndConnect("refund with " + LockingProxy.LOCK.getHoldCount() + " lock");
 		}
 
 	}

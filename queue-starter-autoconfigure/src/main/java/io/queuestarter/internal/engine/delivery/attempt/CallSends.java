@@ -11,18 +11,24 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.QueuePartialCommitException;
+import io.queuestarter.QueueRejectException;
+import io.queuestarter.QueueRetryException;
 
 /**
  * The records that one handler call sends with the {@code QueueTemplate}, or as replies.
@@ -31,18 +37,27 @@ import io.queuestarter.QueuePartialCommitException;
  * <em>Thread-safe</em>, except where a method says otherwise.
  */
 /*
- * A send belongs to the call if the worker makes it, or a callback of an earlier send. So
- * a send is first "answered", and "finished" only after its callbacks have run. An open
- * transaction waits only briefly for those, because a callback may need its locks.
+ * A send belongs to the call if the handler makes it, or a callback of an earlier send.
+ * So a send is first "answered", and "finished" only after its callbacks have run. An
+ * open transaction waits only briefly for those, because a callback may need its locks.
  *
  * Each commit waits for the sends so far. So if a send fails although the call's last
  * transaction has committed, it was made after that commit. A retry would repeat the
- * committed work, so the record is rejected instead.
+ * committed work, so the record is rejected instead. With a single record, that also
+ * holds if the failure ends the handler. A batch may then have records that have not run
+ * yet.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class CallSends {
 
-	private static final ThreadLocal<@Nullable CallSends> CURRENT = new ThreadLocal<>();
+	/**
+	 * Set while a thread runs a handler: the worker, the executor of {@code @Async}, or a
+	 * thread of its coroutine.
+	 */
+	public static final ThreadLocal<@Nullable CallSends> OF_HANDLER = new ThreadLocal<>();
+
+	/** Set while a thread runs the callbacks of a send. */
+	private static final ThreadLocal<@Nullable CallSends> OF_CALLBACK = new ThreadLocal<>();
 
 	/**
 	 * A wait ends this long before the attempt would time out, or after nine tenths of a
@@ -61,13 +76,13 @@ public final class CallSends {
 	/** Volatile; spares a call without sends the lock. */
 	private volatile boolean hasSent;
 
-	/** Volatile; the thread that runs the handler, while it does. */
-	private volatile @Nullable Thread worker;
+	/** Volatile; an earlier commit, such as that of a filter, holds no work. */
+	private volatile boolean isCalled;
 
-	/** Volatile; written by the worker while a commit and its callbacks run. */
+	/** Volatile; set while a commit of the handler and its callbacks run. */
 	private volatile @Nullable Commit commit;
 
-	/** Volatile; whether the worker's last transaction has committed. */
+	/** Volatile; whether the handler's last transaction has committed. */
 	private volatile boolean isCommitted;
 
 	public CallSends(HandlerCall call) {
@@ -76,20 +91,17 @@ public final class CallSends {
 
 	/** The calling thread starts the call. */
 	public void enter() {
-		this.worker = Thread.currentThread();
-		CURRENT.set(this);
+		OF_HANDLER.set(this);
 	}
 
 	/** The calling thread has finished the call. */
 	public void leave() {
-		CURRENT.set(null);
-		this.worker = null;
+		OF_HANDLER.set(null);
 	}
 
-	/** The sends of the call whose worker is the calling thread. */
-	public static Optional<CallSends> ofWorker() {
-		CallSends current = CURRENT.get();
-		return (current != null && current.worker == Thread.currentThread()) ? Optional.of(current) : Optional.empty();
+	/** The sends of the call whose handler the calling thread runs. */
+	public static Optional<CallSends> current() {
+		return Optional.ofNullable(OF_HANDLER.get());
 	}
 
 	/**
@@ -97,46 +109,57 @@ public final class CallSends {
 	 * @param name begins the message of a failure, such as "A reply"
 	 */
 	public static <T> CompletableFuture<T> track(String name, Supplier<CompletableFuture<T>> send) {
-		CallSends current = CURRENT.get();
+		CallSends ofHandler = OF_HANDLER.get();
+		CallSends current = (ofHandler != null) ? ofHandler : OF_CALLBACK.get();
 		if (current == null) {
 			return send.get();
 		}
 		CompletableFuture<Boolean> answered = new CompletableFuture<>();
-		if (current.commit != null && current.isCommitted) {
+		if ((current.commit != null && current.isCommitted) || current.hasCommittedItsOnlyRecord()) {
 			current.rejectBeforeTimeout(name, answered);
 		}
 		try {
 			return current.add(name, send.get(), answered);
 		}
 		catch (RuntimeException ex) {
+			SendFuture<T> failed = current.add(name, CompletableFuture.failedFuture(ex), answered);
 			// Spring only logs the exception of a @TransactionalEventListener.
-			if (current.commit != null) {
-				current.add(name, CompletableFuture.failedFuture(ex), answered);
+			if (current.commit == null) {
+				failed.watch();
 			}
-			answered.complete(true);
 			throw ex;
 		}
 	}
 
+	private boolean hasCommittedItsOnlyRecord() {
+		return this.isCommitted && this.isCalled && this.call.attempts().size() == 1;
+	}
+
 	/**
-	 * A callback of the commit can block in its send, or in a join. A timeout would then
-	 * retry the committed work, so the records are rejected just before it.
+	 * After its commit, a handler can block in a send, or wait for the answer. A timeout
+	 * would then retry the committed work, so the records are rejected just before it.
 	 */
 	private void rejectBeforeTimeout(String name, CompletableFuture<Boolean> answered) {
 		answered.copy()
 			.completeOnTimeout(false, remainingNanos() - marginNanos(), TimeUnit.NANOSECONDS)
 			.thenAccept((isInTime) -> {
-				if (!isInTime) {
-					this.call.run(() -> rejectIfCommitted(this.call.attempts(),
-							new QueueException(name + NO_ANSWER, new TimeoutException())));
+				if (isInTime || isDecided()) {
+					return;
 				}
+				// The handler has extended its timeout.
+				if (remainingNanos() > 2 * MARGIN_NANOS) {
+					rejectBeforeTimeout(name, answered);
+					return;
+				}
+				this.call.run(() -> rejectIfCommitted(this.call.attempts(),
+						new QueueException(name + NO_ANSWER, new TimeoutException())));
 			});
 	}
 
-	private <T> CompletableFuture<T> add(String name, CompletableFuture<T> answer,
-			CompletableFuture<Boolean> answered) {
+	private <T> SendFuture<T> add(String name, CompletableFuture<T> answer, CompletableFuture<Boolean> answered) {
 		SendFuture<T> result = new SendFuture<>();
 		Send send = new Send(name, result, answered, this.commit != null);
+		send.isAfterCommit = hasCommittedItsOnlyRecord();
 		synchronized (this) {
 			if (this.unfinishedOrFailed == null) {
 				this.unfinishedOrFailed = new LinkedHashSet<>();
@@ -147,8 +170,8 @@ public final class CallSends {
 		answer.whenComplete((value, error) -> {
 			send.error = error;
 			send.answered.complete(true);
-			CallSends outer = CURRENT.get();
-			CURRENT.set(this);
+			CallSends outer = OF_CALLBACK.get();
+			OF_CALLBACK.set(this);
 			try {
 				if (error != null) {
 					result.completeExceptionally(error);
@@ -158,7 +181,7 @@ public final class CallSends {
 				}
 			}
 			finally {
-				CURRENT.set(outer);
+				OF_CALLBACK.set(outer);
 				finished(send);
 			}
 		});
@@ -185,9 +208,17 @@ public final class CallSends {
 			return null;
 		}
 		synchronized (this) {
-			return (this.unfinishedOrFailed != null)
-					? this.unfinishedOrFailed.stream().filter(wanted).findFirst().orElse(null) : null;
+			return sends().filter(wanted).findFirst().orElse(null);
 		}
+	}
+
+	private synchronized void forEach(Predicate<Send> wanted, Consumer<Send> mark) {
+		sends().filter(wanted).forEach(mark);
+	}
+
+	@GuardedBy("this")
+	private Stream<Send> sends() {
+		return (this.unfinishedOrFailed != null) ? this.unfinishedOrFailed.stream() : Stream.empty();
 	}
 
 	/**
@@ -202,25 +233,41 @@ public final class CallSends {
 		}
 	}
 
-	/**
-	 * The worker calls the handler, or has begun an outermost transaction that may write.
-	 * So an earlier commit, such as that of a filter, does not hold the call's work.
-	 */
+	/** The worker calls the handler. */
+	public void handlerStarts() {
+		this.isCalled = true;
+		this.isCommitted = false;
+	}
+
+	/** The handler has begun an outermost transaction that may write. */
 	public void begun() {
 		this.isCommitted = false;
 	}
 
 	/**
-	 * Waits before the worker commits such a transaction.
+	 * Waits before the handler commits such a transaction.
 	 * @throws QueueException if it must be rolled back
 	 */
 	public void beforeCommit(TransactionExecution transaction) {
-		if (!isDecided()) {
-			awaitInTransaction();
-		}
-		this.commit = new Commit(transaction, new CompletableFuture<>());
+		awaitInTransaction();
+		Commit running = new Commit(transaction, new CompletableFuture<>(), new AtomicBoolean());
+		this.commit = running;
 		if (TransactionSynchronizationManager.isSynchronizationActive()) {
-			TransactionSynchronizationManager.registerSynchronization(new FirstCallback());
+			TransactionSynchronizationManager.registerSynchronization(new Callback(Ordered.HIGHEST_PRECEDENCE, () -> {
+				committed();
+				running.isInCallbacks().set(true);
+			}));
+			TransactionSynchronizationManager.registerSynchronization(
+					new Callback(Ordered.LOWEST_PRECEDENCE, () -> running.isInCallbacks().set(false)));
+		}
+	}
+
+	/** Notes the commit, also for the sends that it could not wait for. */
+	private void committed() {
+		this.isCommitted = true;
+		if (this.hasSent && hasCommittedItsOnlyRecord()) {
+			forEach((send) -> !send.answered.isDone() || send.hasFailedUnwatched(),
+					(send) -> send.isAfterCommit = true);
 		}
 	}
 
@@ -228,8 +275,14 @@ public final class CallSends {
 	 * Waits for the answers, and a moment for their callbacks, which may send or fail the
 	 * handler's future. The moment is short, because they may need the transaction's
 	 * locks.
+	 * @throws QueueException if a send has failed unwatched, or has no answer in time
 	 */
-	private void awaitInTransaction() {
+	public void awaitInTransaction() {
+		// A coroutine goes on in the producer's thread, which must stay free to answer.
+		if (isDecided()
+				|| (this.hasSent && Thread.currentThread().getName().startsWith(KafkaProducer.NETWORK_THREAD_PREFIX))) {
+			return;
+		}
 		Send running;
 		do {
 			await(false);
@@ -242,7 +295,7 @@ public final class CallSends {
 
 	/**
 	 * Notes an exception that a callback of the commit has thrown. If a send has caused
-	 * it, the callback has not dealt with that failure. Worker thread only.
+	 * it, the callback has not dealt with that failure.
 	 */
 	public void callbackThrew(List<Throwable> causes) {
 		Send failed = find((send) -> send.isInCommit && send.error != null && causes.contains(send.cause()));
@@ -251,10 +304,14 @@ public final class CallSends {
 		}
 	}
 
-	/** A transaction of the worker has ended, and its callbacks have run. */
+	/** A transaction of the handler has ended, and its callbacks have run. */
 	public void ended(TransactionExecution transaction, boolean committed) {
 		Commit running = this.commit;
 		if (running != null && running.transaction() == transaction) {
+			// A callback has thrown. An acknowledgment must not outrun that exception.
+			if (running.isInCallbacks().get()) {
+				forEach((send) -> send.isInCommit && send.error != null, (send) -> send.hasEscaped = true);
+			}
 			this.isCommitted = committed;
 			this.commit = null;
 			running.end().complete(true);
@@ -267,18 +324,6 @@ public final class CallSends {
 	 */
 	public void await() {
 		await(!TransactionSynchronizationManager.isActualTransactionActive());
-	}
-
-	/**
-	 * Waits for the sends of a handler that returns a future from its open transaction. A
-	 * failed send can then fail that future, so that Spring rolls back. Worker thread
-	 * only.
-	 * @throws QueueException if one has failed unwatched, or has no answer in time
-	 */
-	public void futureReturned() {
-		if (!isDecided()) {
-			awaitInTransaction();
-		}
 	}
 
 	private void await(boolean withCallbacks) {
@@ -294,6 +339,7 @@ public final class CallSends {
 				throw new QueueException(pending.name + " had no answer when its attempt was cancelled", ex);
 			}
 			catch (TimeoutException | ExecutionException ex) {
+				pending.timeout = ex;
 				throw new QueueException(pending.name + NO_ANSWER, ex);
 			}
 			pending = find(isPending);
@@ -335,15 +381,26 @@ public final class CallSends {
 	}
 
 	/**
-	 * Rejects the records if the exception of their handler follows a failed send in a
-	 * callback of the commit. Worker thread only.
-	 * @throws AttemptEndedException if they were rejected
+	 * Rejects the records if their handler has failed with a {@link #partialCommit}.
+	 * @return whether they were rejected
 	 */
-	public void handlerThrew() {
-		Send failed = find((send) -> send.isInCommit && send.error != null);
-		if (failed != null && rejectIfCommitted(this.call.attempts(), failed.failure())) {
-			throw new AttemptEndedException();
-		}
+	public boolean handlerFailed(List<Throwable> causes) {
+		Optional<QueuePartialCommitException> error = partialCommit(causes);
+		error.ifPresent((present) -> this.call.attempts().forEach((attempt) -> attempt.partlyCommitted(present)));
+		return error.isPresent();
+	}
+
+	/**
+	 * The exception that replaces that of a handler, if it is due to a send after the
+	 * commit. A handler that asks for a retry or a dead letter has decided itself.
+	 * @param causes the handler's exception and its causes
+	 */
+	public Optional<QueuePartialCommitException> partialCommit(List<Throwable> causes) {
+		boolean hasDecided = causes.stream()
+			.anyMatch((cause) -> cause instanceof QueueRetryException || cause instanceof QueueRejectException);
+		Send failed = find((send) -> (send.isInCommit && send.error != null && this.isCommitted)
+				|| (send.isAfterCommit && !hasDecided && causes.contains(send.cause())));
+		return Optional.ofNullable(failed).map(Send::failure).map(QueuePartialCommitException::new);
 	}
 
 	/**
@@ -389,7 +446,8 @@ public final class CallSends {
 	}
 
 	private boolean rejectIfCommitted(List<Attempt> done, QueueException failure) {
-		if (!this.isCommitted) {
+		if (!this.isCommitted
+				&& find((send) -> send.isAfterCommit && (send.error != null || !send.answered.isDone())) == null) {
 			return false;
 		}
 		for (Attempt attempt : done) {
@@ -402,20 +460,21 @@ public final class CallSends {
 		return this.call.attempts().stream().allMatch(Attempt::isDecided);
 	}
 
-	private record Commit(TransactionExecution transaction, CompletableFuture<Boolean> end) {
+	private record Commit(TransactionExecution transaction, CompletableFuture<Boolean> end,
+			AtomicBoolean isInCallbacks) {
 	}
 
-	/** Notes the commit before the application's callbacks run. */
-	private final class FirstCallback implements TransactionSynchronization {
+	/** Runs before or after the application's {@code afterCommit} callbacks. */
+	private record Callback(int order, Runnable action) implements TransactionSynchronization {
 
 		@Override
 		public int getOrder() {
-			return HIGHEST_PRECEDENCE;
+			return this.order;
 		}
 
 		@Override
 		public void afterCommit() {
-			CallSends.this.isCommitted = true;
+			this.action.run();
 		}
 
 	}
@@ -435,6 +494,12 @@ public final class CallSends {
 
 		/** Volatile; set before the send counts as answered. */
 		private volatile @Nullable Throwable error;
+
+		/** Volatile; set if a wait for its answer has timed out. */
+		private volatile @Nullable Throwable timeout;
+
+		/** Volatile; whether work of the call's only record commits without it. */
+		private volatile boolean isAfterCommit;
 
 		/** Volatile; whether the callback that has joined it has thrown its failure. */
 		private volatile boolean hasEscaped;
@@ -459,7 +524,7 @@ public final class CallSends {
 		}
 
 		@Nullable Throwable cause() {
-			Throwable cause = this.error;
+			Throwable cause = (this.error != null) ? this.error : this.timeout;
 			return (cause instanceof CompletionException) ? cause.getCause() : cause;
 		}
 

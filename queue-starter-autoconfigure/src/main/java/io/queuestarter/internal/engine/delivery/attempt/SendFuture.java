@@ -34,7 +34,7 @@ final class SendFuture<T> extends CompletableFuture<T> {
 		return this.joined;
 	}
 
-	private void watch() {
+	void watch() {
 		this.watched.complete(true);
 	}
 
