@@ -42,6 +42,7 @@ import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.internal.autoconfigure.settings.LenientValueBinding;
 import io.queuestarter.internal.autoconfigure.settings.QueueSettingsResolver;
+import io.queuestarter.internal.autoconfigure.settings.WrongKeys;
 import io.queuestarter.internal.autoconfigure.startup.EagerQueueListeners;
 import io.queuestarter.internal.autoconfigure.startup.QueuePropertiesCheck;
 import io.queuestarter.internal.autoconfigure.startup.ReadinessListener;
@@ -206,8 +207,8 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	QueueRegistry queueStarterQueueRegistry(RuntimeQueues queues) {
-		return new CodeQueues(queues);
+	QueueRegistry queueStarterQueueRegistry(RuntimeQueues queues, QueueDefinitions definitions, WrongKeys wrongKeys) {
+		return new CodeQueues(queues, definitions, wrongKeys);
 	}
 
 	@Bean
@@ -322,9 +323,14 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean
+	WrongKeys queueStarterWrongKeys(ConfigurableApplicationContext context, EnvironmentVariables variables) {
+		return new WrongKeys(context, variables);
+	}
+
+	@Bean
 	QueuePropertiesCheck queueStarterPropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties,
-			Environment environment, ListableBeanFactory beans, EnvironmentVariables variables) {
-		return new QueuePropertiesCheck(definitions, properties, environment, beans, variables);
+			Environment environment, ListableBeanFactory beans, EnvironmentVariables variables, WrongKeys wrongKeys) {
+		return new QueuePropertiesCheck(definitions, properties, environment, beans, variables, wrongKeys);
 	}
 
 	@Bean

@@ -1,5 +1,6 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -21,9 +22,9 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.settings.ConfigurationReload;
-import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.autoconfigure.settings.SettingKey;
 import io.queuestarter.internal.autoconfigure.settings.UnknownQueuePropertyFailureAnalyzer;
+import io.queuestarter.internal.autoconfigure.settings.WrongKeys;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.LogLines;
 
@@ -85,23 +86,13 @@ class KeySuggestionTests {
 		assertThat(actionFor(key)).doesNotContain("Did you mean").contains("Settings of a queue are");
 	}
 
-	@ParameterizedTest
-	@CsvSource(textBlock = """
-			MAX_IN_FLIGHT, DEFAULTS_DISPATCH_MAX_IN_FLIGHT
-			SERVICE_HOST,
-			PORT_9092_TCP_ADDR,
-			""")
-	void variableIsSuggested(String variable, String expected) {
-		StandardEnvironment environment = new StandardEnvironment();
-		environment.getPropertySources()
-			.addFirst(new SystemEnvironmentPropertySource("systemEnvironment", Map.of("KAFKA_QUEUE_" + variable, "4")));
+	@Test
+	void variableThatMayBeTheApplicationsIsLoggedWithASuggestion() {
+		try (LogLines log = LogLines.of(WrongKeys.class.getName(), Level.WARN)) {
+			check(new SystemEnvironmentPropertySource("systemEnvironment", Map.of("KAFKA_QUEUE_MAX_ATEMPTS", "4")));
 
-		try (LogLines log = LogLines.of(EnvironmentVariables.class.getName(), Level.WARN)) {
-			new EnvironmentVariables(environment);
-
-			assertThat(log.texts(Level.WARN)).singleElement()
-				.asString()
-				.contains((expected != null) ? "Did you mean 'KAFKA_QUEUE_" + expected + "'?" : "A valid one is");
+			assertThat(log.texts(Level.WARN)).anyMatch((line) -> line.contains("KAFKA_QUEUE_MAX_ATEMPTS has no effect")
+					&& line.contains("Did you mean 'KAFKA_QUEUE_DEFAULTS_RETRY_MAX_ATTEMPTS'?"));
 		}
 	}
 
@@ -126,12 +117,14 @@ class KeySuggestionTests {
 	}
 
 	private static void assertRefused(PropertySource<?> source, String suggestion) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> check(source))
+			.satisfies((error) -> assertThat(error.getAction()).contains("Did you mean '" + suggestion + "'?"));
+	}
+
+	private static void check(PropertySource<?> source) {
 		StandardEnvironment environment = new StandardEnvironment();
 		environment.getPropertySources().addFirst(source);
-
-		assertThatExceptionOfType(QueueConfigurationException.class)
-			.isThrownBy(() -> new ConfigurationReload(environment))
-			.satisfies((error) -> assertThat(error.getAction()).contains("Did you mean '" + suggestion + "'?"));
+		new ConfigurationReload(environment).settings(List.of("billing", "trip-billing"), null);
 	}
 
 	private static String actionFor(String key) {

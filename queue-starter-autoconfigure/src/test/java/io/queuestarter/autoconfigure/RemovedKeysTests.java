@@ -8,7 +8,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
@@ -87,17 +86,6 @@ class RemovedKeysTests {
 
 		assertStartFails(new MapPropertySource("file", Map.of(key, "1s")), key);
 		assertStartFails(new MapPropertySource("systemProperties", Map.of(key, "1s")), key);
-		assertStartFails(variable("KAFKA_QUEUE_DEFAULTS_TIMEOUT_INITIAL"), "KAFKA_QUEUE_DEFAULTS_TIMEOUT_INITIAL");
-	}
-
-	@ParameterizedTest
-	@ValueSource(strings = { "KAFKA_QUEUE_SERVICE_HOST", "KAFKA_QUEUE_SERVICE_PORT", "KAFKA_QUEUE_SERVICE_PORT_HTTP",
-			"KAFKA_QUEUE_PORT", "KAFKA_QUEUE_PORT_9092_TCP_ADDR", "KAFKA_QUEUE_LISTENERS_SERVICE_HOST",
-			"KAFKA_QUEUE_LISTENERS_PORT_80_TCP", "KAFKA_QUEUE_METRICS_PORT", "KAFKA_QUEUE_NAME",
-			"KAFKA_QUEUE_DLQ_TOPIC", "KAFKA_QUEUE_DEFAULTS_DLQ", "KAFKA_QUEUE_DEFAULTS_PATIENCE" })
-	void variableOfKubernetesOrTheApplicationIsAccepted(String name) {
-		runner(variable(name)).withPropertyValues("kafka-queue.defaults.timeout=${KAFKA_QUEUE_DEFAULTS_PATIENCE:5s}")
-			.run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	@Test
@@ -116,7 +104,7 @@ class RemovedKeysTests {
 		environment.getPropertySources().addFirst(source);
 
 		assertThatExceptionOfType(QueueConfigurationException.class).as("%s in %s", name, source.getName())
-			.isThrownBy(() -> new ConfigurationReload(environment))
+			.isThrownBy(() -> new ConfigurationReload(environment).settings(List.of("billing", "trip-billing"), null))
 			.withMessageContainingAll(name, "there is no such setting");
 	}
 

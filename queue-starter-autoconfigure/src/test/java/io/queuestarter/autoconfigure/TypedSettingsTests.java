@@ -105,8 +105,7 @@ class TypedSettingsTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "KAFKA_QUEUE_MAX_IN_FLIGHT", "KAFKA_QUEUE_LISTENERS_BILING_TIMEOUT",
-			"KAFKA_QUEUE_SERVICE_HOST" })
+	@ValueSource(strings = { "KAFKA_QUEUE_MAX_IN_FLIGHT", "KAFKA_QUEUE_LISTENERS_BILING_TIMEOUT" })
 	void variableThatBindsNothingIsReported(String variable) {
 		assertThat(warnings(with(this.runner, Map.of(variable, "5s"), Map.of()),
 				(queue) -> assertThat(queue.settings().properties().timeout()).hasSeconds(20)))
@@ -115,26 +114,9 @@ class TypedSettingsTests {
 			.contains(variable, "no effect");
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "spring.kafka-queue.security.write-roles", "spring.kafka.queue.adopt",
-			"kafka.queue.listeners.billing.timeout", "management.kafkaQueue.security.readRoles[0]",
-			"spring.kafka.kafka-queue.outbox.enabled", "KAFKA_QUEUE_SECURITY_WRITEROLES",
-			"SPRING_KAFKA_QUEUE_ENABLED" })
-	void prefixInAWrongPlaceIsReported(String key) {
-		Map<String, Object> set = Map.of(key, "secret");
-
-		assertThat(
-				warnings(key.startsWith("SPRING") ? with(this.runner, set, Map.of()) : with(this.runner, Map.of(), set),
-						Queue::id))
-			.singleElement()
-			.asString()
-			.contains(key, "no effect", "the key is kafka-queue.")
-			.doesNotContain("secret");
-	}
-
 	@Test
 	void keysOfTheApplicationAreNotTakenForOurs() {
-		assertThat(warnings(with(this.runner, Map.of(),
+		assertThat(warnings(with(this.runner, Map.of("KAFKA_QUEUE_SERVICE_HOST", "a", "KAFKA_QUEUE_DLQ_PORT", "1"),
 				Map.of("app.kafka.queue.name", "a", "management.health.kafka-queue.enabled", "false",
 						"management.metrics.enable.kafka.queue.outbox", "false", "app.kafka-queue.defaults.timeout",
 						"5s", "kafka-queue.defaults.timeout", "${app.kafka-queue.defaults.timeout}")),
@@ -143,27 +125,13 @@ class TypedSettingsTests {
 	}
 
 	@Test
-	void misspeltRoleInASystemPropertyIsReported() {
-		assertThat(warnings(this.runner.withInitializer((context) -> context.getEnvironment()
-			.getPropertySources()
-			.addFirst(new MapPropertySource("systemProperties", Map.of("kafka-queue.security.write-role", "OPS")))),
-				Queue::id))
-			.singleElement()
-			.asString()
-			.contains("write-role ", "no effect");
-	}
-
-	@Test
-	void switchThatIsSetAfterItsConditionIsReported() {
-		assertThat(warnings(
-				this.runner.withInitializer(
-						(context) -> context.addBeanFactoryPostProcessor((beans) -> context.getEnvironment()
-							.getPropertySources()
-							.addFirst(new MapPropertySource("late", Map.of("kafka-queue.enabled", "false"))))),
-				Queue::id))
-			.singleElement()
-			.asString()
-			.contains("kafka-queue.enabled", "too late");
+	void switchThatIsSetAfterItsConditionFailsStartup() {
+		this.runner
+			.withInitializer((context) -> context.addBeanFactoryPostProcessor((beans) -> context.getEnvironment()
+				.getPropertySources()
+				.addFirst(new MapPropertySource("late", Map.of("kafka-queue.enabled", "false")))))
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("kafka-queue.enabled", "'false'", "too late"));
 	}
 
 	@Test

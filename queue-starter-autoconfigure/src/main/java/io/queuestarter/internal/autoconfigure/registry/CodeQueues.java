@@ -6,12 +6,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import org.springframework.util.Assert;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueRegistry;
+import io.queuestarter.internal.autoconfigure.settings.WrongKeys;
+import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.internal.spring.registry.MethodReferences;
 import io.queuestarter.internal.spring.registry.RuntimeQueues;
 import io.queuestarter.internal.spring.registry.TypedMethod;
@@ -26,11 +29,17 @@ public final class CodeQueues implements QueueRegistry {
 
 	private final RuntimeQueues queues;
 
+	private final QueueDefinitions definitions;
+
+	private final WrongKeys wrongKeys;
+
 	/** By class of payloads, so that each call does not generate a class. */
 	private final Map<Class<?>, TypedMethod> methods = new ConcurrentHashMap<>();
 
-	public CodeQueues(RuntimeQueues queues) {
+	public CodeQueues(RuntimeQueues queues, QueueDefinitions definitions, WrongKeys wrongKeys) {
 		this.queues = queues;
+		this.definitions = definitions;
+		this.wrongKeys = wrongKeys;
 	}
 
 	@Override
@@ -52,6 +61,7 @@ public final class CodeQueues implements QueueRegistry {
 		Assert.notNull(type, "'type' must not be null");
 		Assert.notNull(handler, "'handler' must not be null");
 		MethodReferences.requireSynchronous(id, handler);
+		this.wrongKeys.refuseAgain(Stream.concat(this.definitions.ids().stream(), Stream.of(id)).toList());
 		TypedMethod method = this.methods.computeIfAbsent(type, TypedMethod::of);
 		try {
 			this.queues.change(CodeQueue.class, List.of(), List.of(CodeQueue.of(id, method, handler, options)),

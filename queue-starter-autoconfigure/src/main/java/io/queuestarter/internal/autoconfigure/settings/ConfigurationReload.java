@@ -126,13 +126,14 @@ public final class ConfigurationReload {
 	}
 
 	/**
-	 * Returns the source of the new queue settings, and rejects settings of queues that
-	 * do not exist.
+	 * Returns the source of the new queue settings, and rejects wrong keys and settings
+	 * of queues that do not exist.
 	 * @param ids ids of all queues after the change
 	 * @param loader loads the exception classes that settings name
 	 * @return the settings of each queue
 	 */
 	public QueueSettingsSource settings(Collection<String> ids, @Nullable ClassLoader loader) {
+		new WrongKeys(this.environment, this.variables, () -> new ApplicationKeys(this.environment)).refuse(ids);
 		new UnknownQueues(this.properties, this.variables, this.environment).refuse(ids);
 		return new QueueSettingsResolver(this.properties, this.environment, UnaryOperator.identity(), loader,
 				() -> Integer.MAX_VALUE, () -> ids);

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.autoconfigure.settings;
 
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -10,20 +11,18 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Bindable.BindRestriction;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
@@ -37,11 +36,11 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
-import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.settings.VariableNames.Entry;
 import io.queuestarter.internal.autoconfigure.settings.VariableNames.Match;
-import io.queuestarter.internal.base.names.Names;
 
 /**
  * Makes environment variables such as {@code
@@ -51,52 +50,40 @@ import io.queuestarter.internal.base.names.Names;
  * property source with the precedence of the variables. <em>Immutable after its
  * creation.</em>
  * <p>
- * Spring Boot refuses unknown keys neither among variables nor among system properties,
- * so this class does. It only logs a variable that may be the application's own, such as
- * {@code KAFKA_QUEUE_NAME}, or that Kubernetes sets for a service.
+ * Spring Boot refuses unknown keys neither among variables nor among system properties.
+ * So this class repeats those that have the form of a key in a source that it checks.
+ * {@link WrongKeys} checks the other variables.
  */
 public final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAdvisor {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(EnvironmentVariables.class);
-
 	private static final String SOURCE = "kafka-queue keys of ";
-
-	/**
-	 * Matches the words after our prefix, joined without separators, if the variable can
-	 * only be meant for us: it is for queues, or has the name of a removed setting.
-	 * Misplaced roles are left to {@link IgnoredRoles}.
-	 */
-	private static final Pattern MEANT_FOR_US = Pattern.compile("(defaults|listeners)(?!security).+|requireunits"
-			+ "|sendtypemapping|endpointsstandardjson|metricslegacynames"
-			+ "|compatibility(interceptorsseebytes|spacesingroup)");
-
-	/** Matches the variables that Kubernetes sets for a service. */
-	private static final Pattern OF_KUBERNETES = Pattern
-		.compile(".*_(SERVICE_HOST|SERVICE_PORT_.+|PORT|PORT_\\d+_(TCP|UDP|SCTP)(_PROTO|_ADDR)?)");
-
-	/**
-	 * Matches an element of the removed list {@code retry.topics}, which would pass for a
-	 * setting of a queue with an id such as {@code billing-retry-topics-0}.
-	 */
-	private static final Pattern RETRY_TOPIC = Pattern.compile("(?i).*_retry_*topics_+\\d+_+delay");
 
 	/** The key of each variable, by the variable's name. */
 	private final Map<String, Match> matches = new TreeMap<>();
 
-	/** The variables that have our prefix, but match no setting. */
-	private final Set<String> unknown = new TreeSet<>();
+	/**
+	 * Our block, and the sections that a variable such as {@code KAFKA_QUEUE_DLQ} gives a
+	 * value.
+	 */
+	private final Set<String> sectionsWithValue = new TreeSet<>(Set.of(VariableNames.PREFIX));
+
+	private final VariableNames names;
 
 	public EnvironmentVariables(ConfigurableEnvironment environment) {
 		this(environment.getPropertySources());
-		this.unknown.forEach((variable) -> refuseOrLog(variable, environment.getPropertySources()));
-		exposeSystemProperties(environment.getPropertySources());
+		for (PropertySource<?> source : environment.getPropertySources()) {
+			if (source instanceof SystemEnvironmentPropertySource
+					|| source.getName().equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME)) {
+				exposeKeys(source, environment.getPropertySources());
+			}
+		}
 	}
 
 	private EnvironmentVariables(MutablePropertySources sources) {
-		VariableNames names = new VariableNames(keysOfOtherSources(sources), new HashMap<>());
+		this.names = new VariableNames(keysOfOtherSources(sources), new HashMap<>());
 		for (PropertySource<?> source : sources) {
 			if (source instanceof SystemEnvironmentPropertySource variables) {
-				Map<String, Object> keys = translate(variables, names);
+				Map<String, Object> keys = translate(variables);
 				if (!keys.isEmpty()) {
 					sources.addBefore(source.getName(),
 							new OriginTrackedMapPropertySource(SOURCE + source.getName(), keys));
@@ -105,59 +92,54 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 		}
 	}
 
-	private static void refuseOrLog(String variable, MutablePropertySources sources) {
-		List<String> words = Objects.requireNonNull(VariableNames.words(variable));
-		String suggestion = KeySuggestion.forVariable(words);
-		String advice = suggestion.isEmpty() ? " A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT"
-				: suggestion;
-		if (isInPlaceholder(variable, sources)) {
-			return;
-		}
-		if (MEANT_FOR_US.matcher(Names.fold(String.join("", words))).matches()
-				&& !OF_KUBERNETES.matcher(variable).matches()) {
-			throw new QueueConfigurationException(
-					"Environment variable " + variable + " is set, but there is no such setting.",
-					KeySuggestion.ADVICE + suggestion);
-		}
-		LOGGER.warn("Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it.{}",
-				variable, advice);
-	}
-
-	/** Whether a value of the configuration refers to a variable. */
-	private static boolean isInPlaceholder(String variable, MutablePropertySources sources) {
-		Pattern placeholder = Pattern.compile("\\$\\{" + Pattern.quote(variable) + "[:}]");
-		for (PropertySource<?> source : sources) {
-			if (source instanceof EnumerablePropertySource<?> keys && Stream.of(MisplacedKeys.namesIn(keys))
-				.anyMatch((key) -> placeholder.matcher(String.valueOf(keys.getProperty(key))).find())) {
-				return true;
+	/**
+	 * Repeats our keys in a source that Spring Boot checks for unknown ones. A variable
+	 * is ours only under one of our sections.
+	 */
+	private static void exposeKeys(PropertySource<?> source, MutablePropertySources sources) {
+		Map<String, Object> keys = new LinkedHashMap<>();
+		for (String key : namesIn(source)) {
+			Object value = VariableNames.hasPrefix(key) ? source.getProperty(key) : null;
+			ConfigurationPropertyName name = ConfigurationPropertyName.adapt(key, '.');
+			if (value != null && name.getNumberOfElements() > 1 && (!(source instanceof SystemEnvironmentPropertySource)
+					|| VariableNames.isSection(name.getElement(1, Form.UNIFORM)))) {
+				keys.put(key,
+						Objects.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(source, key))));
 			}
 		}
-		return false;
+		String copy = SOURCE + source.getName() + ", as written";
+		sources.remove(copy);
+		if (!keys.isEmpty()) {
+			sources.addAfter(source.getName(), new OriginTrackedMapPropertySource(copy, keys));
+		}
+	}
+
+	/** The keys of a source; none if it cannot list them. */
+	static List<String> namesIn(PropertySource<?> source) {
+		try {
+			return (source instanceof EnumerablePropertySource<?> keys) ? List.of(keys.getPropertyNames()) : List.of();
+		}
+		catch (IllegalStateException ex) {
+			// A composite source throws if one of its parts cannot list its keys.
+			return List.of();
+		}
 	}
 
 	/**
-	 * Repeats our system properties in a source that Spring Boot checks for unknown keys.
-	 * Those of {@code security} are left to {@link IgnoredRoles}.
+	 * Removes the prefix that {@code SpringApplication.setEnvironmentPrefix} gives all
+	 * variables. Returns null for a variable of another application.
 	 */
-	private static void exposeSystemProperties(MutablePropertySources sources) {
-		String name = StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME;
-		if (!(sources.get(name) instanceof EnumerablePropertySource<?> system)) {
-			return;
+	static @Nullable String nameOf(String key, PropertySource<?> source) {
+		// Spring Boot 3 and 4 declare this method in different interfaces.
+		Method getter = (source instanceof SystemEnvironmentPropertySource)
+				? ReflectionUtils.findMethod(source.getClass(), "getPrefix") : null;
+		Object prefix = (getter != null) ? ReflectionUtils
+			.invokeMethod(ClassUtils.getInterfaceMethodIfPossible(getter, source.getClass()), source) : null;
+		if (prefix == null || VariableNames.words(key) != null) {
+			return key;
 		}
-		ConfigurationPropertyName prefix = ConfigurationPropertyName.of(VariableNames.PREFIX);
-		Map<String, Object> keys = new LinkedHashMap<>();
-		for (String key : system.getPropertyNames()) {
-			ConfigurationPropertyName adapted = ConfigurationPropertyName.adapt(key, '.');
-			Object value = system.getProperty(key);
-			if (value != null && prefix.isAncestorOf(adapted) && !prefix.append("security").isAncestorOf(adapted)) {
-				keys.put(key,
-						Objects.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(system, key))));
-			}
-		}
-		sources.remove(SOURCE + name);
-		if (!keys.isEmpty()) {
-			sources.addAfter(name, new OriginTrackedMapPropertySource(SOURCE + name, keys));
-		}
+		List<String> words = VariableNames.after(prefix.toString(), List.of(key.split("_", -1)));
+		return (words != null) ? String.join("_", words) : null;
 	}
 
 	/**
@@ -189,27 +171,41 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 		return otherKeys;
 	}
 
-	private Map<String, Object> translate(SystemEnvironmentPropertySource variables, VariableNames names) {
+	private Map<String, Object> translate(SystemEnvironmentPropertySource variables) {
 		Map<String, Object> keys = new LinkedHashMap<>();
 		for (String variable : new TreeSet<>(List.of(variables.getPropertyNames()))) {
-			List<String> words = VariableNames.words(variable);
+			String name = Objects.requireNonNullElse(nameOf(variable, variables), "");
+			List<String> words = VariableNames.words(name);
 			Object value = variables.getSource().get(variable);
 			if (words == null || words.isEmpty() || value == null) {
 				continue;
 			}
 			// After Spring Boot's own form of the prefix, KAFKAQUEUE, a '_' in the name
 			// of a topic means a dot. Otherwise it means a dash.
-			Match match = names.match(words, variable.toUpperCase(Locale.ROOT).startsWith("KAFKAQUEUE") ? "." : "-");
-			if (match != null && !RETRY_TOPIC.matcher(variable).matches()) {
+			Match match = this.names.match(words, name.toUpperCase(Locale.ROOT).startsWith("KAFKAQUEUE") ? "." : "-");
+			if (match != null) {
 				this.matches.put(variable, match);
-				keys.putIfAbsent(match.key(), Objects
-					.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(variables, variable))));
+				Object tracked = Objects
+					.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(variables, variable)));
+				// A variable with the application's prefix overrides one without.
+				keys.merge(match.key(), tracked, (earlier, same) -> name.equals(variable) ? earlier : tracked);
 			}
-			else {
-				this.unknown.add(variable);
+			else if (words.size() == 1 && VariableNames.isSection(words.get(0))) {
+				this.sectionsWithValue.add(VariableNames.PREFIX + "." + words.get(0));
 			}
 		}
 		return keys;
+	}
+
+	/** The setting that a variable was translated to, or null. */
+	@Nullable Match matchOf(String variable) {
+		return this.matches.get(variable);
+	}
+
+	/** The setting that the words after our prefix spell, or null. */
+	@Nullable Match match(List<String> words) {
+		return new VariableNames(this.names.keysOfOtherSources(), new HashMap<>(this.names.chosenSpellings()))
+			.match(words, "-");
 	}
 
 	/**
@@ -226,16 +222,22 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 
 	/**
 	 * Keeps Spring Boot from binding a translated variable a second time, under its own
-	 * spelling of the queue, lane or topic.
+	 * spelling of the queue, lane or topic. It also hides a variable with the name of our
+	 * block or of a section, which may be the application's own.
 	 */
 	@Override
 	public BindHandler apply(BindHandler handler) {
 		List<Entry> entries = this.matches.values().stream().flatMap((match) -> match.entries().stream()).toList();
-		return entries.isEmpty() ? handler : new AbstractBindHandler(handler) {
+		Set<String> sections = this.sectionsWithValue;
+		return new AbstractBindHandler(handler) {
 
 			@Override
 			public <T> @Nullable Bindable<T> onStart(ConfigurationPropertyName name, Bindable<T> target,
 					BindContext context) {
+				if (sections.contains(name.toString())) {
+					return super.onStart(name, target.withBindRestrictions(BindRestriction.NO_DIRECT_PROPERTY),
+							context);
+				}
 				return entries.stream().anyMatch((entry) -> entry.isRepeatedBy(name, target.getType().resolve())) ? null
 						: super.onStart(name, target, context);
 			}

@@ -2,11 +2,13 @@ package io.queuestarter.internal.autoconfigure.settings;
 
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.PropertySource;
 
 /**
  * Finds no-break spaces and other invisible characters in configuration keys. Text that
@@ -32,17 +34,31 @@ public final class InvisibleCharacters {
 	 * does not quote the line, which may hold a password
 	 */
 	public static Optional<String> inKeys(ConfigurableEnvironment environment) {
-		return environment.getPropertySources()
-			.stream()
-			.filter(OriginTrackedMapPropertySource.class::isInstance)
-			.map(OriginTrackedMapPropertySource.class::cast)
-			.flatMap((file) -> Stream.of(file.getPropertyNames())
-				.flatMap((key) -> INVISIBLE.matcher(key)
-					.results()
-					.map((found) -> String.format(Locale.ROOT,
-							"The key of the value at %s has the invisible character %s, so its setting is not read.",
-							file.getOrigin(key), nameOf(found.group().codePointAt(0))))))
-			.findFirst();
+		return inKeys(environment, (earlier, key) -> true);
+	}
+
+	/** Searches only the indentation of the lines that continue our block. */
+	static Optional<String> afterOurKeys(ConfigurableEnvironment environment) {
+		return inKeys(environment,
+				(earlier, key) -> VariableNames.hasPrefix(earlier) && INVISIBLE.matcher(key).lookingAt());
+	}
+
+	private static Optional<String> inKeys(ConfigurableEnvironment environment, BiPredicate<String, String> counts) {
+		for (PropertySource<?> source : environment.getPropertySources()) {
+			if (source instanceof OriginTrackedMapPropertySource file) {
+				String earlier = "";
+				for (String key : file.getPropertyNames()) {
+					Matcher found = INVISIBLE.matcher(key);
+					if (found.find() && counts.test(earlier, key)) {
+						return Optional.of(String.format(Locale.ROOT,
+								"The key of the value at %s has the invisible character %s, so its setting is not read.",
+								file.getOrigin(key), nameOf(found.group().codePointAt(0))));
+					}
+					earlier = key;
+				}
+			}
+		}
+		return Optional.empty();
 	}
 
 	/**

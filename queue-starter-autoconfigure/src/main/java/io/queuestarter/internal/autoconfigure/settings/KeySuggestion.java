@@ -22,9 +22,9 @@ import io.queuestarter.setting.QueueProperties;
  * level on which the key stands wins, and then a setting whose whole name matches.
  *
  * @param words the elements of the key after our prefix, or the words of a variable
- * @param isVariable whether the name of a queue or lane may have several words
+ * @param style how the suggestion is written
  */
-record KeySuggestion(List<String> words, boolean isVariable) {
+record KeySuggestion(List<String> words, Style style) {
 
 	/** A removed key may be similar to a setting that means something else. */
 	static final String ADVICE = "Correct or remove it. If an upgrade has removed it, CHANGELOG.md has the step.";
@@ -35,12 +35,15 @@ record KeySuggestion(List<String> words, boolean isVariable) {
 	static String forKey(ConfigurationPropertyName name) {
 		return new KeySuggestion(IntStream.range(1, name.getNumberOfElements())
 			.mapToObj((index) -> name.getElement(index, Form.ORIGINAL))
-			.toList(), false).question();
+			.toList(), Style.KEY).question();
 	}
 
-	/** As {@link #forKey}, for the words of an environment variable after our prefix. */
-	static String forVariable(List<String> words) {
-		return new KeySuggestion(words, true).question();
+	/**
+	 * As {@link #forKey}, for the words of a key or environment variable after our
+	 * prefix.
+	 */
+	static String forWords(List<String> words, boolean asVariable) {
+		return new KeySuggestion(words, asVariable ? Style.VARIABLE : Style.FULL_KEY).question();
 	}
 
 	private String question() {
@@ -107,10 +110,10 @@ record KeySuggestion(List<String> words, boolean isVariable) {
 			case LANE -> queueIn(before.subList(0, lanes)) + "lanes.named"
 					+ nameIn(before.stream().skip(lanes + 1L).dropWhile("named"::equalsIgnoreCase).toList(), "<lane>");
 		};
-		if (this.isVariable) {
+		if (this.style == Style.VARIABLE) {
 			return (ROOT + prefix + match.setting()).replaceAll("[.-]", "_").toUpperCase(Locale.ROOT);
 		}
-		boolean isInPlace = match.level() == level() && !prefix.contains("<")
+		boolean isInPlace = this.style == Style.KEY && match.level() == level() && !prefix.contains("<")
 				&& endOf(before, 0).startsWith(Names.fold(prefix));
 		return isInPlace ? match.setting() : ROOT + prefix + match.setting();
 	}
@@ -132,7 +135,7 @@ record KeySuggestion(List<String> words, boolean isVariable) {
 			return "." + placeholder + ".";
 		}
 		int end = 1;
-		while (this.isVariable && end < before.size() && !isGroup(before.get(end))
+		while (this.style != Style.KEY && end < before.size() && !isGroup(before.get(end))
 				&& !Level.QUEUE.settings.contains(before.get(end))) {
 			end++;
 		}
@@ -154,6 +157,19 @@ record KeySuggestion(List<String> words, boolean isVariable) {
 
 	private static boolean isGroup(String word) {
 		return Level.QUEUE.settings.stream().anyMatch((setting) -> setting.startsWith(word + "."));
+	}
+
+	enum Style {
+
+		/** Only the end of the key, if its beginning is right. */
+		KEY,
+
+		/** The whole key. The name of a queue or lane may have several words. */
+		FULL_KEY,
+
+		/** The same as an environment variable. */
+		VARIABLE
+
 	}
 
 	private enum Level {

@@ -45,13 +45,16 @@ public record SettingKey(String name, List<RecordComponent> path) {
 	 */
 	private static final Map<List<Object>, Object> PARSED_DEFINITIONS = new ConcurrentHashMap<>();
 
+	/** Caches the settings, because each variable is compared with all of them. */
+	private static final Map<Class<?>, List<SettingKey>> BY_TYPE = new ConcurrentHashMap<>();
+
 	/**
 	 * All settings of a record type, in the order of their definition.
 	 * @param type a record of properties
 	 * @return its settings
 	 */
 	public static List<SettingKey> allOf(Class<?> type) {
-		return new SettingKey("", List.of()).below(type).toList();
+		return BY_TYPE.computeIfAbsent(type, (same) -> new SettingKey("", List.of()).below(type).toList());
 	}
 
 	private Stream<SettingKey> below(Class<?> type) {

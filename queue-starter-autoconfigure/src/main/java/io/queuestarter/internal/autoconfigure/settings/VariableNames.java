@@ -2,17 +2,20 @@ package io.queuestarter.internal.autoconfigure.settings;
 
 import java.lang.reflect.ParameterizedType;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -34,6 +37,44 @@ record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, M
 
 	static final String PREFIX = "kafka-queue";
 
+	private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of(PREFIX);
+
+	/** Whether binding takes a key for ours, or for our whole block. */
+	static boolean hasPrefix(String key) {
+		ConfigurationPropertyName name = ConfigurationPropertyName.adapt(key, '.');
+		return ROOT.equals(name) || ROOT.isAncestorOf(name);
+	}
+
+	/** Whether a word names a part of our block that has further keys. */
+	static boolean isSection(String word) {
+		return Stream.of(KafkaQueueProperties.class.getRecordComponents())
+			.anyMatch((part) -> part.getName().equals(word) && !BeanUtils.isSimpleValueType(part.getType()));
+	}
+
+	/** Whether an element of a setting of a record type is a word, or begins with it. */
+	static boolean isWordOf(Class<?> type, String word) {
+		return SettingKey.allOf(type)
+			.stream()
+			.flatMap((key) -> Stream.of(key.name().split("\\.", -1)))
+			.anyMatch((element) -> element.startsWith(word + "-") || Names.fold(element).equals(word));
+	}
+
+	static boolean isSettingOfQueue(List<String> words) {
+		return new VariableNames(List.of(), new HashMap<>()).matchSetting(new Match(PREFIX, List.of()),
+				QueueProperties.class, words, "-") != null;
+	}
+
+	/** Corrects the first word, if it has a typo of how a setting of a type begins. */
+	static List<String> corrected(List<String> words, Class<?> type) {
+		String first = SettingKey.allOf(type)
+			.stream()
+			.map((key) -> key.name().split("[.-]", -1)[0])
+			.filter((word) -> Spelling.isTypoOf(words.get(0), word))
+			.findFirst()
+			.orElse(words.get(0));
+		return Stream.concat(Stream.of(first), words.stream().skip(1)).toList();
+	}
+
 	/** The words after our prefix, or null if the variable has another one. */
 	static @Nullable List<String> words(String variable) {
 		return after(PREFIX, List.of(variable.toLowerCase(Locale.ROOT).split("_+", -1)));
@@ -43,7 +84,7 @@ record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, M
 	 * Returns the words that follow a name, or null if the words do not begin with that
 	 * name.
 	 */
-	private static @Nullable List<String> after(String name, List<String> words) {
+	static @Nullable List<String> after(String name, List<String> words) {
 		for (int count = 1; count <= words.size(); count++) {
 			if (Names.fold(String.join("", words.subList(0, count))).equals(Names.fold(name))) {
 				return words.subList(count, words.size());
@@ -95,12 +136,18 @@ record VariableNames(Collection<ConfigurationPropertyName> keysOfOtherSources, M
 		if (!valueType.isRecord()) {
 			return words.isEmpty() ? null : entry(setting, valueType, String.join(separator, words));
 		}
+		boolean continuesKnownLane = false;
 		for (int count = 1; count < words.size(); count++) {
-			Match match = matchSetting(entry(setting, valueType, String.join("-", words.subList(0, count))), valueType,
-					words.subList(count, words.size()), separator);
-			if (match != null) {
+			Match entry = entry(setting, valueType, String.join("-", words.subList(0, count)));
+			boolean isKnown = entry.entries().get(entry.entries().size() - 1).isSetElsewhere();
+			Match match = matchSetting(entry, valueType, words.subList(count, words.size()), separator);
+			// If there is a lane 'test', TEST_DISPATCH_TIMEOUT is a mistake, and must not
+			// add a lane 'test-dispatch'.
+			if (match != null && (isKnown || !continuesKnownLane)) {
 				return match;
 			}
+			continuesKnownLane |= isKnown && valueType == QueueProperties.Lane.class
+					&& isWordOf(valueType, words.get(count));
 		}
 		return null;
 	}

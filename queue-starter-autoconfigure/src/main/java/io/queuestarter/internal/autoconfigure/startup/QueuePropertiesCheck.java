@@ -1,5 +1,6 @@
 package io.queuestarter.internal.autoconfigure.startup;
 
+import java.util.Optional;
 import java.util.stream.Stream;
 
 import org.slf4j.Logger;
@@ -7,6 +8,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
 import org.springframework.core.env.Environment;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
@@ -14,13 +16,16 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
+import io.queuestarter.internal.autoconfigure.condition.SwitchCondition;
 import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
+import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.internal.autoconfigure.settings.UnknownQueues;
+import io.queuestarter.internal.autoconfigure.settings.WrongKeys;
 import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 
 /**
- * Rejects settings of queues that do not exist, and queues that would never start.
+ * Rejects settings that would have no effect, and queues that would never start.
  */
 public final class QueuePropertiesCheck implements SmartInitializingSingleton {
 
@@ -36,18 +41,23 @@ public final class QueuePropertiesCheck implements SmartInitializingSingleton {
 
 	private final EnvironmentVariables variables;
 
+	private final WrongKeys wrongKeys;
+
 	public QueuePropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties, Environment environment,
-			ListableBeanFactory beans, EnvironmentVariables variables) {
+			ListableBeanFactory beans, EnvironmentVariables variables, WrongKeys wrongKeys) {
 		this.definitions = definitions;
 		this.properties = properties;
 		this.environment = environment;
 		this.beans = beans;
 		this.variables = variables;
+		this.wrongKeys = wrongKeys;
 	}
 
 	@Override
 	public void afterSingletonsInstantiated() {
 		requireListenerSupport();
+		this.wrongKeys.refuse(this.definitions.ids());
+		Optional.ofNullable(ConditionEvaluationReport.find(this.beans)).ifPresent(this::refuseLateSwitches);
 		this.beans.getBean(ListenerAdoption.class).refuseUnknownIds();
 		checkIds();
 		// With AspectJ, an @Async handler would return before its work is done, because
@@ -55,6 +65,15 @@ public final class QueuePropertiesCheck implements SmartInitializingSingleton {
 		if (this.beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)) {
 			this.definitions.refuseAsync();
 		}
+	}
+
+	private void refuseLateSwitches(ConditionEvaluationReport report) {
+		SwitchCondition.changedSince(report, this.environment).stream().findFirst().ifPresent((key) -> {
+			throw new QueueConfigurationException(
+					KeyOrigins.of(key, this.environment) + " is '" + this.environment.getProperty(key)
+							+ "', but it is set too late, because Spring has already chosen its beans.",
+					"Set it in a configuration file or an environment variable.");
+		});
 	}
 
 	/** If a bean has the registry, it may add the queue of an unknown id later. */

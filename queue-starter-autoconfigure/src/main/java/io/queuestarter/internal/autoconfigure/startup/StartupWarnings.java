@@ -2,7 +2,6 @@ package io.queuestarter.internal.autoconfigure.startup;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -11,15 +10,11 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
 
-import io.queuestarter.internal.autoconfigure.condition.SwitchCondition;
 import io.queuestarter.internal.autoconfigure.settings.InvisibleCharacters;
-import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
-import io.queuestarter.internal.autoconfigure.settings.MisplacedKeys;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.internal.spring.push.PushHandler;
@@ -39,8 +34,6 @@ public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironm
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		MisplacedKeys.in(this.environment).forEach(LOGGER::warn);
-		Optional.ofNullable(ConditionEvaluationReport.find(this.beans)).ifPresent(this::warnOfLateSwitches);
 		if (this.definitions.ids().isEmpty()) {
 			return;
 		}
@@ -60,14 +53,6 @@ public record StartupWarnings(QueueDefinitions definitions, ConfigurableEnvironm
 		}
 		InvisibleCharacters.inKeys(this.environment)
 			.ifPresent((problem) -> LOGGER.warn("{} {}", problem, InvisibleCharacters.FIX));
-	}
-
-	private void warnOfLateSwitches(ConditionEvaluationReport report) {
-		for (String key : SwitchCondition.changedSince(report, this.environment)) {
-			LOGGER.warn(
-					"{} is set too late, because Spring has already chosen its beans. Set it in a configuration file or an environment variable",
-					KeyOrigins.of(key, this.environment));
-		}
 	}
 
 	private void logPlainListenerSettings() {

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.base.names;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 
@@ -33,6 +34,19 @@ public final class Spelling {
 	public static int similarity(String word, String candidate) {
 		int edits = distance(word, candidate);
 		return (edits <= allowedEdits(word) && 2 * edits < word.length()) ? Math.max(1, word.length() - 3 * edits) : 0;
+	}
+
+	/**
+	 * Whether a word differs from another one by one edit or by two swapped letters, but
+	 * not in its first letter.
+	 */
+	public static boolean isTypoOf(String word, String right) {
+		if (word.length() < 3 || right.length() < 3 || word.charAt(0) != right.charAt(0)) {
+			return false;
+		}
+		int edits = distance(word, right);
+		return edits == 1
+				|| (edits == 2 && Arrays.equals(word.chars().sorted().toArray(), right.chars().sorted().toArray()));
 	}
 
 	private static int allowedEdits(String word) {
