@@ -25,7 +25,8 @@ import io.queuestarter.setting.QueueProperties;
  * Hooks into Spring Boot's binding of the {@code kafka-queue} properties, to handle
  * values as people write them.
  * <ul>
- * <li>It checks durations and sizes for {@link MissingUnits}.</li>
+ * <li>It checks durations and sizes for {@link MissingUnits}, and all
+ * {@link WrittenNumbers}.</li>
  * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
  * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
  * <li>It removes quotes around a list and its elements.</li>
@@ -65,12 +66,17 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 
 	@Override
 	public BindHandler apply(BindHandler handler) {
+		WrittenNumbers numbers = new WrittenNumbers();
 		return new AbstractBindHandler(handler) {
 
 			@Override
 			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					Object result) {
 				ConfigurationProperty property = context.getConfigurationProperty();
+				if (PREFIX.isAncestorOf(name) && property != null && property.getName().equals(name)
+						&& property.getValue() instanceof Number number) {
+					numbers.check(property, number, target.getType().toClass());
+				}
 				if (PREFIX.isAncestorOf(name) && property != null
 						&& (result instanceof Duration || result instanceof DataSize)) {
 					MissingUnits.check(name + " (" + property.getOrigin() + ")", text(name, context), result);
@@ -97,8 +103,17 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 						|| type == QueueProperties.Dlq.class;
 				Object value = (hasLenientForm && PREFIX.isAncestorOf(name)) ? parseLeniently(text(name, context), type)
 						: null;
-				return (value != null) ? onSuccess(name, target, context, value)
-						: super.onFailure(name, target, context, error);
+				if (value != null) {
+					return onSuccess(name, target, context, value);
+				}
+				ConfigurationProperty property = context.getConfigurationProperty();
+				if (PREFIX.isAncestorOf(name) && property != null && property.getName().equals(name)) {
+					if (property.getValue() instanceof Number number) {
+						numbers.check(property, number, type);
+					}
+					WrittenNumbers.explain(property, text(name, context), type);
+				}
+				return super.onFailure(name, target, context, error);
 			}
 
 			@Override

@@ -121,6 +121,13 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 			definition = new QueueDefinition(id.isBlank() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
 					MethodChecks.handlersOf(type, annotation.batch()), type, factory, null, null);
 		}
+		String concurrency = this.resolver.apply(annotation.concurrency());
+		// Spring Kafka would cut the result of an expression to a whole number.
+		if (concurrency.matches(".*[.,]\\d*[1-9].*")) {
+			throw new QueueConfigurationException("'concurrency' of @QueueListener on " + definition.methodName()
+					+ " is '" + concurrency + "', which is not a whole number.",
+					"Correct the attribute, or remove it.");
+		}
 		this.beforeAnnotatedQueue.accept(definition.id());
 		add(definition);
 		refuseInheritedDuplicate(definition);

@@ -1,0 +1,127 @@
+package io.queuestarter.internal.autoconfigure.settings;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.OriginProvider;
+import org.springframework.boot.origin.TextResourceOrigin;
+import org.springframework.core.io.Resource;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.unit.DataSize;
+
+import io.queuestarter.QueueConfigurationException;
+
+/**
+ * Refuses numbers that would not mean what was written. Spring cuts {@code 2.5} to 2 for
+ * a whole number, and YAML reads {@code 1.000} as 1, {@code 010} as 8 and {@code 1:30} as
+ * 90. Only the text in the file tells {@code 1.000} from {@code 1.0}, so it is read
+ * again. <em>Not thread-safe.</em>
+ */
+final class WrittenNumbers {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(WrittenNumbers.class);
+
+	/** Finds a number where a YAML value begins, after its anchor or tag. */
+	private static final Pattern NUMBER = Pattern.compile("(?:[&!]\\S+\\s+)*([+-]?[\\d.][\\w.:+-]*)");
+
+	private static final Pattern THOUSANDS = Pattern.compile("[+-]?[1-9]\\d{0,2}([.,']\\d{3})+");
+
+	private final Map<Resource, List<String>> files = new HashMap<>();
+
+	/**
+	 * Checks a value that YAML or JSON has read as a number.
+	 * @param type the type of its setting
+	 */
+	void check(ConfigurationProperty property, Number number, Class<?> type) {
+		String written = writtenAt(property.getOrigin());
+		String text = (written != null) ? written : number.toString();
+		if ((type == String.class || Iterable.class.isAssignableFrom(type)) && !text.equals(number.toString())) {
+			throw refusal(property, text, "which YAML reads as " + number,
+					"Put it in quotes, or write " + number + " to keep that value.");
+		}
+		if (text.contains(":")) {
+			throw refusal(property, text, "which YAML reads in base 60, as " + number,
+					"Write a plain number, or a duration such as 90s.");
+		}
+		if (text.matches("[+-]?0[\\d_]+") && Math.abs(number.longValue()) > 7 && !isFloating(number)) {
+			throw refusal(property, text, "which YAML reads as the octal number " + number, "Remove the leading 0.");
+		}
+		// Without its text, a 1.0 may have been written as 1.000.
+		boolean isUnclear = (written != null) ? THOUSANDS.matcher(written).matches()
+				: Math.abs(number.doubleValue()) < 1000;
+		if (isWhole(type) && (number.doubleValue() != number.intValue() || (isFloating(number) && isUnclear))) {
+			throw notWhole(property, text, Math.abs(number.doubleValue()) > Integer.MAX_VALUE);
+		}
+	}
+
+	/** Names the cause if a text could not be converted because of its number. */
+	static void explain(ConfigurationProperty property, String text, Class<?> type) {
+		if (isWhole(type) && text.matches("[+-]?[\\d.,][\\d.,'eE+-]*")) {
+			throw notWhole(property, text, text.matches("[+-]?\\d+"));
+		}
+		if ((type == Duration.class || type == DataSize.class) && text.matches("[+-]?\\d*[.,]\\d.*")) {
+			throw refusal(property, text, "but its number must be whole, and without separators",
+					"Write it in a smaller unit, such as " + ((type == Duration.class) ? "1500ms." : "1536KB."));
+		}
+	}
+
+	private static QueueConfigurationException notWhole(ConfigurationProperty property, String text,
+			boolean isTooLarge) {
+		if (THOUSANDS.matcher(text).matches()) {
+			return refusal(property, text, "which may be a fraction or have a separator for thousands",
+					"It must be a whole number: if you mean thousands, write " + text.replaceAll("[.,']", "") + ".");
+		}
+		return isTooLarge ? refusal(property, text, "which is too large", "Set a smaller whole number.")
+				: refusal(property, text, "but it must be a whole number", "Write it with digits only.");
+	}
+
+	private static QueueConfigurationException refusal(ConfigurationProperty property, String text, String cause,
+			String action) {
+		return new QueueConfigurationException(
+				property.getName() + " (" + property.getOrigin() + ") is " + text + ", " + cause + ".", action);
+	}
+
+	private static boolean isWhole(Class<?> type) {
+		return ClassUtils.resolvePrimitiveIfNecessary(type) == Integer.class;
+	}
+
+	private static boolean isFloating(Number number) {
+		return !number.toString().matches("-?\\d+");
+	}
+
+	/** The text of a number in its file, or null if there is none to read. */
+	private @Nullable String writtenAt(@Nullable Origin origin) {
+		if (origin instanceof OriginProvider wrapper) {
+			return writtenAt(wrapper.getOrigin());
+		}
+		if (!(origin instanceof TextResourceOrigin text) || text.getResource() == null || text.getLocation() == null) {
+			return null;
+		}
+		List<String> lines = this.files.computeIfAbsent(text.getResource(), WrittenNumbers::read);
+		String line = (text.getLocation().getLine() < lines.size()) ? lines.get(text.getLocation().getLine()) : "";
+		Matcher number = NUMBER.matcher(line.substring(Math.min(text.getLocation().getColumn(), line.length())));
+		return number.lookingAt() ? number.group(1) : null;
+	}
+
+	private static List<String> read(Resource file) {
+		try {
+			return file.getContentAsString(StandardCharsets.UTF_8).replace("\uFEFF", "").lines().toList();
+		}
+		catch (IOException | IllegalStateException ex) {
+			LOGGER.debug("{} cannot be read again, so its numbers are checked without their text", file, ex);
+			return List.of();
+		}
+	}
+
+}

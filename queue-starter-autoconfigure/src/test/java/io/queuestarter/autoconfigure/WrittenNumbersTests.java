@@ -1,0 +1,142 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.List;
+import java.util.Map;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
+import org.springframework.mock.env.MockEnvironment;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.autoconfigure.settings.ConfigurationReload;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.testkit.SpringCaches;
+import io.queuestarter.testkit.Variant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/** A number means what was written, or is refused with the cause. */
+class WrittenNumbersTests {
+
+	private static final String QUEUE = "kafka-queue.listeners.billing.";
+
+	private static final String RATE = "dispatch.rate.records";
+
+	private final ApplicationContextRunner runner = SpringCaches.newRunner()
+		.withUserConfiguration(ExistingBeansTests.Application.class, StartupAdviceTests.Stopped.class);
+
+	@Test
+	void fractionFailsTheStart() {
+		this.runner
+			.withInitializer((context) -> context.getEnvironment()
+				.getPropertySources()
+				.addLast(WrongKeysTests.yaml("kafka-queue.dlq.merge-rate: 1.500")))
+			.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
+				.isInstanceOf(QueueConfigurationException.class)
+				.hasMessageContainingAll("kafka-queue.dlq.merge-rate", "1:29", "is 1.500", "1500"));
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			dispatch.rate.records               | 1.500       | write 1500
+			dispatch.rate.records               | 1.000       | write 1000
+			dispatch.rate.records               | 1,500       | write 1500
+			dispatch.rate.records               | 1.000.000   | write 1000000
+			dispatch.rate.records               | 0.500       | whole number
+			dispatch.rate.records               | 15e-1       | whole number
+			dispatch.rate.records               | .nan        | whole number
+			dispatch.rate.records               | 3000000000  | too large
+			dispatch.rate.records               | 1e30        | too large
+			dispatch.rate.records               | 010         | octal
+			dispatch.rate.records               | 1:30        | base 60
+			retry.max-attempts                  | 2.5         | whole number
+			retry.multiplier                    | 010         | octal
+			lanes.named.test.retry.max-attempts | 2.5         | whole number
+			priority.topics.trips               | 1.5         | whole number
+			timeout                             | 1:30        | base 60
+			timeout                             | 1.5s        | smaller unit
+			buffer.max-size                     | 1.5MB       | smaller unit
+			lanes.named.test.values             | 1.10        | quotes
+			zone.own                            | 01          | quotes
+			""")
+	void numberInYamlIsRefusedWithTheCause(String key, String value, String cause) {
+		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> yaml(key, value))
+			.withMessageContainingAll(QUEUE + key, "is " + value, "4:", cause);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1500, 1500", "1_500, 1500", "1 500, 1500", "2.0, 2", "1500.00 # a comment, 1500", "1e3, 1000",
+			"1.5e+03, 1500", "07, 7", "'\"010\"', 10", "&rate 2.0, 2" })
+	void wholeNumberInYamlIsRead(String value, int expected) {
+		assertThat(yaml(RATE, value).properties().dispatch().rate().records()).isEqualTo(expected);
+	}
+
+	@Test
+	void fractionsAndTextsStayWhereTheyAreAllowed() {
+		assertThat(yaml("retry.multiplier", "1.500").properties().retry().multiplier()).isEqualTo(1.5);
+		assertThat(yaml("timeout", "PT1.5S").properties().timeout()).hasMillis(1500);
+		assertThat(yaml("group", "1.5").properties().group()).isEqualTo("1.5");
+	}
+
+	/** As in a properties file, in SPRING_APPLICATION_JSON, and from a server. */
+	@Test
+	void numberFromAnotherSourceIsRefusedUnlessItIsClear() {
+		for (Object value : List.of("1.500", "2.5", "1,5", 1.5, 1.0)) {
+			assertThatExceptionOfType(QueueConfigurationException.class)
+				.isThrownBy(() -> settings(new MapPropertySource("json", Map.of(QUEUE + RATE, value))))
+				.withMessageContainingAll(RATE, "json", "is " + value, "whole number");
+		}
+		assertThat(settings(new MapPropertySource("json", Map.of(QUEUE + RATE, 1e6))).properties()
+			.dispatch()
+			.rate()
+			.records()).isEqualTo(1_000_000);
+	}
+
+	@Test
+	void fractionFromCodeIsRefused() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> ConfigurationReload.bindQueue("billing", Map.of(RATE, 2.5)))
+			.withMessageContainingAll("Queue 'billing'", RATE, "is 2.5", "whole number");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "concurrency", "maxAttempts" })
+	@Variant(of = "fractionFailsTheStart")
+	void fractionInTheAnnotationIsRefused(String attribute) {
+		this.runner.withBean(Computed.class)
+			.withPropertyValues(attribute + "=#{5 / 2.0}")
+			.run((context) -> assertThat(NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
+				.hasMessageContainingAll("'" + attribute + "'", "2.5", "whole number"));
+	}
+
+	private static QueueSettings yaml(String key, String value) {
+		return settings(
+				WrongKeysTests.yaml("kafka-queue:\r\n  listeners:\r\n    billing:\r\n      " + key + ": " + value));
+	}
+
+	private static QueueSettings settings(PropertySource<?> source) {
+		MockEnvironment environment = new MockEnvironment().withProperty(QUEUE + "push.topics", "trips")
+			.withProperty(QUEUE + "push.url", "http://localhost/trips");
+		environment.getPropertySources().addFirst(source);
+		ConfigurationReload reload = new ConfigurationReload(environment);
+		return reload.settings(List.of("billing"), null)
+			.settingsOf(reload.configuration().definitions().get("billing"));
+	}
+
+	static class Computed {
+
+		@QueueListener(topics = "trips", groupId = "billing", concurrency = "${concurrency:1}",
+				maxAttempts = "${maxAttempts:3}")
+		void charge(String trip) {
+		}
+
+	}
+
+}
