@@ -73,6 +73,7 @@ class LiveLimitTests {
 			String[] parts = bad.split(" ");
 			assertThat(limit(http, parts[0], parts[1]).status()).as(bad).isEqualTo(400);
 		}
+		assertThat(http.post(QUEUE + "/rate", Map.of("value", 1.5, "reason", "INC-7")).status()).isEqualTo(400);
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5)).at("/detail")).contains("'reason' is missing");
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5, "reason", "x", "target", "test")).at("/detail"))
 			.contains("'target'");

@@ -50,11 +50,14 @@ final class ApplicationKeys {
 
 	ApplicationKeys(ConfigurableApplicationContext context) {
 		this(context.getEnvironment());
-		Stream.of(context.getBeanNamesForType(Object.class, true, false))
-			.flatMap((name) -> Stream.<Class<?>>iterate(context.getType(name, false), (type) -> type != null,
-					Class::getSuperclass))
-			.distinct()
-			.forEach(this::readAnnotations);
+		Set<Class<?>> types = new HashSet<>();
+		for (String name : context.getBeanNamesForType(Object.class, true, false)) {
+			Class<?> type = context.getType(name, false);
+			while (type != null && types.add(type)) {
+				readAnnotations(type);
+				type = type.getSuperclass();
+			}
+		}
 		ConditionEvaluationReport.get(context.getBeanFactory())
 			.getConditionAndOutcomesBySource()
 			.values()

@@ -166,9 +166,8 @@ public final class WrongKeys {
 						.bind(ConfigurationPropertyName.adapt(match.key(), '.'), Bindable.of(Object.class))
 						.map(String::valueOf)
 						.orElse(null));
-		return !hasArrived && Stream.of(written.key(), EnvironmentVariables.nameOf(written.key(), written.source()))
-			.filter(Objects::nonNull)
-			.noneMatch(this.ownKeys.obtain()::contains);
+		String name = Objects.requireNonNull(EnvironmentVariables.nameOf(written.key(), written.source()));
+		return !hasArrived && Stream.of(written.key(), name).noneMatch(this.ownKeys.obtain()::contains);
 	}
 
 	/**
@@ -272,9 +271,11 @@ public final class WrongKeys {
 			String roles = (ROLES.matcher(joined).matches() || ENDS_WITH_ROLES.matcher(joined).matches())
 					? " Roles belong under kafka-queue, in security.read-roles, security.write-roles, dlq.roles or dlq.key-lookup-roles."
 					: "";
+			String fix = (this.written.looksLikeVariable() && !this.written.isVariable())
+					? "Only a real environment variable may have this form."
+					: "Correct the indentation or the spelling.";
 			return new QueueConfigurationException(this.written.describe() + ", but there is no such setting.",
-					((this.match != null) ? "Correct the indentation or the spelling." + correction()
-							: KeySuggestion.ADVICE + correction() + roles)
+					((this.match != null) ? fix + correction() : KeySuggestion.ADVICE + correction() + roles)
 							+ " If it is the application's own, rename it, or read it with a placeholder.");
 		}
 
