@@ -130,8 +130,9 @@ final class RoleCheck {
 		private static Optional<AuthorizationManagerFactory<Object>> find(Class<?> request,
 				ApplicationContext context) {
 			ResolvableType type = ResolvableType.forClassWithGenerics(AuthorizationManagerFactory.class, request);
-			return (context.getBeanNamesForType(type).length == 0) ? Optional.empty()
-					: Optional.of(context.<AuthorizationManagerFactory<Object>>getBeanProvider(type).getObject());
+			return (context.getBeanNamesForType(type).length > 0)
+					? Optional.of(context.<AuthorizationManagerFactory<Object>>getBeanProvider(type).getObject())
+					: Optional.empty();
 		}
 
 		private static List<AuthorizationManager<Object>> rules(AuthorizationManagerFactory<Object> factory,
