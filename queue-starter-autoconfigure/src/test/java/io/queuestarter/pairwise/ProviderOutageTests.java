@@ -204,6 +204,19 @@ class ProviderOutageTests {
 		assertThat(pausedCircuits()).containsExactly("billing.a");
 	}
 
+	/** Only bad records are left in the pause, so only the retry can end it. */
+	@ParameterizedTest
+	@Cases(value = "70000", variants = "50000")
+	void dueRetryIsTriedBeforeTheRecordsThatKeepFailing(long delay) {
+		start(setup(KEYS));
+		Trip later = this.world.send(1, (trip, number) -> trip.retryAfter = delay).get(0);
+		this.world.send(60, (trip, number) -> trip.looksLikeOutage = true);
+		this.world.run(delay - 1_000);
+		assertThat(pausedCircuits()).containsExactly("billing.a");
+
+		assertThat(millisToProcess(List.of(later))).isLessThan(4_000);
+	}
+
 	@Test
 	void longCallsLetABrokenHandlerDeadLetterNoRecord() {
 		start(new Setup());

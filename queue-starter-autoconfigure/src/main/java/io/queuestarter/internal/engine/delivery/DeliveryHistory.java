@@ -86,6 +86,12 @@ public abstract class DeliveryHistory extends PolledRecord {
 		return (current != null && !current.isEmpty()) ? Duration.ofNanos(nowNanos - current.firstStartNanos()) : null;
 	}
 
+	/** End of the last attempt that has failed here, or null. */
+	public @Nullable Long lastFailedNanos() {
+		FailedAttempts current = this.failures;
+		return (current != null) ? current.lastEndNanos() : null;
+	}
+
 	/** Why the record was retried or dead-lettered after its last failure, or null. */
 	public @Nullable String lastDecision() {
 		FailedAttempts current = this.failures;

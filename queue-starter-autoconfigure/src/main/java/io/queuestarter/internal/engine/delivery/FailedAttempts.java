@@ -33,6 +33,9 @@ public final class FailedAttempts {
 	/** Volatile; start of the first attempt that has failed here. */
 	private volatile long firstStartNanos;
 
+	/** Volatile; end of the last attempt that has failed here, or null. */
+	private volatile @Nullable Long lastEndNanos;
+
 	private long firstNanos;
 
 	/** Time of the first call of {@link #nanosSinceFirstFault}, or null. */
@@ -119,6 +122,15 @@ public final class FailedAttempts {
 
 	long firstStartNanos() {
 		return this.firstStartNanos;
+	}
+
+	/** Notes when a failed attempt has ended, also if its whole batch has failed. */
+	public void ended(long nowNanos) {
+		this.lastEndNanos = nowNanos;
+	}
+
+	@Nullable Long lastEndNanos() {
+		return this.lastEndNanos;
 	}
 
 	/** Counts a failure against the record's retry limit. */

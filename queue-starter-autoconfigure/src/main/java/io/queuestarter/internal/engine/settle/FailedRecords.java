@@ -157,6 +157,7 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 	 */
 	void retryAfter(Duration delay, Attempt attempt, AttemptFailure failure, String description) {
 		Delivery delivery = attempt.delivery();
+		delivery.failedAttempts().ended(this.time.nanoTime());
 		WaitReason reason = (failure.kind() == Kind.DELAYED) ? WaitReason.RETRY_AFTER
 				: attempt.outagePause().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
 		if (delivery.park(DeliveryState.DECIDING, reason,

@@ -23,6 +23,8 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
  * <li>Records that have not failed go first.</li>
  * <li>Every second trial is the newest of those. The others are spread over all of them,
  * because neighbours often call the same service.</li>
+ * <li>If all have failed, the oldest failure goes first. So a retry whose delay has ended
+ * does not wait for the records that have kept failing meanwhile.</li>
  * </ol>
  */
 final class TrialOrder {
@@ -31,6 +33,10 @@ final class TrialOrder {
 	 * The fractions of its multiples lie evenly between 0 and 1, however many are taken.
 	 */
 	private static final double GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
+
+	/** A record that has failed only before it was moved is the oldest. */
+	private static final Comparator<Delivery> OLDEST_FAILURE = Comparator.comparing(Delivery::lastFailedNanos,
+			Comparator.nullsFirst((one, other) -> Long.signum(one - other)));
 
 	/** The record that failed last comes first, and the newest untried record last. */
 	@GuardedBy("this")
@@ -92,6 +98,11 @@ final class TrialOrder {
 
 	private static Delivery choose(List<Delivery> candidates, int number) {
 		long untried = candidates.stream().filter((each) -> !each.hasEverFailed()).count();
+		if (untried == 0) {
+			return candidates.stream()
+				.reduce((one, other) -> (OLDEST_FAILURE.compare(one, other) < 0) ? one : other)
+				.orElseThrow();
+		}
 		int newer = (number % 2 == 0) ? 0 : (int) (spread(number / 2 + 1) * untried);
 		return candidates.get(candidates.size() - 1 - newer);
 	}
