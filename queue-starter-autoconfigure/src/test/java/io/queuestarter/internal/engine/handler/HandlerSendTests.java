@@ -38,6 +38,7 @@ import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.test.QueueSimulator;
 import io.queuestarter.test.TestRecord;
 import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -220,6 +221,7 @@ class HandlerSendTests {
 	}
 
 	@Test
+	@Variant(of = "failedSendAfterTheCommitRepeatsNoDebit")
 	void sendWithoutAnAnswerBetweenTwoTransactionsRepeatsNoDebit() {
 		HANDLERS.body = afterDebit(() -> {
 			send(new CompletableFuture<>());
