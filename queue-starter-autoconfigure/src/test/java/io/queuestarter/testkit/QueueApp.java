@@ -165,6 +165,9 @@ public final class QueueApp implements AutoCloseable {
 					&& "consumer".equals(this.properties.get("spring.kafka.consumer.properties.group.protocol"))) {
 				Assumptions.assumeTrue(Broker.hasConsumerProtocol(), "The broker has no group.protocol=consumer");
 			}
+			if ("reactive".equals(this.properties.get("spring.main.web-application-type"))) {
+				ReactorThreads.useClassLoaderOfTests();
+			}
 			this.beans.add(0, (this.web == WebApplicationType.NONE) ? Plain.class : Web.class);
 			SpringApplicationBuilder application = new SpringApplicationBuilder(this.beans.toArray(new Class<?>[0]));
 			application.contextFactory(SpringCaches::newContext);
