@@ -146,6 +146,12 @@ kafka-queue:
         max-in-flight: 8
       fresh-first:
         after: 1m
+  # The demo has no login, so only this host may reach it
+  security:
+    write-roles: "*"
+
+server:
+  address: localhost
 
 management:
   endpoint:

@@ -29,7 +29,7 @@ import org.springframework.test.context.ActiveProfiles;
  */
 @SpringBootTest(webEnvironment = WebEnvironment.RANDOM_PORT,
 		properties = { "kafka-queue.dlq.show-payloads=always", "spring.application.version=1.4.0",
-				"management.endpoint.queues.access=unrestricted",
+				"management.endpoint.queues.access=unrestricted", "kafka-queue.security.write-roles=*",
 				"management.endpoints.web.exposure.include=queues,queueui" })
 @ActiveProfiles({ "demo", "ledger" })
 @DirtiesContext

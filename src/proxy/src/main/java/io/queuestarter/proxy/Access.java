@@ -2,6 +2,7 @@ package io.queuestarter.proxy;
 
 import java.io.IOException;
 import java.util.Map;
+import java.util.stream.Stream;
 
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -28,6 +29,8 @@ import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.access.intercept.AuthorizationFilter;
 import org.springframework.util.StringUtils;
 
+import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
+
 /**
  * Secures the proxy's actuator endpoints. Without {@code spring.security.user.password},
  * everybody may read and nobody may write. With it, everything except health probes and
@@ -40,16 +43,30 @@ class Access {
 
 	private static final String PASSWORD = "spring.security.user.password";
 
+	private static final String READ_ROLES = "kafka-queue.security.read-roles";
+
+	private static final String WRITE_ROLES = "kafka-queue.security.write-roles";
+
+	/** The user always has this role, beside those that are configured. */
+	private static final String ROLE = "PROXY_USER";
+
 	/**
 	 * Switches the write operations on if there is a user. Otherwise they stay off, so
-	 * that the web page does not offer them.
+	 * that the web page does not offer them. Unless roles are configured, the user is the
+	 * operator, and our own chain guards the reading.
 	 */
 	static void addDefaults(ConfigurableEnvironment environment) {
-		if (hasUser(environment)) {
-			DefaultPropertiesPropertySource.addOrMerge(
-					Map.of("management.endpoint.queues.access", "unrestricted", "management.endpoint.queuedlq.access",
-							"unrestricted", "management.endpoint.queuejobs.access", "unrestricted",
-							"management.endpoint.health.show-details", "when-authorized"),
+		if (!hasUser(environment)) {
+			return;
+		}
+		DefaultPropertiesPropertySource.addOrMerge(
+				Map.of("management.endpoint.queues.access", "unrestricted", "management.endpoint.queuedlq.access",
+						"unrestricted", "management.endpoint.queuejobs.access", "unrestricted",
+						"management.endpoint.health.show-details", "when-authorized"),
+				environment.getPropertySources());
+		Binder binder = EnvironmentVariables.earlyBinder(environment);
+		if (Stream.of(READ_ROLES, WRITE_ROLES).noneMatch((key) -> binder.bind(key, String[].class).isBound())) {
+			DefaultPropertiesPropertySource.addOrMerge(Map.of(READ_ROLES, "*", WRITE_ROLES, ROLE),
 					environment.getPropertySources());
 		}
 	}
@@ -75,7 +92,7 @@ class Access {
 			}
 			return User.withUsername(name)
 				.password(password.matches("\\{[a-z0-9]+}.+") ? password : "{noop}" + password)
-				.roles(roles)
+				.roles(StringUtils.addStringToArray(roles, ROLE))
 				.build();
 		};
 	}

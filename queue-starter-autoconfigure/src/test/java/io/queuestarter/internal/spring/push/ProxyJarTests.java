@@ -62,7 +62,8 @@ class ProxyJarTests {
 			ProxyJar.write(this.folder, file(billing, first));
 			try (ProxyJar open = new ProxyJar(this.folder, with(hosts));
 					ProxyJar guarded = new ProxyJar(this.folder,
-							with(hosts, "--spring.security.user.name=ops", "--spring.security.user.password=ops"))) {
+							with(hosts, "--spring.security.user.name=ops", "--spring.security.user.password=ops",
+									"--kafka-queue.dlq.show-payloads=when-authorized"))) {
 				billing.send("bad", 2);
 				List.of(open, guarded).forEach(ProxyJar::awaitStart);
 				billing.awaitCommitted(2);
@@ -128,6 +129,8 @@ class ProxyJarTests {
 		assertThat(open.actuator().delete("queuejobs/any").status()).isEqualTo(403);
 		assertThat(guarded.actuator().get(queue).status()).isEqualTo(401);
 		assertThat(guarded.actuator().as("user").post(queue, pause).status()).isEqualTo(401);
+		assertThat(guarded.actuator().as("ops").post(queue, Map.of("action", "check")).status()).isEqualTo(200);
+		assertThat(guarded.actuator().as("ops").get(queue + "/access").at("/payloads")).isEqualTo("true");
 		HttpRequest form = HttpRequest
 			.newBuilder(URI.create("http://localhost:" + guarded.port() + "/actuator/" + queue))
 			.header("Authorization", "Basic b3BzOm9wcw==")
