@@ -52,7 +52,6 @@ class DecodedPageTests extends BrowserVisits {
 			PlaywrightAssertions.assertThat(page.locator("#decoded")).containsText("\"cents\": -1250");
 			page.getByText("Stored bytes").click();
 			sees(page, "shown as base64");
-			PlaywrightAssertions.assertThat(page.locator("#open")).isHidden();
 			look(page, "decoded");
 		});
 	}

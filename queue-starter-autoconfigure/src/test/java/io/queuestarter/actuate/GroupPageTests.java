@@ -116,7 +116,6 @@ class GroupPageTests extends BrowserVisits {
 		confirm(page, "Change");
 		sees(page, "Changed. All 3 instances follow it.");
 		sees(page, "by anonymous: " + MARKUP);
-		sees(page, "can change its queues without a login");
 		assertThat(apps).allSatisfy((app) -> assertThat(app.queue(Charges.ID).figures().maxInFlight()).isEqualTo(7));
 		PlaywrightAssertions.assertThat(page.locator("canvas")).hasCount(4);
 		look(page, "group");

@@ -85,6 +85,28 @@ class LoginPageTests extends BrowserVisits {
 		}
 	}
 
+	@Test
+	@Variant(of = "LetterPageTests#readersGetNoButtonsAndOnlySupportFindsAKey")
+	void withoutAWriteRoleThePageOffersNoChangeAndNamesTheKey() {
+		this.refusals = "40[34]";
+		try (QueueApp app = QueueApp.of(Checkout.class)
+			.web()
+			.with("topic", this.topic)
+			.with("management.endpoints.web.exposure.include", "queueui,queues,queuedlq")
+			.with("management.endpoint.queues.access", "unrestricted")
+			.with("management.endpoint.queuedlq.access", "unrestricted")
+			.start()) {
+			visit(app, "", null, (page) -> {
+				link(page, Charges.ID).click();
+				sees(page, "You may look at this queue, but not change it.");
+				PlaywrightAssertions.assertThat(button(page, "Pause the queue")).hasCount(0);
+				link(page, "Why?").click();
+				sees(page, "Set kafka-queue.security.write-roles to a role");
+				look(page, "no-roles");
+			});
+		}
+	}
+
 	static void signIn(Page page, String token) {
 		page.getByLabel("Access token").fill(token);
 		button(page, "Sign in").click();

@@ -114,13 +114,16 @@ async function post(parts, body, options) {
 }
 
 /**
- * The status of an action that does nothing. Only a real request meets all rules, also those of a gateway.
+ * Sends an action that does nothing. Only a real request meets all rules, also those of a gateway.
  * @param {string[]} parts of the path
+ * @returns {Promise<{ status: number, missing?: string }>} its status, and what the endpoint says if a role is missing
  */
 export async function tryAction(parts) {
   // With this header, Spring Security asks for no password if it refuses.
   const response = await post(parts, { action: 'check' }, { redirect: 'manual', headers: { ...JSON_BODY, 'X-Requested-With': 'XMLHttpRequest' } });
-  return response.type === 'opaqueredirect' ? 401 : response.status;
+  /** @type {Partial<Problem>} */
+  const problem = response.status === 403 ? await response.json().catch(() => ({})) : {};
+  return { status: response.type === 'opaqueredirect' ? 401 : response.status, missing: problem.type === 'queue/role-missing' ? problem.hint ?? undefined : undefined };
 }
 
 /** @param {unknown} error */

@@ -5,8 +5,8 @@ import { h, quiet } from './dom.js';
 
 const REFUSALS = [401, 403, 404, 405];
 
-/** @type {Map<string, Promise<number>>} */
-const statuses = new Map();
+/** @type {Map<string, Promise<{ status: number, missing?: string }>>} */
+const trials = new Map();
 
 /** @type {Map<string, Rights>} */
 const known = new Map();
@@ -19,7 +19,7 @@ const ALL = { payloads: true, keyLookup: true, control: true, letters: true, isR
 
 /** Must follow each login. */
 export function forgetRights() {
-  statuses.clear();
+  trials.clear();
   known.clear();
 }
 
@@ -27,11 +27,14 @@ export function forgetRights() {
  * Asks once for each path.
  * @param {...string} parts
  */
-export function statusOf(...parts) {
-  const status = statuses.get(parts.join('/')) ?? tryAction(parts).catch(() => 0);
-  statuses.set(parts.join('/'), status);
-  return status;
+export function trialOf(...parts) {
+  const trial = trials.get(parts.join('/')) ?? tryAction(parts).catch(() => ({ status: 0 }));
+  trials.set(parts.join('/'), trial);
+  return trial;
 }
+
+/** @param {...string} parts */
+export const statusOf = async (...parts) => (await trialOf(...parts)).status;
 
 /** @param {number} status of an action */
 export const allows = (status) => !REFUSALS.includes(status);
@@ -40,21 +43,7 @@ export const allows = (status) => !REFUSALS.includes(status);
  * @param {string} id of a queue
  * @returns {Promise<ContentRights>}
  */
-export async function contentRights(id) {
-  const rights = await get(['queues', id, 'access']).catch(() => ALL);
-  if (rights.anonymous) {
-    warnIfWritable(id);
-  }
-  return rights;
-}
-
-/** @param {string} id of any queue */
-async function warnIfWritable(id) {
-  const answers = await Promise.all(['queues', 'queuedlq', 'queuejobs'].map((endpoint) => statusOf(endpoint, id)));
-  if (answers.includes(200)) {
-    document.getElementById('open')?.removeAttribute('hidden');
-  }
-}
+export const contentRights = (id) => get(['queues', id, 'access']).catch(() => ALL);
 
 /** @param {string} id of a queue */
 export async function learnRights(id) {

@@ -2,7 +2,7 @@
 
 import { Failure, get } from './api.js';
 import { h, quiet, show, table, withCommands } from './dom.js';
-import { allows, contentRights, statusOf } from './rights.js';
+import { allows, contentRights, trialOf } from './rights.js';
 
 const EXPOSE = 'management.endpoints.web.exposure.include: queues,queueui,queuedlq,queuejobs,queuesearch';
 
@@ -31,11 +31,12 @@ const row = (what, fix) => [what, h('span', { className: fix ? 'bad' : 'good' },
  */
 async function missingFor(endpoint, method, id) {
   const path = endpoint === 'queuesearch' ? [endpoint, id, 'retries'] : [endpoint];
-  const status = await (method === 'POST' ? statusOf(endpoint, id) : get(path).then(() => 200, (error) => error instanceof Failure ? error.code : 0));
+  /** @type {{ status: number, missing?: string }} */
+  const { status, missing } = method === 'POST' ? await trialOf(endpoint, id) : { status: await get(path).then(() => 200, (error) => error instanceof Failure ? error.code : 0) };
   if (status === 404 || status === 405) {
     return h('code', {}, method === 'GET' ? EXPOSE : `management.endpoint.${endpoint}.access: unrestricted`);
   }
-  return !allows(status) && `You need a role that may ${method} to '${endpoint}'.` + (method === 'POST' ? ' If you have one, a CSRF check refuses the page; see below.' : '');
+  return !allows(status) && `You need a role that may ${method} to '${endpoint}'. ` + (missing ?? (method === 'POST' ? 'If you have one, a CSRF check refuses the page; see below.' : ''));
 }
 
 /**
@@ -44,7 +45,7 @@ async function missingFor(endpoint, method, id) {
  */
 async function functions(id) {
   const { payloads, keyLookup } = await contentRights(id);
-  const setting = (/** @type {string} */ name, /** @type {string} */ roles) => [h('code', {}, 'kafka-queue.dlq.' + name), ', or one of the roles in ', h('code', {}, 'kafka-queue.dlq.' + roles)];
+  const setting = (/** @type {string} */ name, /** @type {string} */ roles) => [h('code', {}, 'kafka-queue.dlq.' + name), ', and with ', h('code', {}, 'when-authorized'), ' one of the roles in ', h('code', {}, 'kafka-queue.dlq.' + roles), ', by default the write roles'];
   return [...await Promise.all(FUNCTIONS.map(async ([what, endpoint, method]) => row(what, await missingFor(endpoint, method, id)))),
     row('See and search keys, headers and payloads', !payloads && setting('show-payloads', 'roles')), row('Find a record by its whole key', !keyLookup && setting('key-lookup', 'key-lookup-roles'))];
 }
