@@ -9,6 +9,8 @@ info:
     Answers have this form whatever the settings of the application's JSON mapper are.
     Send `Accept: application/json`. Later releases may add fields, and values to the lists in `examples`.
 
+    Each POST and DELETE, also a dry run, needs one of the roles in `kafka-queue.security.write-roles`. Without that key, it gets 403.
+
     `x-right` says who sees a field:
     - `read`: whoever may GET the endpoint.
     - `write`: it is only in the answer to an action.
@@ -285,7 +287,7 @@ components:
     cursor: { name: cursor, in: query, schema: { type: string }, description: "`nextCursor` of the last step" }
   responses:
     Denied:
-      description: The login or the role is missing. The application's security decides about the body
+      description: The login or the role is missing. The body is a problem of type `queue/role-missing`, or comes from the application's security
     Problem:
       description: The request has failed
       content: { application/problem+json: { schema: { $ref: '#/components/schemas/Problem' } } }
