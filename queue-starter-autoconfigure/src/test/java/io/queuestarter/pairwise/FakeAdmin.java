@@ -184,6 +184,7 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 
 	private Map<TopicPartition, OffsetAndMetadata> commits(CoordinatorKey group) {
 		require(!group.idValue.equals(this.kafka.silentGroup), Errors.REQUEST_TIMED_OUT);
+		require(!group.idValue.equals(this.kafka.deniedGroup), Errors.GROUP_AUTHORIZATION_FAILED);
 		return OrderedCopy.of(this.kafka.groups.getOrDefault(group.idValue, Map.of()));
 	}
 

@@ -100,6 +100,9 @@ final class FakeKafka {
 	/** A group whose commits cannot be read, or null. */
 	String silentGroup;
 
+	/** A group that the application may not read, or null. */
+	String deniedGroup;
+
 	String clusterId = "fake";
 
 	/** Leader epoch of further records. */

@@ -5,6 +5,7 @@ import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,12 +19,14 @@ import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
+import io.queuestarter.internal.engine.ledger.PauseMark;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * The code of the latest release reads a commit with a {@link CopyMark} as one without.
+ * The code of the latest release reads a commit with a {@link CopyMark} or a
+ * {@link PauseMark} as one without.
  */
 @Tag("slow")
 class MarkedCommitTests {
@@ -43,6 +46,16 @@ class MarkedCommitTests {
 						new CopyMark(true, true))) {
 					assertThat((Optional<?>) decode.invoke(null, 0, text(last, mark))).isPresent()
 						.isEqualTo(decode.invoke(null, 0, text(last, CopyMark.NONE)));
+					String paused = new AckedSetCodec()
+						.withPauses(0, new AckedSetCodec.Encoded(text(last, mark), false),
+								PartitionStamp.of("trips", 0),
+								List.of(PauseMark.of("", null), PauseMark.of("test", Instant.now())))
+						.text();
+					// The release cuts all progress at the end of the log.
+					Object progress = ((Optional<?>) decode.invoke(null, 0, paused)).orElseThrow();
+					assertThat(
+							Optional.of(progress.getClass().getMethod("below", long.class).invoke(progress, 1L << 40)))
+						.isEqualTo(decode.invoke(null, 0, text(last, mark)));
 				}
 			}
 		}

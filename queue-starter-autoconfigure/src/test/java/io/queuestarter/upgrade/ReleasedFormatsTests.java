@@ -41,7 +41,7 @@ class ReleasedFormatsTests {
 	static final List<AckedSetText> COMMITS = Stream
 		.of(CrashMark.NONE, CrashMark.START, new CrashMark(CrashMark.Step.REPEAT, 2),
 				new CrashMark(CrashMark.Step.SINGLE, 3, 11), new CrashMark(CrashMark.Step.ALONE, 4, 11))
-		.map((mark) -> new AckedSetText(withGap(), PartitionStamp.of("topic-id", 3), mark))
+		.map((mark) -> new AckedSetText(withGap(), PartitionStamp.of("topic-id", 3), mark, List.of()))
 		.toList();
 
 	private static final String RELEASES = "io.queuestarter.upgrade.Release#fromThird";

@@ -111,6 +111,9 @@ public final class QueueControl implements QueueEvents {
 					.map(ResetPartitions::isOfTool)
 					.orElse(true))
 				.toList());
+		if (this.commands.startsFrom(commits.values())) {
+			this.readCommands.wake();
+		}
 		if (this.topicMonitor.startsFrom(partitions, commits)) {
 			this.surveyTopics.wake();
 		}

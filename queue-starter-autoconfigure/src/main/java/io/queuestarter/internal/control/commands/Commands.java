@@ -1,6 +1,7 @@
 package io.queuestarter.internal.control.commands;
 
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,6 +23,8 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
+import io.queuestarter.internal.engine.ledger.PauseMark;
 import io.queuestarter.internal.engine.queue.Directives;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -32,9 +36,9 @@ import io.queuestarter.internal.engine.queue.QueueTopics;
  * <p>
  * The instance that receives a command writes it to the {@link CommandStore}, which keeps
  * it as commit metadata in Kafka. All instances read the store every few seconds. No
- * record starts before the stored commands are read, because they may contain a pause.
- * But if the broker denies that read or does not support it, the queue runs without them.
- * <em>Thread-safe.</em>
+ * record starts before the stored commands are read, because they may contain a pause. If
+ * the broker denies that read or does not support it, only the {@link MarkedPauses}
+ * apply. <em>Thread-safe.</em>
  */
 public final class Commands {
 
@@ -81,6 +85,12 @@ public final class Commands {
 	/** Volatile; whether the last {@link #refresh()} could read the commands. */
 	private volatile boolean isReadable;
 
+	/**
+	 * Volatile; whether a newly assigned partition had the mark of a pause, and the
+	 * commands have not been read since.
+	 */
+	private volatile boolean expectsPause;
+
 	/** The pauses and limits that were last passed to the queue. */
 	@GuardedBy("this")
 	private List<Command> followed = List.of();
@@ -109,6 +119,22 @@ public final class Commands {
 
 	public boolean isReadable() {
 		return this.isReadable;
+	}
+
+	/**
+	 * Notes the commits of newly assigned partitions. If one has the mark of a pause, no
+	 * new record starts until the next {@link #refresh()}.
+	 * @return whether that is so
+	 */
+	public boolean startsFrom(Collection<OffsetAndMetadata> commits) {
+		boolean isMarked = commits.stream()
+			.anyMatch(
+					(commit) -> commit != null && !AckedSetText.pausesIn(commit.offset(), commit.metadata()).isEmpty());
+		if (isMarked) {
+			this.expectsPause = true;
+			this.queue.pausesAndLimits().requestAgain();
+		}
+		return isMarked;
 	}
 
 	/** The pauses in force, for the queue, its lanes and its partitions. */
@@ -249,32 +275,70 @@ public final class Commands {
 		synchronized (this.store) {
 			int request = this.queue.pausesAndLimits().request();
 			try {
-				Map<TopicPartition, Long> ends = ownEnds();
-				this.store.read();
-				advance(ends);
-				this.isReadable = true;
-				applyStored();
-				markRequestAnswered(request);
-				this.store.repair();
-				this.announcer.announceNew(this.store);
+				if (!followStore(request) && !this.queue.pausesAndLimits().areKnown()) {
+					addPauses(new MarkedPauses(this.queue).withoutControlGroup());
+					markRequestAnswered(request);
+				}
+				this.queue.findings().report("commands", List.of());
 			}
 			catch (QueueException ex) {
-				this.isReadable = false;
-				if (!(ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported()))) {
-					this.queue.findings()
-						.reportFailedCheck("commands",
-								this.queue.pausesAndLimits().areKnown()
-										? "commands of operators do not reach this instance"
-										: "no new record starts until the stored commands of operators are read",
-								ex);
-					return;
-				}
-				// The queue runs without commands, because the permissions of a plain
-				// listener must be enough. TopicSurvey reports the missing permission.
-				markRequestAnswered(request);
+				this.queue.findings()
+					.reportFailedCheck("commands",
+							this.queue.pausesAndLimits().areKnown() ? "commands of operators do not reach this instance"
+									: "no new record starts until the stored commands of operators are read",
+							ex);
 			}
-			this.queue.findings().report("commands", List.of());
 		}
+	}
+
+	/**
+	 * Returns false if the broker denies a request or does not support it. That is no
+	 * failure, because the permissions of a plain listener must be enough. TopicSurvey
+	 * reports the missing permission.
+	 */
+	private boolean followStore(int request) {
+		try {
+			Map<TopicPartition, Long> ends = ownEnds();
+			this.store.read();
+			advance(ends);
+			storeHiddenPauses();
+			this.isReadable = true;
+			applyStored();
+			markRequestAnswered(request);
+			this.store.repair();
+			this.announcer.announceNew(this.store);
+			return true;
+		}
+		catch (QueueException ex) {
+			this.isReadable = false;
+			if (ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported())) {
+				return false;
+			}
+			throw ex;
+		}
+	}
+
+	/**
+	 * Stores the marked pauses again if no commit of the control group is visible. A
+	 * pause that was ended leaves an empty commit.
+	 */
+	private void storeHiddenPauses() {
+		if (!this.expectsPause) {
+			return;
+		}
+		if (this.store.metadataByPartition().isEmpty()) {
+			new MarkedPauses(this.queue).behindDeniedSideTopic()
+				.forEach((pause) -> this.store.change(pause.target(), List.of(pause)));
+		}
+		this.expectsPause = false;
+	}
+
+	/** Adds pauses for targets that have none, until the store can be read. */
+	private synchronized void addPauses(List<Command> marked) {
+		Set<String> paused = pauses().stream().map(Command::target).collect(Collectors.toSet());
+		this.known = Stream
+			.concat(this.known.stream(), marked.stream().filter((pause) -> !paused.contains(pause.target())))
+			.toList();
 	}
 
 	private synchronized void markRequestAnswered(int request) {
@@ -357,6 +421,8 @@ public final class Commands {
 		List<Command> limits = limits();
 		List<Command> inForce = Stream.concat(pauses.stream(), limits.stream()).toList();
 		Set<String> paused = pauses.stream().map(Command::target).collect(Collectors.toCollection(HashSet::new));
+		Map<String, PauseMark> marks = new LinkedHashMap<>();
+		pauses.forEach((pause) -> marks.put(pause.target(), PauseMark.of(pause.target(), pause.until())));
 		// The empty target pauses the whole queue.
 		if (this.mayHidePause) {
 			paused.add("");
@@ -364,7 +430,7 @@ public final class Commands {
 		this.keyCommands.follow(this.known, this.time.brokerNow());
 		// The pauses first, because a key becomes known before its pause ends.
 		this.keyCommands.partitionsToPause().forEach(paused::add);
-		this.queue.applyDirectives(new Directives(this.answeredRequest, paused,
+		this.queue.applyDirectives(new Directives(this.answeredRequest, paused, marks,
 				this.queue.engines()
 					.stream()
 					.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits))),

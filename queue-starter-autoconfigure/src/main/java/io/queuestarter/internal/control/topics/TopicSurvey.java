@@ -125,7 +125,7 @@ final class TopicSurvey {
 	void advise(boolean readsCommands) {
 		if (!readsCommands) {
 			commitsOf(CommandStore.groupOf(this.group),
-					"operators cannot pause the queue or act on records, and a stored pause is not seen");
+					"operators cannot pause or resume the queue, or act on records");
 		}
 		if (hasDeadLetters()) {
 			commitsOf(Resolved.group(this.group), NOT_BROWSED).ifPresent(this::checkResolved);

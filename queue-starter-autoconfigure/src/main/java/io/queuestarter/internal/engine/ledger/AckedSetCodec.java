@@ -43,6 +43,10 @@ import java.util.zip.CRC32C;
  * A {@link CopyMark} pads the last run length, or extends the bitmap, by up to three such
  * bytes. It is left out if they do not fit.
  * <p>
+ * Each {@link PauseMark} follows the run lengths as one settled offset far beyond the end
+ * of any log, where a reader that does not know the mark ignores it. If only a bitmap
+ * fits, four more bytes of padding stand for all such marks.
+ * <p>
  * With {@link DeferredKey deferred keys}, the prefix is {@code qs5}, because a reader of
  * {@code qs2} would take their records for finished. After the mark, the text has the
  * <em>front</em>, which is the first offset that is not settled, then the number of keys,
@@ -102,6 +106,12 @@ public final class AckedSetCodec {
 	 * truncated instead of tracking fewer records.
 	 */
 	private static final int MIN_AVAILABLE_BYTES = 1250;
+
+	/** Bytes for a {@link PauseMark}: its number, and the run length 1. */
+	private static final int PAUSE_BYTES = 9;
+
+	/** The padding of a bitmap that stands for {@link PauseMark#UNSPECIFIED}. */
+	static final int PAUSE_PADDING = 4;
 
 	/** Bytes for a deferred key: its digest, and two numbers up to 268 million. */
 	private static final int KEY_BYTES = 16;
@@ -286,13 +296,49 @@ public final class AckedSetCodec {
 		}
 		Encoding best = writeBestEncoding(header.front(), header, gapEnds);
 		addMark(best, copies);
-		char letter = header.letter((best == this.bitmap) ? BITMAP : RUNS);
-		int sum = this.checksum.of(header.watermark(), Checksum.kindOf(letter, !header.keys().isEmpty()), best.content,
-				CHECKSUM_BYTES, best.length);
-		for (int i = 0; i < CHECKSUM_BYTES; i++) {
-			best.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
+		return new Encoded(text(header, best), !isComplete(best));
+	}
+
+	private boolean isComplete(Encoding encoding) {
+		return this.ranges.size() == 0 || encoding.upTo >= this.ranges.last(this.ranges.size() - 1);
+	}
+
+	/**
+	 * Adds the marks of pauses to a text. They never displace settled offsets, so they
+	 * are left out if there is no room.
+	 */
+	public Encoded withPauses(long watermark, Encoded encoded, PartitionStamp stamp, List<PauseMark> pauses) {
+		AckedSetText read = AckedSetText.read(watermark, encoded.text()).orElseThrow();
+		CopyMark copies = AckedSetText.copiesIn(encoded.text());
+		AckedSet set = read.set();
+		long front = set.deferred().isEmpty() ? watermark : set.settled().nextMissing(watermark);
+		Header header = new Header(stamp.packWith(Math.max(set.startedEnd() - watermark, 0)), read.mark(), watermark,
+				front, set.deferred());
+		this.ranges.clear();
+		this.ranges.addAllFrom(set.settled(), front);
+		Encoding marked = this.runs;
+		writeRuns(front, header, set.gapEnds());
+		if (hasRoom(marked, PAUSE_BYTES * pauses.size() + copies.padding())) {
+			for (PauseMark pause : pauses) {
+				marked.writeVarint(pause.number());
+				marked.writeVarint(1);
+			}
 		}
-		return new Encoded(text(header.prefix(), letter, best), count > 0 && best.upTo < this.ranges.last(count - 1));
+		else {
+			this.bitmap.begin(header);
+			marked = (this.bitmap.length < this.maxBytes) ? writeBestEncoding(front, header, set.gapEnds()) : this.runs;
+			if (marked != this.bitmap || !hasRoom(marked, PAUSE_PADDING + copies.padding())) {
+				return encoded;
+			}
+			Arrays.fill(marked.content, marked.length, marked.length + PAUSE_PADDING, (byte) 0);
+			marked.length += PAUSE_PADDING;
+		}
+		addMark(marked, copies);
+		return new Encoded(text(header, marked), encoded.truncated());
+	}
+
+	private boolean hasRoom(Encoding encoding, int bytes) {
+		return isComplete(encoding) && encoding.length + bytes <= this.maxBytes;
 	}
 
 	private void addMark(Encoding encoding, CopyMark copies) {
@@ -376,8 +422,15 @@ public final class AckedSetCodec {
 		this.bitmap.upTo = watermark + end - 1;
 	}
 
-	private static String text(String prefix, char letter, Encoding encoding) {
-		return prefix + letter + BASE64.encodeToString(Arrays.copyOf(encoding.content, encoding.length));
+	/** Fills in the checksum, and returns the text. */
+	private String text(Header header, Encoding encoding) {
+		char letter = header.letter((encoding == this.bitmap) ? BITMAP : RUNS);
+		int sum = this.checksum.of(header.watermark(), Checksum.kindOf(letter, !header.keys().isEmpty()),
+				encoding.content, CHECKSUM_BYTES, encoding.length);
+		for (int i = 0; i < CHECKSUM_BYTES; i++) {
+			encoding.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
+		}
+		return header.prefix() + letter + BASE64.encodeToString(Arrays.copyOf(encoding.content, encoding.length));
 	}
 
 	/**

@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
  * @param set the progress above the watermark
  * @param stamp identifies the partition that the metadata was written for
  * @param mark what the owner has left for the next one
+ * @param pauses the pauses that were in force
  */
-public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
+public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, List<PauseMark> pauses) {
 
 	private static final Pattern NEWER = Pattern.compile("qs([3-9]|[1-9][0-9])");
 
@@ -33,7 +34,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 	 */
 	public static Optional<AckedSetText> read(long watermark, String metadata) {
 		if (metadata.isEmpty()) {
-			return Optional.of(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, CrashMark.NONE));
+			return Optional.of(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, CrashMark.NONE, List.of()));
 		}
 		int mark = AckedSetCodec.PREFIX.length();
 		if (!hasKnownPrefix(metadata) || metadata.length() <= mark + 1) {
@@ -70,16 +71,22 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 		long front = hasKeys ? Math.addExact(watermark, reader.readVarint()) : watermark;
 		List<DeferredKey> keys = hasKeys ? readKeys(watermark, reader) : List.of();
 		List<Long> gapEnds = new ArrayList<>();
+		List<PauseMark> pauses = new ArrayList<>();
 		Optional<OffsetRanges> settled = switch (Character.toLowerCase(letter)) {
-			case AckedSetCodec.RUNS -> Optional.of(readRuns(front, reader, gapEnds));
-			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(front, reader));
+			case AckedSetCodec.RUNS -> Optional.of(readRuns(front, reader, gapEnds, pauses));
+			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(front, reader, pauses));
 			default -> Optional.empty();
 		};
 		return settled
 			.map((ranges) -> hasKeys ? OffsetRanges.union(List.of(OffsetRanges.EMPTY.missing(watermark, front), ranges))
 					: ranges)
 			.map((ranges) -> new AckedSetText(new AckedSet(ranges, startedEnd, List.copyOf(gapEnds), keys),
-					PartitionStamp.unpack(first), mark));
+					PartitionStamp.unpack(first), mark, List.copyOf(pauses)));
+	}
+
+	/** The marks of pauses in commit metadata, or none if it cannot be read. */
+	public static List<PauseMark> pausesIn(long watermark, String metadata) {
+		return read(watermark, metadata).map(AckedSetText::pauses).orElse(List.of());
 	}
 
 	/**
@@ -148,30 +155,42 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark) {
 	 * Reads alternating lengths of unsettled and settled runs. A padded unsettled length
 	 * marks the end of a gap.
 	 */
-	private static OffsetRanges readRuns(long watermark, Reader reader, List<Long> gapEnds) {
+	private static OffsetRanges readRuns(long watermark, Reader reader, List<Long> gapEnds, List<PauseMark> pauses) {
 		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
 		long position = watermark;
 		while (reader.hasMore()) {
 			int start = reader.index;
-			long first = Math.addExact(position, reader.readVarint());
+			long unsettled = reader.readVarint();
+			long first = Math.addExact(position, unsettled);
 			if (reader.wasPadded(start)) {
 				gapEnds.add(first);
 			}
 			position = Math.addExact(first, reader.readVarint());
-			ranges.add(first, position - 1);
+			PauseMark pause = (position - first == 1) ? PauseMark.ofNumber(unsettled) : null;
+			if (pause != null) {
+				pauses.add(pause);
+			}
+			else {
+				ranges.add(first, position - 1);
+			}
 		}
 		return ranges.build();
 	}
 
-	private static OffsetRanges readBitmap(long watermark, Reader reader) {
+	private static OffsetRanges readBitmap(long watermark, Reader reader, List<PauseMark> pauses) {
 		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
+		int padding = 0;
 		for (long offset = watermark; reader.hasMore(); offset = Math.addExact(offset, 8L)) {
 			byte bits = reader.next();
+			padding = (bits == 0) ? padding + 1 : 0;
 			for (int bit = 0; bit < 8; bit++) {
 				if ((bits & (1 << bit)) != 0) {
 					ranges.add(offset + bit, offset + bit);
 				}
 			}
+		}
+		if (padding >= AckedSetCodec.PAUSE_PADDING) {
+			pauses.add(PauseMark.UNSPECIFIED);
 		}
 		return ranges.build();
 	}

@@ -190,6 +190,8 @@ final class Consumers implements ConsumerHost {
 		Intake intake = new Intake(limits, this::roleOf, this.lanes.newSorter(unblocker), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
 		intake.markCopiesWith(sideTopics()::copyMarkOf);
+		intake
+			.markPausesWith((partition) -> this.pauses.marksOf(partition, roleOf(partition.topic()).allowsSkipping()));
 		intake.setDeferring(this.settings.deferring());
 		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		BooleanSupplier awaitsOtherQueues = this.runtime.addConsumer(this.settings);
@@ -601,6 +603,11 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public boolean arePausesKnown() {
 		return this.pauses.areKnown();
+	}
+
+	@Override
+	public boolean marksPauses() {
+		return this.pauses.hasMarks();
 	}
 
 	@Override

@@ -6,6 +6,7 @@ import java.util.Set;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.admission.KeyDirective;
+import io.queuestarter.internal.engine.ledger.PauseMark;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 
 /**
@@ -16,19 +17,22 @@ import io.queuestarter.internal.engine.queue.limits.Limits;
  * answer; the queue starts no new record while a later request is open
  * @param paused names of the lanes and partitions in which no record may start; the empty
  * name is the whole queue
+ * @param marks the marks for commits, by the name that an operator has paused
  * @param limits limits by lane; other lanes have their configured limits
  * @param keys the keys whose records are skipped or dead-lettered
  */
-public record Directives(int request, Set<String> paused, Map<String, Limits> limits, List<KeyDirective> keys) {
+public record Directives(int request, Set<String> paused, Map<String, PauseMark> marks, Map<String, Limits> limits,
+		List<KeyDirective> keys) {
 
 	/**
 	 * For a queue that reads no commands: these directives answer every request, and
 	 * change nothing.
 	 */
-	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of(), List.of());
+	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of(), Map.of(), List.of());
 
 	public Directives {
 		paused = OrderedCopy.of(paused);
+		marks = OrderedCopy.of(marks);
 		limits = OrderedCopy.of(limits);
 	}
 

@@ -11,10 +11,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.ledger.PauseMark;
 
 /**
  * Applies pauses and limits to the lanes and partitions of a queue. They come from the
@@ -46,7 +48,7 @@ public final class PausesAndLimits {
 	 * Volatile; set before the directives are applied, so that a partition that is
 	 * assigned meanwhile sees its pause.
 	 */
-	private volatile Directives directives = new Directives(0, Set.of(), Map.of(), List.of());
+	private volatile Directives directives = new Directives(0, Set.of(), Map.of(), Map.of(), List.of());
 
 	/**
 	 * Volatile; the request number of the last directives. It is set after they are
@@ -87,6 +89,33 @@ public final class PausesAndLimits {
 		if (this.assignedTopics.addAll(added.stream().map(TopicPartition::topic).toList())) {
 			this.request.incrementAndGet();
 		}
+	}
+
+	/** Holds new records until the commands have been read again. */
+	public void requestAgain() {
+		this.request.incrementAndGet();
+	}
+
+	boolean hasMarks() {
+		return !this.directives.marks().isEmpty();
+	}
+
+	/**
+	 * The marks for the commit of a partition, or null while the pauses are unknown.
+	 * Pauses of the queue and its lanes are marked only on source partitions, because a
+	 * side partition is not always read, so nobody might remove its mark.
+	 */
+	@Nullable List<PauseMark> marksOf(TopicPartition partition, boolean isSource) {
+		if (!areKnown()) {
+			return null;
+		}
+		Map<String, PauseMark> marks = this.directives.marks();
+		if (marks.isEmpty()) {
+			return List.of();
+		}
+		Stream<String> wider = isSource ? Stream.concat(Stream.of(""), this.engines.stream().map(LaneEngine::lane))
+				: Stream.empty();
+		return Stream.concat(wider, Stream.of(partition.toString())).map(marks::get).filter(Objects::nonNull).toList();
 	}
 
 	/** Pauses that the application has set through Spring Kafka's container. */

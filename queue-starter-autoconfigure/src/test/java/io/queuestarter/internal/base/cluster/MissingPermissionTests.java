@@ -25,6 +25,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -148,6 +149,38 @@ class MissingPermissionTests {
 						&& line.contains(Charges.ID) && !line.contains("NO_PARTITIONS"));
 				assertThat(this.rig.denials(this.service.name())).isEmpty();
 			}
+		}
+	}
+
+	@ParameterizedTest
+	@Variant(of = "DeniedControlGroupTests#pausedQueueStaysPausedUntilItIsAllowedAndResumed")
+	@ValueSource(strings = { "plain listener", "all but the side topic" })
+	void pauseHoldsAfterARestartWithThePermissionsOf(String permissions) {
+		this.service.grantAll();
+		try (QueueApp app = this.service.app().start()) {
+			this.service.send("good", 2);
+			this.service.awaitCommitted(2);
+			RigService.patiently().until(() -> this.rig.exists(this.service.side()));
+			Charges.pause(app, "");
+		}
+		this.service.send("good", 20);
+		boolean isPlain = permissions.equals("plain listener");
+		this.service.revoke((resource, operation) -> isPlain
+				? !resource.equals(this.service.name()) || operation != AclOperation.READ
+				: resource.equals(this.service.side()));
+
+		try (QueueApp app = this.service.app().start()) {
+			RigService.patiently()
+				.until(() -> app.queue(Charges.ID).figures().buffered() + Charges.handled(app).size() == 20
+						&& app.queue(Charges.ID).pausesAndLimits().areKnown());
+
+			assertThat(app.queue(Charges.ID).state()).isEqualTo(QueueState.PAUSED);
+			Charges.awaitFinding(app, "PAUSED", "the pause is kept");
+			assertThat(Charges.handled(app)).isEmpty();
+
+			this.service.grant((resource, operation) -> resource.equals(this.service.name() + ".control"));
+			QueueControl.of(app.queue(Charges.ID)).commands().end("");
+			this.service.awaitCommitted(22);
 		}
 	}
 

@@ -90,7 +90,7 @@ class AckedSetTextTests {
 	private void assertStoredAs(AckedSet set, String text) {
 		assertThat(this.codec.encode(WATERMARK, set)).isEqualTo(new AckedSetCodec.Encoded(text, false));
 		assertThat(AckedSetText.read(WATERMARK, text))
-			.contains(new AckedSetText(set, PartitionStamp.NONE, CrashMark.NONE));
+			.contains(new AckedSetText(set, PartitionStamp.NONE, CrashMark.NONE, List.of()));
 	}
 
 	private void assertEncodedAfterAnother(Supplier<AckedSetCodec.Encoded> encoding, String bitmapBody) {

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.ledger;
 
 import java.util.Base64;
+import java.util.List;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ class CrashMarkTests {
 			.text();
 
 		assertThat(AckedSetText.read(0, text))
-			.contains(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, EndMark.ORDERLY));
+			.contains(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, EndMark.ORDERLY, List.of()));
 	}
 
 	@Test

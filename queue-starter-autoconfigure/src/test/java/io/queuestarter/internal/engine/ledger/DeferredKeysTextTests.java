@@ -30,7 +30,8 @@ class DeferredKeysTextTests {
 		assertThat(encoded.truncated()).isFalse();
 		assertThat(encoded.text()).as("the stored format")
 			.isEqualTo("qs5rVJ_FgeyGvYDA_4qJJ9yDPQKBI0VniavN7wDwogQAAAAAAAAAKqy-BQPoBwHnBwHnBwE");
-		assertThat(AckedSetText.read(100, encoded.text())).contains(new AckedSetText(set, STAMP, CrashMark.NONE));
+		assertThat(AckedSetText.read(100, encoded.text()))
+			.contains(new AckedSetText(set, STAMP, CrashMark.NONE, List.of()));
 	}
 
 	@Test

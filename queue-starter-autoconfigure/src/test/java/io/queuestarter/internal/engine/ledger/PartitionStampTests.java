@@ -20,7 +20,7 @@ class PartitionStampTests {
 		String text = "qs2beT5RJYqAgICo7I2uOf4D";
 
 		assertThat(new AckedSetCodec().encode(52, set, STAMP).text()).isEqualTo(text);
-		assertThat(AckedSetText.read(52, text)).contains(new AckedSetText(set, STAMP, CrashMark.NONE));
+		assertThat(AckedSetText.read(52, text)).contains(new AckedSetText(set, STAMP, CrashMark.NONE, List.of()));
 	}
 
 	@Test

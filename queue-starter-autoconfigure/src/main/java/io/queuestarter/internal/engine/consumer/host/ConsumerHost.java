@@ -272,6 +272,11 @@ public interface ConsumerHost {
 		return true;
 	}
 
+	/** Whether commits must show that an operator's pause is in force. */
+	default boolean marksPauses() {
+		return false;
+	}
+
 	/** Reports a successful poll. */
 	void polled(Instant now);
 

@@ -30,7 +30,9 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CopyMark;
+import io.queuestarter.internal.engine.ledger.PauseMark;
 
 /**
  * The partitions that one consumer owns. It creates their ledgers and byte budgets,
@@ -51,6 +53,8 @@ public final class Intake {
 	private final Function<String, TopicRole> roles;
 
 	private Function<String, CopyMark> copyMarks = (topic) -> CopyMark.NONE;
+
+	private Function<TopicPartition, @Nullable List<PauseMark>> pauseMarks = (partition) -> List.of();
 
 	private Deferring deferring = Deferring.UNSUPPORTED;
 
@@ -126,6 +130,14 @@ public final class Intake {
 	}
 
 	/**
+	 * Sets who knows the marks of pauses for the commits of a partition. It returns
+	 * {@code null} while they are unknown.
+	 */
+	public void markPausesWith(Function<TopicPartition, @Nullable List<PauseMark>> marks) {
+		this.pauseMarks = marks;
+	}
+
+	/**
 	 * Sets what the queue does with deferred keys. Call it before the first partition
 	 * begins.
 	 */
@@ -146,6 +158,9 @@ public final class Intake {
 		Progress progress = supportsKeys ? stored : withoutDeferred(partition, stored);
 		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
 		ranges.markCopiesWith(() -> this.copyMarks.apply(partition.topic()));
+		ranges.markPausesWith(
+				(committed != null) ? AckedSetText.pausesIn(committed.offset(), committed.metadata()) : List.of(),
+				() -> this.pauseMarks.apply(partition));
 		openRanges(partition, progress, ranges);
 		if (this.deferring != Deferring.UNSUPPORTED) {
 			ranges.setDeferredOfSources(this.deferredKeys);

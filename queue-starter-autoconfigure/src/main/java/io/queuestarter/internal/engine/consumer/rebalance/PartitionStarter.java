@@ -296,9 +296,17 @@ public final class PartitionStarter {
 
 	/**
 	 * Notes the first positions as soon as they are known. Without a commit, the next
-	 * owner would start at the end again, and skip the records sent in between.
+	 * owner would start at the end again, and skip the records sent in between. A pause
+	 * also needs a commit, for its mark.
 	 */
 	public void notePositions(Positions positions) {
+		if (this.queue.marksPauses()) {
+			for (OwnedPartition partition : this.intake.partitions()) {
+				if (partition.ranges().watermark() < 0 && partition.role().allowsSkipping()) {
+					this.awaitingFirstPosition.add(partition.id());
+				}
+			}
+		}
 		this.awaitingFirstPosition.removeIf((id) -> {
 			OwnedPartition partition = this.intake.partition(id);
 			if (partition == null || partition.reader().expectedPosition() >= 0) {
@@ -307,6 +315,8 @@ public final class PartitionStarter {
 			long position = positions.of(id);
 			if (position >= 0) {
 				this.intake.flowControl().reached(partition.reader(), position);
+				// At once, because the last commit may follow without another poll.
+				partition.reader().ledger().skipTo(position);
 			}
 			return position >= 0;
 		});

@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
+import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
@@ -161,6 +162,10 @@ public final class RebalanceHandler {
 		try {
 			List<TopicPartition> all = this.intake.partitions().stream().map(OwnedPartition::id).toList();
 			this.starter.waiting().clear();
+			// A pause may have come during the last poll.
+			if (this.queue.marksPauses()) {
+				this.starter.notePositions(new Positions(this.consumer));
+			}
 			this.revoker.leave(close(all), afterCalls);
 			this.snapshot.run();
 		}

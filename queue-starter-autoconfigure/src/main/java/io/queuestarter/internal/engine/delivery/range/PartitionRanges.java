@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,6 +29,7 @@ import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.OwnerMark;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
+import io.queuestarter.internal.engine.ledger.PauseMark;
 
 /**
  * All ranges of an assigned partition, and the one commit that describes them. A range is
@@ -97,6 +99,11 @@ public final class PartitionRanges implements RecordHolder {
 	private volatile Map<TopicPartition, DeferredKeys> deferredOfSources = Map.of();
 
 	private Supplier<CopyMark> copies = () -> CopyMark.NONE;
+
+	private Supplier<@Nullable List<PauseMark>> pausesInForce = List::of;
+
+	/** The marks of the last commit. They stay while the pauses in force are unknown. */
+	private List<PauseMark> pauses = List.of();
 
 	private boolean isTruncated;
 
@@ -403,6 +410,10 @@ public final class PartitionRanges implements RecordHolder {
 			watermark = acknowledged.watermark();
 			metadata = this.codec.encode(watermark, acknowledged.above(), this.stamp, this.suspects.mark(), waiting);
 		}
+		this.pauses = Objects.requireNonNullElse(this.pausesInForce.get(), this.pauses);
+		if (!this.pauses.isEmpty()) {
+			metadata = this.codec.withPauses(watermark, metadata, this.stamp, this.pauses);
+		}
 		this.isTruncated = metadata.truncated();
 		int epoch = leaderEpoch();
 		return new OffsetAndMetadata(watermark, (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), metadata.text());
@@ -444,6 +455,16 @@ public final class PartitionRanges implements RecordHolder {
 	/** Sets who knows the {@link CopyMark} for each commit. */
 	public void markCopiesWith(Supplier<CopyMark> marks) {
 		this.copies = marks;
+	}
+
+	/**
+	 * Sets who knows the marks of pauses for each commit.
+	 * @param found those in the commit from which the partition starts
+	 * @param inForce returns {@code null} while the pauses are unknown
+	 */
+	public void markPausesWith(List<PauseMark> found, Supplier<@Nullable List<PauseMark>> inForce) {
+		this.pauses = found;
+		this.pausesInForce = inForce;
 	}
 
 	/**
