@@ -28,8 +28,8 @@ import io.queuestarter.internal.spring.registry.RuntimeQueues;
 
 /**
  * Auto-configuration of push queues, which deliver their records to an HTTP or gRPC
- * service. Each {@link PushExtension} bean is asked once for each new queue what to add
- * to its requests: trace headers, an OAuth2 token, or nothing (null).
+ * service. Each {@link PushExtension} bean is asked, for each new queue and its lanes,
+ * what to add to its requests: trace headers, an OAuth2 token, or nothing (null).
  *
  * @since 0.1.0
  */
@@ -53,7 +53,7 @@ public final class QueuePushAutoConfiguration {
 
 		@Bean
 		PushExtension queueStarterPushTracing(ObjectProvider<ObservationRegistry> registries) {
-			return (queue, registration) -> {
+			return (queue, registration, key) -> {
 				ObservationRegistry registry = registries.getIfUnique(() -> ObservationRegistry.NOOP);
 				return registry.isNoop() ? null : new PushTracing(queue, registry);
 			};
@@ -68,14 +68,14 @@ public final class QueuePushAutoConfiguration {
 		@Bean
 		PushExtension queueStarterPushTokens(ObjectProvider<ClientRegistrationRepository> repositories) {
 			Map<String, OAuth2Token> tokens = new ConcurrentHashMap<>();
-			return (queue, registration) -> {
+			return (queue, registration, key) -> {
 				if (registration == null) {
 					return null;
 				}
 				ClientRegistrationRepository repository = repositories.getIfUnique();
 				if (repository == null || repository.findByRegistrationId(registration) == null) {
 					throw new QueueConfigurationException(
-							"kafka-queue.listeners." + queue + ".push.oauth2-registration is '" + registration
+							"kafka-queue.listeners." + queue + "." + key + " is '" + registration
 									+ "', but there is no such client registration.",
 							"Configure spring.security.oauth2.client.registration." + registration + ".");
 				}

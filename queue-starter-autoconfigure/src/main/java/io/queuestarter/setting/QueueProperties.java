@@ -495,14 +495,17 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * as 'orders-test'.
 	 * @param pushUrl URL to which the records of the lane are delivered, instead of
 	 * 'push.url' of the queue.
+	 * @param oauth2Registration OAuth2 client registration that provides the access token
+	 * for the lane's requests. By default, the lane gets the queue's token only if its
+	 * URL has the scheme, host and port of 'push.url'.
 	 * @param maxAge Time after which a due record of the lane gets no further attempt.
 	 * With 0, there is no limit.
 	 * @param onTooOld Action for records of the lane that are older than 'max-age'.
 	 */
 	public record Lane(@Nullable List<String> values, @Nullable Pattern pattern, @Nullable Dispatch dispatch,
 			@Nullable Duration timeout, @Nullable Duration maxTimeout, @Nullable Retry retry, @Nullable Dlq dlq,
-			@Nullable CircuitBreaker circuitBreaker, @Nullable URI pushUrl, @Nullable Duration maxAge,
-			@Nullable TooOld onTooOld) {
+			@Nullable CircuitBreaker circuitBreaker, @Nullable URI pushUrl, @Nullable String oauth2Registration,
+			@Nullable Duration maxAge, @Nullable TooOld onTooOld) {
 	}
 
 	/**
@@ -517,8 +520,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param forwardHeaders Names of record headers to send. Those of lane and zone are
 	 * always sent.
 	 * @param sslBundle SSL bundle with certificates for the endpoint.
-	 * @param oauth2Registration OAuth2 client registration that provides the access
-	 * token. Its grant type must be 'client_credentials'.
+	 * @param oauth2Registration OAuth2 client registration that provides the access token
+	 * for the server of 'url'. Its grant type must be 'client_credentials'.
 	 */
 	public record Push(List<String> topics, URI url, @DefaultValue("cloud_event") PushFormat format,
 			@DefaultValue("application/json") String contentType, @DefaultValue List<String> forwardHeaders,

@@ -4,9 +4,10 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
@@ -22,11 +23,13 @@ import io.queuestarter.internal.autoconfigure.settings.PushConfiguration;
 import io.queuestarter.internal.autoconfigure.startup.LibraryVersion;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.push.Endpoints;
+import io.queuestarter.internal.spring.push.Endpoints.Service;
 import io.queuestarter.internal.spring.push.Protocol;
 import io.queuestarter.internal.spring.push.PushExtension;
 import io.queuestarter.internal.spring.push.PushHandler;
-import io.queuestarter.internal.spring.push.RequestAddition;
+import io.queuestarter.internal.spring.push.PushUrl;
 import io.queuestarter.internal.spring.push.RequestHeaders;
+import io.queuestarter.setting.QueueProperties.Lane;
 import io.queuestarter.setting.QueueProperties.Push;
 
 /**
@@ -38,6 +41,8 @@ final class PushHandlers {
 	private static final Logger LOGGER = LoggerFactory.getLogger(PushHandlers.class);
 
 	private static final Set<String> SCHEMES = Set.of("http", "https", "grpc", "grpcs");
+
+	private static final String REGISTRATION = "push.oauth2-registration";
 
 	private static final ClassLoader LOADER = PushHandlers.class.getClassLoader();
 
@@ -57,32 +62,51 @@ final class PushHandlers {
 	static void check(String id, PushConfiguration configuration) {
 		Push push = configuration.push(id);
 		check(id, "push.url", push.url(), configuration);
-		configuration.laneUrls(id)
-			.forEach((lane, url) -> check(id, "lanes.named." + lane + ".push-url", url, configuration));
+		checkOAuth2(id, REGISTRATION, push.oauth2Registration(), configuration);
+		configuration.lanes(id).forEach((name, lane) -> {
+			if (lane.pushUrl() != null) {
+				check(id, "lanes.named." + name + ".push-url", lane.pushUrl(), configuration);
+			}
+			checkOAuth2(id, registrationKeyOf(name), lane.oauth2Registration(), configuration);
+		});
 		if (!push.contentType().matches("[ -~]*")) {
 			throw new QueueConfigurationException(
 					configuration.describeKey(id, "push.content-type") + " has a character that a header cannot have.",
 					"Set a media type, such as application/json.");
 		}
-		if (push.oauth2Registration() != null && !ClassUtils
-			.isPresent("org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager", LOADER)) {
+	}
+
+	private static String registrationKeyOf(String lane) {
+		return "lanes.named." + lane + ".oauth2-registration";
+	}
+
+	private static void checkOAuth2(String id, String key, @Nullable String registration,
+			PushConfiguration configuration) {
+		if (registration == null) {
+			return;
+		}
+		if (!ClassUtils.isPresent("org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager", LOADER)) {
 			throw new QueueConfigurationException(
-					configuration.describeKey(id, "push.oauth2-registration")
-							+ " needs OAuth2, which is not on the class path.",
+					configuration.describeKey(id, key) + " needs OAuth2, which is not on the class path.",
 					"Add the dependency spring-boot-starter-oauth2-client.");
 		}
-		if (push.oauth2Registration() != null) {
-			LibraryVersion.OAUTH2.check(LOADER);
-		}
+		LibraryVersion.OAUTH2.check(LOADER);
 	}
 
 	private static void check(String id, String key, URI url, PushConfiguration configuration) {
-		if (url.getScheme() == null || !SCHEMES.contains(url.getScheme()) || url.getHost() == null
-				|| url.getUserInfo() != null || url.getPort() > 0xffff) {
+		PushUrl parsed = PushUrl.of(url);
+		if (parsed == null || !SCHEMES.contains(url.getScheme())) {
 			throw new QueueConfigurationException(
 					configuration.describeKey(id, key) + " is '" + url.toString().replaceFirst("//[^/]*@", "//***@")
 							+ "'.",
 					"Set a URL with a host and one of the schemes http, https, grpc and grpcs, without a password.");
+		}
+		if (parsed.hasUnderscore() && parsed.usesTls()) {
+			throw new QueueConfigurationException(
+					configuration.describeKey(id, key) + " has the host '" + parsed.host()
+							+ "'. Java cannot check a certificate for a name with an underscore.",
+					"Give the host a name or alias without an underscore, such as '" + parsed.host().replace('_', '-')
+							+ "'.");
 		}
 		if (url.getSchemeSpecificPart().matches(".*[\\p{Z}\\p{Cf}&&[^ ]]")) {
 			throw new QueueConfigurationException(
@@ -111,18 +135,46 @@ final class PushHandlers {
 		String suffix = queue.settings().lanes().groupSuffix();
 		RequestHeaders outgoing = new RequestHeaders(push.format(), push.contentType(), push.forwardHeaders(),
 				queue.group().substring(0, queue.group().length() - suffix.length()), suffix);
-		List<RequestAddition> additions = this.beans.getBeanProvider(PushExtension.class)
-			.orderedStream()
-			.map((extension) -> extension.extend(queue.id(), push.oauth2Registration()))
-			.filter(Objects::nonNull)
-			.toList();
+		Service service = service(queue, push.url(), push.oauth2Registration(), REGISTRATION);
+		Map<String, Service> lanes = new TreeMap<>();
+		configuration.lanes(queue.id()).forEach((name, lane) -> lanes.put(name, laneService(queue, push, name, lane)));
 		Duration timeout = queue.engines()
 			.stream()
 			.map((lane) -> lane.settings().properties().timeout())
 			.max(Comparator.naturalOrder())
 			.orElseThrow();
-		return Endpoints.handler(outgoing, push.url(), configuration.laneUrls(queue.id()),
-				certificates(push.sslBundle()), timeout, additions);
+		return Endpoints.handler(outgoing, service, lanes, certificates(push.sslBundle()), timeout);
+	}
+
+	/**
+	 * The queue's token goes only to the server that it was configured for, because any
+	 * other could use it there.
+	 */
+	private Service laneService(Queue queue, Push push, String name, Lane lane) {
+		URI url = Objects.requireNonNullElse(lane.pushUrl(), push.url());
+		if (lane.oauth2Registration() != null || push.oauth2Registration() == null) {
+			return service(queue, url, lane.oauth2Registration(), registrationKeyOf(name));
+		}
+		if (parse(url).hasServerOf(parse(push.url()))) {
+			return service(queue, url, push.oauth2Registration(), REGISTRATION);
+		}
+		LOGGER.info(
+				"Lane '{}' of queue '{}' sends no access token, because it has another server; if it needs one, set {}",
+				name, queue.id(), registrationKeyOf(name));
+		return service(queue, url, null, registrationKeyOf(name));
+	}
+
+	private Service service(Queue queue, URI url, @Nullable String registration, String key) {
+		return new Service(parse(url),
+				this.beans.getBeanProvider(PushExtension.class)
+					.orderedStream()
+					.map((extension) -> extension.extend(queue.id(), registration, key))
+					.filter(Objects::nonNull)
+					.toList());
+	}
+
+	private static PushUrl parse(URI checked) {
+		return Objects.requireNonNull(PushUrl.of(checked));
 	}
 
 	private Supplier<@Nullable SslBundle> certificates(@Nullable String name) {

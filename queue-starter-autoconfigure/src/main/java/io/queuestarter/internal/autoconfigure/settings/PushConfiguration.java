@@ -1,13 +1,13 @@
 package io.queuestarter.internal.autoconfigure.settings;
 
 import java.lang.reflect.Method;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ReflectionUtils;
@@ -20,6 +20,7 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.push.PushHandler;
 import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.setting.QueueProperties.Lane;
 import io.queuestarter.setting.QueueProperties.Push;
 
 /**
@@ -47,6 +48,14 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 			throw new QueueConfigurationException(describeKey("kafka-queue.defaults.push") + " is set.",
 					"Set 'push' for each queue, in kafka-queue.listeners.<id>.");
 		}
+		// If it were ignored, the lane's records would go to the queue's URL, with its
+		// token.
+		pushingLanes(this.properties.defaults()).forEach((name, lane) -> {
+			throw new QueueConfigurationException(
+					describeKey("kafka-queue.defaults.lanes.named." + name
+							+ ((lane.pushUrl() != null) ? ".push-url" : ".oauth2-registration")) + " is set.",
+					"Set the lanes of a push queue in kafka-queue.listeners.<id>.lanes.named.");
+		});
 		Map<String, QueueDefinition> definitions = new TreeMap<>();
 		for (String id : this.properties.listenerKeys()) {
 			Push push = queue(id).push();
@@ -80,21 +89,21 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 	}
 
 	/**
-	 * Returns the URLs of the lanes that have their own, by lane.
+	 * Returns the lanes that have their own URL or client registration, by name.
 	 * @param id id of the queue
-	 * @return the URLs by lane
+	 * @return the lanes by name
 	 */
-	public Map<String, URI> laneUrls(String id) {
-		Map<String, URI> urls = new TreeMap<>();
-		QueueProperties.Lanes lanes = queue(id).lanes();
-		if (lanes != null && lanes.named() != null) {
-			lanes.named().forEach((name, lane) -> {
-				if (lane.pushUrl() != null) {
-					urls.put(name, lane.pushUrl());
-				}
-			});
+	public Map<String, Lane> lanes(String id) {
+		return pushingLanes(queue(id));
+	}
+
+	private static Map<String, Lane> pushingLanes(@Nullable QueueProperties queue) {
+		Map<String, Lane> lanes = new TreeMap<>();
+		if (queue != null && queue.lanes() != null && queue.lanes().named() != null) {
+			lanes.putAll(queue.lanes().named());
+			lanes.values().removeIf((lane) -> lane.pushUrl() == null && lane.oauth2Registration() == null);
 		}
-		return urls;
+		return lanes;
 	}
 
 	/**
@@ -110,7 +119,7 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 			.forEach((key, origin) -> values.put(key,
 					origin.value() + origin.source().equals(QueueSettings.Origin.BUILT_IN)));
 		// Compared as text, because two Pattern objects are never equal.
-		return List.of(queue.properties(), values, push(queue.id()), laneUrls(queue.id())).toString();
+		return List.of(queue.properties(), values, push(queue.id()), lanes(queue.id())).toString();
 	}
 
 	/**

@@ -1,6 +1,5 @@
 package io.queuestarter.internal.spring.push;
 
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,23 +21,32 @@ public final class Endpoints {
 
 	/**
 	 * Creates the handler, which connects with its first record.
-	 * @param url address of the service, with scheme {@code http}, {@code https}, {@code
-	 * grpc} or {@code grpcs}
-	 * @param lanes addresses for single lanes
+	 * @param service where records go, unless their lane has a service
+	 * @param lanes services of single lanes
 	 * @param certificates returns the current SSL bundle, or {@code null} for the
 	 * certificates of the JVM
 	 * @param timeout longest timeout of the queue and its lanes
-	 * @param additions add further headers
 	 */
-	public static PushHandler handler(RequestHeaders requestHeaders, URI url, Map<String, URI> lanes,
-			Supplier<@Nullable SslBundle> certificates, Duration timeout, List<RequestAddition> additions) {
-		Function<URI, Endpoint> endpoint = (address) -> (Protocol.of(address) == Protocol.GRPC)
-				? GrpcEndpoint.of(address, certificates, timeout) : new HttpEndpoint(address, certificates);
-		return new PushHandler(requestHeaders, endpoint.apply(url),
+	public static PushHandler handler(RequestHeaders requestHeaders, Service service, Map<String, Service> lanes,
+			Supplier<@Nullable SslBundle> certificates, Duration timeout) {
+		Function<Service, PushHandler.Route> route = (to) -> new PushHandler.Route(
+				(Protocol.of(to.url().uri()) == Protocol.GRPC) ? GrpcEndpoint.of(to.url(), certificates, timeout)
+						: new HttpEndpoint(to.url(), certificates),
+				to.additions());
+		return new PushHandler(requestHeaders, route.apply(service),
 				lanes.entrySet()
 					.stream()
-					.collect(Collectors.toMap(Map.Entry::getKey, (lane) -> endpoint.apply(lane.getValue()))),
-				additions);
+					.collect(Collectors.toMap(Map.Entry::getKey, (lane) -> route.apply(lane.getValue()))));
+	}
+
+	/**
+	 * A service that gets records.
+	 *
+	 * @param url its address, with scheme {@code http}, {@code https}, {@code grpc} or
+	 * {@code grpcs}
+	 * @param additions add further headers to its requests
+	 */
+	public record Service(PushUrl url, List<RequestAddition> additions) {
 	}
 
 }

@@ -1,8 +1,8 @@
 package io.queuestarter.internal.spring.push;
 
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -52,7 +52,7 @@ final class GrpcChannels {
 	/** The response is ignored, but must be accepted, because the status follows it. */
 	private static final int MAX_RESPONSE_BYTES = 32 * 1024 * 1024;
 
-	private final URI url;
+	private final PushUrl url;
 
 	private final Duration timeout;
 
@@ -62,7 +62,7 @@ final class GrpcChannels {
 	 * Opens no channel yet.
 	 * @param timeout longest usual duration of a call
 	 */
-	GrpcChannels(URI url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
+	GrpcChannels(PushUrl url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
 		this.url = url;
 		this.timeout = timeout;
 		this.connections = new Connections<>(certificates, this::open, ManagedChannel::shutdown);
@@ -79,21 +79,27 @@ final class GrpcChannels {
 	 * pings during a call.
 	 */
 	private ManagedChannel open(@Nullable SslBundle ssl) {
-		NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + this.url.getAuthority())
+		List<InetAddress> resolved = this.url.hasUnderscore() ? this.url.addresses() : List.of();
+		URI target = resolved.isEmpty() ? this.url.uri() : this.url.at(resolved.get(0));
+		NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + target.getAuthority())
 			.defaultLoadBalancingPolicy("round_robin")
 			.directExecutor()
 			.maxInboundMetadataSize(MAX_TRAILER_BYTES)
 			.maxInboundMessageSize(MAX_RESPONSE_BYTES)
 			.keepAliveTime(Math.max(MIN_PING_SECONDS, this.timeout.toSeconds() / 2), TimeUnit.SECONDS)
 			.keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-		if (this.url.getScheme().equals("grpc")) {
+		if (this.url.hasUnderscore()) {
+			// The JVM's exceptions for its proxy name the host, and not its address.
+			builder.proxyDetector((address) -> null);
+		}
+		if (!this.url.usesTls()) {
 			builder.usePlaintext();
 		}
 		else if (ssl != null) {
 			builder.sslContext(contextOf(ssl));
 		}
 		ManagedChannel channel = builder.build();
-		Connections.THREADS.execute(() -> watch(channel, Set.of()));
+		Connections.THREADS.execute(() -> watch(channel, Set.copyOf(resolved)));
 		return channel;
 	}
 
@@ -126,10 +132,11 @@ final class GrpcChannels {
 
 	private Set<InetAddress> addresses(Set<InetAddress> known) {
 		try {
-			return Set.copyOf(List.of(InetAddress.getAllByName(this.url.getHost())));
+			return Set.copyOf(this.url.addresses());
 		}
-		catch (UnknownHostException ex) {
-			LOGGER.debug("No address for {}; existing connections stay, and failed calls are reported", this.url, ex);
+		catch (UncheckedIOException ex) {
+			LOGGER.debug("No address for {}; existing connections stay, and failed calls are reported", this.url.host(),
+					ex);
 			return known;
 		}
 	}

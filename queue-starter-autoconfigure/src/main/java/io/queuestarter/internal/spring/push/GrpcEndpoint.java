@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.push;
 
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Locale;
@@ -57,7 +56,7 @@ final class GrpcEndpoint implements Endpoint {
 	}
 
 	/** Keeps gRPC's classes out of the caller, which must load without them. */
-	static Endpoint of(URI url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
+	static Endpoint of(PushUrl url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
 		return new GrpcEndpoint(new GrpcChannels(url, certificates, timeout).connections());
 	}
 

@@ -44,15 +44,15 @@ final class HttpEndpoint implements Endpoint {
 
 	private final Connections<HttpClient> connections;
 
-	private final URI url;
+	private final PushUrl url;
 
 	/** Names the request in messages. It omits the query, which may contain a secret. */
 	private final String text;
 
-	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates) {
-		this.connections = new Connections<>(certificates, HttpEndpoint::open, HttpEndpoint::retire);
+	HttpEndpoint(PushUrl url, Supplier<@Nullable SslBundle> certificates) {
+		this.connections = new Connections<>(certificates, (ssl) -> open(url, ssl), HttpEndpoint::retire);
 		this.url = url;
-		this.text = "POST " + url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
+		this.text = "POST " + url.uri().getScheme() + "://" + url.uri().getRawAuthority() + url.uri().getRawPath();
 	}
 
 	/**
@@ -61,12 +61,16 @@ final class HttpEndpoint implements Endpoint {
 	 * elsewhere. Nothing blocks after an answer, so the client needs no thread besides
 	 * its selector.
 	 */
-	private static HttpClient open(@Nullable SslBundle ssl) {
+	private static HttpClient open(PushUrl url, @Nullable SslBundle ssl) {
 		HttpClient.Builder builder = HttpClient.newBuilder()
 			.version(HttpClient.Version.HTTP_1_1)
 			.followRedirects(HttpClient.Redirect.NEVER)
 			.connectTimeout(CONNECT_TIMEOUT)
 			.executor(Runnable::run);
+		if (url.hasUnderscore()) {
+			// The JVM's exceptions for its proxy name the host, and not its address.
+			builder.proxy(HttpClient.Builder.NO_PROXY);
+		}
 		if (ssl != null) {
 			builder.sslContext(Tls.contextOf(ssl));
 			if (ssl.getOptions().isSpecified()) {
@@ -95,7 +99,8 @@ final class HttpEndpoint implements Endpoint {
 
 	@Override
 	public CompletableFuture<Answer> send(Request request) {
-		HttpRequest.Builder post = HttpRequest.newBuilder(this.url).POST(bodyOf(request));
+		URI target = this.url.hasUnderscore() ? this.url.at(this.url.addresses().get(0)) : this.url.uri();
+		HttpRequest.Builder post = HttpRequest.newBuilder(target).POST(bodyOf(request));
 		request.headers().forEach(post::setHeader);
 		HttpClient client = this.connections.current();
 		CompletableFuture<Answer> answer = new CompletableFuture<>();

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.push;
 
+import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +23,9 @@ import org.springframework.security.oauth2.client.registration.ClientRegistratio
 import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
 import org.springframework.security.oauth2.core.OAuth2AccessToken;
 
+import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.push.EndpointException;
@@ -155,8 +158,7 @@ public final class OAuth2Token implements RequestAddition {
 	private Token request() {
 		ClientRegistration client = Objects.requireNonNull(this.repository.findByRegistrationId(this.registration),
 				"The registration was removed");
-		OAuth2AccessToken issued = this.server.getTokenResponse(new OAuth2ClientCredentialsGrantRequest(client))
-			.getAccessToken();
+		OAuth2AccessToken issued = issue(client);
 		long now = TimeSource.SYSTEM.nanoTime();
 		Duration stated = Duration.between(Objects.requireNonNull(issued.getIssuedAt()),
 				Objects.requireNonNull(issued.getExpiresAt()));
@@ -167,6 +169,25 @@ public final class OAuth2Token implements RequestAddition {
 		// Stop using the token a little early, so that it is still valid when it reaches
 		// the service.
 		return new Token(issued.getTokenValue(), identityOf(client), now + life - ahead, now + life - ahead / 4);
+	}
+
+	/**
+	 * Whether a host may have an underscore depends on the HTTP client that Spring finds.
+	 * Its address is no substitute here, because a token names the host that issued it.
+	 */
+	private OAuth2AccessToken issue(ClientRegistration client) {
+		try {
+			return this.server.getTokenResponse(new OAuth2ClientCredentialsGrantRequest(client)).getAccessToken();
+		}
+		catch (RuntimeException ex) {
+			Throwable root = Errors.rootCauseOf(ex);
+			if ((root instanceof IllegalArgumentException || root instanceof URISyntaxException)
+					&& client.getProviderDetails().getTokenUri().matches("\\w+://[^/?#@]*_[^@]*")) {
+				throw new QueueException("the host of its token-uri has an underscore, which the HTTP client refuses; "
+						+ "give that host a name or alias without one", ex);
+			}
+			throw ex;
+		}
 	}
 
 	private synchronized void ended(@Nullable Token obtained) {

@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 public interface PushExtension {
 
 	/**
-	 * Returns what adds headers to each request of a queue, or {@code null} if there is
-	 * nothing to add.
+	 * Returns what adds headers to each request of a queue or lane, or {@code null} if
+	 * there is nothing to add.
 	 * @param queue id of the queue
-	 * @param oauth2Registration client registration of the queue, or {@code null}
+	 * @param oauth2Registration client registration for these requests, or {@code null}
+	 * @param key the setting that names the registration, for error messages
 	 */
-	@Nullable RequestAddition extend(String queue, @Nullable String oauth2Registration);
+	@Nullable RequestAddition extend(String queue, @Nullable String oauth2Registration, String key);
 
 }

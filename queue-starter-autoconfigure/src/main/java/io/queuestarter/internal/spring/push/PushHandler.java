@@ -15,7 +15,7 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
 
 /**
  * The handler of a push queue, which sends each record to an HTTP or gRPC service instead
- * of calling application code. A lane may have its own endpoint.
+ * of calling application code. A lane may have its own endpoint and token.
  */
 public final class PushHandler implements AutoCloseable {
 
@@ -23,11 +23,9 @@ public final class PushHandler implements AutoCloseable {
 
 	private final RequestHeaders requestHeaders;
 
-	private final Endpoint endpoint;
+	private final Route route;
 
-	private final Map<String, Endpoint> laneEndpoints;
-
-	private final List<RequestAddition> additions;
+	private final Map<String, Route> laneRoutes;
 
 	/**
 	 * Sends the requests that had to wait for a token. It has at most one thread, which
@@ -36,27 +34,30 @@ public final class PushHandler implements AutoCloseable {
 	private final Executor sendExecutor = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
 			Connections::newThread);
 
-	PushHandler(RequestHeaders requestHeaders, Endpoint endpoint, Map<String, Endpoint> laneEndpoints,
-			List<RequestAddition> additions) {
+	PushHandler(RequestHeaders requestHeaders, Route route, Map<String, Route> laneRoutes) {
 		this.requestHeaders = requestHeaders;
-		this.endpoint = endpoint;
-		this.laneEndpoints = laneEndpoints;
-		this.additions = additions;
+		this.route = route;
+		this.laneRoutes = laneRoutes;
 	}
 
 	/** Sends a record. The result completes when the service has processed it. */
 	public CompletionStage<Void> push(ConsumerRecord<byte[], byte[]> record, QueueContext context) {
 		AttemptContext attempt = (AttemptContext) context;
-		Endpoint target = this.laneEndpoints.getOrDefault(context.lane(), this.endpoint);
+		Route chosen = this.laneRoutes.getOrDefault(context.lane(), this.route);
+		Endpoint target = chosen.endpoint();
 		return new Exchange(target, attempt, this.requestHeaders.headersOf(record, attempt, target.protocol()),
 				(record.value() != null) ? record.value() : EMPTY)
-			.begin(this.additions, this.sendExecutor);
+			.begin(chosen.additions(), this.sendExecutor);
 	}
 
 	@Override
 	public void close() {
-		this.endpoint.close();
-		this.laneEndpoints.values().forEach(Endpoint::close);
+		this.route.endpoint().close();
+		this.laneRoutes.values().forEach((ofLane) -> ofLane.endpoint().close());
+	}
+
+	/** An endpoint with what is added to its requests, such as its access token. */
+	record Route(Endpoint endpoint, List<RequestAddition> additions) {
 	}
 
 }

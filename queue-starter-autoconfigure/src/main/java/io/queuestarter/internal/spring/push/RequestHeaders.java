@@ -13,6 +13,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.base.setting.PushFormat;
@@ -44,6 +45,11 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 
 	private static final Pattern ATTRIBUTE = Pattern.compile("ce_[a-z0-9]+");
 
+	/** A properties file keeps the quotes around the content type. */
+	public RequestHeaders {
+		contentType = printable(contentType.getBytes(StandardCharsets.UTF_8));
+	}
+
 	/**
 	 * The group, percent-encoded if it has characters beyond Latin-1, which the HTTP
 	 * client refuses.
@@ -67,14 +73,15 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 			addEvent(record, attempt, protocol, headers);
 		}
 		addOrigin(record, attempt, protocol, headers);
-		Headers lane = new RecordHeaders();
-		attempt.copyTo(lane);
-		lane.forEach((header) -> forward(header, protocol, headers));
 		for (Header header : record.headers()) {
 			if (this.forwarded.stream().anyMatch(header.key()::equalsIgnoreCase)) {
-				forward(header, protocol, headers);
+				forward(header, QuotedHeaders.isQuotedBySpring(header, record.headers()), protocol, headers);
 			}
 		}
+		// The service must read lane and zone as the queue has, so without quotes.
+		Headers lane = new RecordHeaders();
+		attempt.copyTo(lane);
+		lane.forEach((header) -> forward(header, true, protocol, headers));
 		return headers;
 	}
 
@@ -83,19 +90,20 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 		String ofEvent = "";
 		for (Header header : record.headers()) {
 			if (header.key().equalsIgnoreCase(CONTENT_TYPE)) {
-				own = printableValue(header);
+				own = printable(header.value());
 			}
 			else if (header.key().equals(EVENT_CONTENT_TYPE) && this.format == PushFormat.CLOUD_EVENT) {
-				ofEvent = printableValue(header);
+				ofEvent = printable(header.value());
 			}
 		}
 		return own.isEmpty() ? (ofEvent.isEmpty() ? this.contentType : ofEvent) : own;
 	}
 
-	/** The header's value, without characters that could end a request header. */
-	private static String printableValue(Header header) {
-		return (header.value() != null)
-				? new String(header.value(), StandardCharsets.US_ASCII).replaceAll("[^ -~]", "").strip() : "";
+	/** A value without its quotes, and without characters that could end a header. */
+	private static String printable(byte @Nullable [] value) {
+		return (value != null)
+				? new String(QuotedHeaders.unquoted(value), StandardCharsets.US_ASCII).replaceAll("[^ -~]", "").strip()
+				: "";
 	}
 
 	private static void addEvent(ConsumerRecord<?, ?> record, AttemptContext attempt, Protocol protocol,
@@ -110,7 +118,7 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 					&& !header.key().equals(EVENT_CONTENT_TYPE)) {
 				String name = "ce-" + header.key().substring(EVENT_PREFIX.length());
 				headers.put(name, protocol.isBinary(name) ? protocol.valueOf(name, header.value())
-						: Protocol.encode(header.value()));
+						: Protocol.encode(QuotedHeaders.unquoted(header.value())));
 			}
 		}
 	}
@@ -145,11 +153,12 @@ public record RequestHeaders(PushFormat format, String contentType, List<String>
 	 * Copies a record header, except for content type, topic and group. The last two
 	 * choose the gRPC method, so a record must not replace them.
 	 */
-	private static void forward(Header header, Protocol protocol, Map<String, String> headers) {
+	private static void forward(Header header, boolean dropsQuotes, Protocol protocol, Map<String, String> headers) {
 		String name = header.key();
 		if (header.value() != null && protocol.allows(name)
 				&& Stream.of(CONTENT_TYPE, TOPIC, GROUP).noneMatch(name::equalsIgnoreCase)) {
-			headers.put(name, protocol.valueOf(name, header.value()));
+			headers.put(name, protocol.valueOf(name, (dropsQuotes && !protocol.isBinary(name))
+					? QuotedHeaders.unquoted(header.value()) : header.value()));
 		}
 	}
 

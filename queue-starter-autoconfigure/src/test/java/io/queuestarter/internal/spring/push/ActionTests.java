@@ -33,9 +33,9 @@ class ActionTests {
 
 	private final GrpcService grpc = new GrpcService();
 
-	private final Endpoint toHttp = new HttpEndpoint(URI.create(this.http.url()), () -> null);
+	private final Endpoint toHttp = new HttpEndpoint(PushUrl.of(URI.create(this.http.url())), () -> null);
 
-	private final Endpoint toGrpc = GrpcEndpoint.of(URI.create(this.grpc.url()), () -> null, TIMEOUT);
+	private final Endpoint toGrpc = GrpcEndpoint.of(PushUrl.of(URI.create(this.grpc.url())), () -> null, TIMEOUT);
 
 	@AfterAll
 	void stop() {
