@@ -818,7 +818,6 @@
 										<dependency>com.atomikos:*</dependency>
 										<dependency>com.deque.html.axe-core:*</dependency>
 										<dependency>com.fasterxml.jackson.core:jackson-annotations</dependency>
-										<dependency>com.fasterxml.jackson.core:jackson-databind</dependency>
 										<dependency>com.tngtech.archunit:*</dependency>
 										<dependency>com.yammer.metrics:metrics-core</dependency>
 										<dependency>io.projectreactor:*</dependency>

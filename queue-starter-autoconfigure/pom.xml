@@ -189,6 +189,16 @@
 			<optional>true</optional>
 		</dependency>
 		<dependency>
+			<groupId>com.fasterxml.jackson.core</groupId>
+			<artifactId>jackson-core</artifactId>
+			<optional>true</optional>
+		</dependency>
+		<dependency>
+			<groupId>com.fasterxml.jackson.core</groupId>
+			<artifactId>jackson-databind</artifactId>
+			<optional>true</optional>
+		</dependency>
+		<dependency>
 			<groupId>tools.jackson.core</groupId>
 			<artifactId>jackson-core</artifactId>
 			<optional>true</optional>
@@ -348,11 +358,6 @@
 				<dependency>
 					<groupId>org.springframework.security</groupId>
 					<artifactId>spring-security-oauth2-resource-server</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>com.fasterxml.jackson.core</groupId>
-					<artifactId>jackson-core</artifactId>
 					<scope>test</scope>
 				</dependency>
 				<dependency>

@@ -29,9 +29,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ValueNode;
 
 import io.queuestarter.internal.autoconfigure.beans.JacksonSettings;
-import io.queuestarter.internal.autoconfigure.beans.JacksonType;
-import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.fields.FieldNames;
 
 /**
  * Auto-configuration of JSON payloads with Jackson 3, the default of Spring Boot 4.
@@ -71,7 +70,7 @@ public final class QueueJsonAutoConfiguration {
 		ObjectReader trees = strict.with(new WholeNumbers())
 			.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
 			.withRootName("");
-		DroppedFields droppedFields = new DroppedFields(JacksonType.sourceOf(mapper));
+		FieldNames fieldNames = new FieldNames(mapper);
 		return new JsonPayloads() {
 
 			@Override
@@ -80,8 +79,8 @@ public final class QueueJsonAutoConfiguration {
 			}
 
 			@Override
-			public DroppedFields droppedFields() {
-				return droppedFields;
+			public FieldNames fieldNames() {
+				return fieldNames;
 			}
 
 			@Override

@@ -37,8 +37,8 @@ import org.springframework.core.env.Environment;
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
 import io.queuestarter.internal.actuate.guard.AnswerWriter;
 import io.queuestarter.internal.autoconfigure.beans.JacksonSettings;
-import io.queuestarter.internal.engine.handler.decode.DroppedFields;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.fields.FieldNames;
 
 /**
  * Auto-configuration of payloads and answers in JSON, with Jackson 2, which Spring Boot 3
@@ -87,7 +87,7 @@ public final class QueueJsonAutoConfiguration {
 		ObjectReader trees = strict.with(new WholeNumbers())
 			.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
 			.withRootName("");
-		DroppedFields droppedFields = new DroppedFields(JacksonType.sourceOf(mapper));
+		FieldNames fieldNames = new FieldNames(mapper);
 		return new JsonPayloads() {
 
 			@Override
@@ -96,8 +96,8 @@ public final class QueueJsonAutoConfiguration {
 			}
 
 			@Override
-			public DroppedFields droppedFields() {
-				return droppedFields;
+			public FieldNames fieldNames() {
+				return fieldNames;
 			}
 
 			@Override

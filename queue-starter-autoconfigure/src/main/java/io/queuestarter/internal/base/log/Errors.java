@@ -39,7 +39,7 @@ public final class Errors {
 		.compile("Cannot convert from \\[[^\\]]{1,200}\\] to \\[[^\\]]{1,200}\\]"
 				+ "|Request could not be sent|Missing header '[^']{1,100}'|Header '[^']{1,100}' must be [^,]{1,100}"
 				+ "|(POST [^ ]{1,200}|[\\w./-]{1,300} on [^ ]{1,100}) (failed|answered \\w{1,30})"
-				+ "|The value (is not valid \\w+ for|does not fit) [\\w.$<>,? \\[\\]]{1,200}('[\\w.\\[\\]-]{1,100}')?"
+				+ "|The (key|value) (is not valid \\w+ for|does not fit) [\\w.$<>,? \\[\\]]{1,200}('[\\w.\\[\\]-]{1,100}')?"
 				+ "|The value (is not valid UTF-8|is a JSON array)[^\\n]{1,400}"
 				+ "|The record's type is [^ ]{1,500}, but the handler takes [^\\n]{1,700}"
 				+ "|Lane '[^']{1,100}' is not served here(: header '[^']{1,100}')?"

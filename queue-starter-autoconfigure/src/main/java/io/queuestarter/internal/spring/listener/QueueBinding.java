@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.handler.RecordInterception;
 import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.decode.DeserializerCures;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.handler.decode.StrictJsonConverter;
 import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -117,7 +118,7 @@ public final class QueueBinding implements AutoCloseable {
 		ApplicationBeans beans = (queue().settings().adopted() != null)
 				? source.with(this.application.consumers(), null) : this.application;
 		return new BoundQueue(queue(), container, beans,
-				(converter != null) ? converter
+				(converter != null) ? StrictJsonConverter.around(converter, beans.allowsTrailingText())
 						: Objects.requireNonNullElse(this.ownHandler.converter(), beans.converter()),
 				this::typeSettings, this.consumers.decoders()::of, this.consumers.interceptors(), ownLanes,
 				this.ownHandler.hasRecoverer(), this.ownHandler.methods());

@@ -142,7 +142,7 @@ public final class ContentDecoder {
 
 	private DecodedText decodeWith(PartDecoder decoder, String topic, Headers headers, byte[] content) {
 		try {
-			return print(decoder.decode(topic, headers, content, false), content);
+			return print(decoder.decode(topic, headers, content, false, false), content);
 		}
 		catch (RuntimeException ex) {
 			return failed(ex);

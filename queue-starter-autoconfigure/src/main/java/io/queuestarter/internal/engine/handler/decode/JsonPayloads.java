@@ -6,6 +6,8 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.handler.decode.fields.FieldNames;
+
 /**
  * Reads and writes payloads with the application's JSON mapper. The interface hides the
  * mapper's version, because Spring Boot 3 has Jackson 2, and Spring Boot 4 has Jackson 3.
@@ -63,8 +65,8 @@ public interface JsonPayloads {
 		return null;
 	}
 
-	/** The check of this mapper's payloads, or null if it cannot describe its types. */
-	default @Nullable DroppedFields droppedFields() {
+	/** Corrects misnamed fields for this mapper, or is null if it is not Jackson's. */
+	default @Nullable FieldNames fieldNames() {
 		return null;
 	}
 

@@ -6,6 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.converter.ConversionException;
+
+import io.queuestarter.internal.engine.handler.decode.fields.FieldNames;
 
 /**
  * Reads JSON without silently cutting off fractions: an {@code int} accepts 25.0, but not
@@ -21,12 +24,9 @@ record JsonReader(JsonPayloads json, String topic) {
 	static final String NOT_UTF8 = "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
 
 	@Nullable Object read(byte[] bytes, Type type) throws Exception {
-		Object payload = readKeepingFractions(bytes, type);
-		DroppedFields fields = this.json.droppedFields();
-		if (fields != null && payload != null) {
-			fields.check(this.topic, bytes, type, payload);
-		}
-		return payload;
+		FieldNames names = this.json.fieldNames();
+		return readKeepingFractions((names != null) ? names.correct(this.topic, "value", bytes, type, false) : bytes,
+				type);
 	}
 
 	private @Nullable Object readKeepingFractions(byte[] bytes, Type type) throws Exception {
@@ -49,6 +49,9 @@ record JsonReader(JsonPayloads json, String topic) {
 		if (error instanceof CharacterCodingException) {
 			return NOT_UTF8;
 		}
+		if (error instanceof ConversionException) {
+			return String.valueOf(error.getMessage());
+		}
 		List<Object> field = this.json.fieldOf(error);
 		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : value.toString();
 		if ((field == null || field.isEmpty()) && TrailingText.isIn(text.getBytes(StandardCharsets.UTF_8))) {
@@ -64,8 +67,8 @@ record JsonReader(JsonPayloads json, String topic) {
 		StringBuilder path = new StringBuilder();
 		field.forEach((step) -> path
 			.append((step instanceof Integer) ? "[" + step + "]" : (path.isEmpty() ? "" : ".") + step));
-		DroppedFields fields = this.json.droppedFields();
-		String hint = (fields != null) ? fields.explain(this.topic, text.getBytes(StandardCharsets.UTF_8), type) : null;
+		FieldNames names = this.json.fieldNames();
+		String hint = (names != null) ? names.envelopeIn(text.getBytes(StandardCharsets.UTF_8), type) : null;
 		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'")
 				+ ((hint != null) ? ". " + hint : "");
 	}

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 import org.apache.kafka.common.header.Header;
@@ -72,8 +73,11 @@ public final class PartDecoder {
 	 */
 	private final boolean onlyReads;
 
-	/** Whether the bytes are for one of Spring Kafka's JSON deserializers. */
-	private final boolean isJson;
+	/** Null unless the bytes are for one of Spring Kafka's JSON deserializers. */
+	private final @Nullable SpringJson json;
+
+	/** The deserializer that reads the bytes for each instance. */
+	private final Map<Deserializer<?>, Object> readers = new ConcurrentHashMap<>();
 
 	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances) {
 		this.part = part;
@@ -81,10 +85,10 @@ public final class PartDecoder {
 				: KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER;
 		this.first = first;
 		this.instances = STATELESS.contains(first.getClass()) ? null : instances.get();
-		this.isJson = TrailingText.isReadBySpring(
-				ReflectionUtils.findMethod(readingClass(), "deserialize", String.class, Headers.class, byte[].class));
+		this.json = SpringJson
+			.of(ReflectionUtils.findMethod(readingClass(), "deserialize", String.class, Headers.class, byte[].class));
 		this.onlyReads = READERS.contains(first.getClass())
-				|| (this.isJson && TrailingText.isSpringsReader(first.getClass()));
+				|| (this.json != null && TrailingText.isSpringsReader(first.getClass()));
 		// The deserializer has no getter for its encoding.
 		this.isUtf8 = uses(StringDeserializer.class)
 				&& "€".equals(first.deserialize("", "€".getBytes(StandardCharsets.UTF_8)));
@@ -127,10 +131,14 @@ public final class PartDecoder {
 	 * The class that reads the bytes, also inside an {@code ErrorHandlingDeserializer}.
 	 */
 	Class<?> readingClass() {
-		Object wrapped = (this.first instanceof ErrorHandlingDeserializer
+		return readerIn(this.first).getClass();
+	}
+
+	private static Object readerIn(Deserializer<?> deserializer) {
+		Object wrapped = (deserializer instanceof ErrorHandlingDeserializer
 				&& PrivateField.WRAPPED_DESERIALIZER.find().isPresent())
-						? PrivateField.WRAPPED_DESERIALIZER.of(this.first) : null;
-		return ((wrapped != null) ? wrapped : this.first).getClass();
+						? PrivateField.WRAPPED_DESERIALIZER.of(deserializer) : null;
+		return (wrapped != null) ? wrapped : deserializer;
 	}
 
 	/** Whether the deserializer is of exactly this class. */
@@ -142,7 +150,7 @@ public final class PartDecoder {
 	 * Throws if a JSON deserializer could read only the beginning of a key or value.
 	 */
 	void refuseTrailingText(byte @Nullable [] data) {
-		if (this.isJson && data != null) {
+		if (this.json != null && data != null) {
 			TrailingText.refuse(this.part, data);
 		}
 	}
@@ -169,10 +177,11 @@ public final class PartDecoder {
 	 * null}.
 	 * @param isPlain whether the failure of an {@code ErrorHandlingDeserializer} stays in
 	 * its header, as for a plain listener, instead of being thrown
+	 * @param correctsNames whether a JSON deserializer also reads misnamed fields
 	 */
-	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data, boolean isPlain) {
+	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data, boolean isPlain, boolean correctsNames) {
 		Header before = headers.lastHeader(this.exceptionHeader);
-		Object decoded = decode(topic, headers, data);
+		Object decoded = deserialize(topic, headers, data, correctsNames);
 		// An ErrorHandlingDeserializer returns null and puts its exception into a header.
 		Header after = (decoded == null && !isPlain) ? headers.lastHeader(this.exceptionHeader) : null;
 		if (after != null && after != before) {
@@ -182,14 +191,18 @@ public final class PartDecoder {
 		return decoded;
 	}
 
-	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data) {
+	private @Nullable Object deserialize(String topic, Headers headers, byte @Nullable [] data, boolean correctsNames) {
 		if (data == null || this.instances == null) {
 			return (data != null) ? decode(this.first, topic, headers, data) : null;
 		}
 		Deserializer<?> deserializer = take(this.instances);
 		long start = TimeSource.SYSTEM.nanoTime();
 		try {
-			return decode(deserializer, topic, headers, data);
+			byte[] bytes = (correctsNames && this.json != null)
+					? this.json.forDeserializer(this.readers.computeIfAbsent(deserializer, PartDecoder::readerIn),
+							this.part, topic, headers, data)
+					: data;
+			return decode(deserializer, topic, headers, bytes);
 		}
 		finally {
 			this.instances.giveBack(deserializer, TimeSource.SYSTEM.nanoTime() - start);

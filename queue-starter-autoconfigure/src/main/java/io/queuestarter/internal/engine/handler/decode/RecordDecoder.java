@@ -28,20 +28,25 @@ public final class RecordDecoder {
 
 	private final boolean allowsTrailingText;
 
+	private final boolean correctsNames;
+
 	public RecordDecoder(PartDecoder keys, PartDecoder values) {
-		this(keys, values, false);
+		this(keys, values, false, true);
 	}
 
 	/**
 	 * Creates a decoder.
 	 * @param allowsTrailingText whether a JSON deserializer may ignore what follows the
 	 * first value
+	 * @param correctsNames whether a JSON deserializer also reads misnamed fields
 	 */
-	public RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText) {
-		this(keys, values, allowsTrailingText, false);
+	public RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText, boolean correctsNames) {
+		this(keys, values, allowsTrailingText, correctsNames, false);
 	}
 
-	private RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText, boolean isPlain) {
+	private RecordDecoder(PartDecoder keys, PartDecoder values, boolean allowsTrailingText, boolean correctsNames,
+			boolean isPlain) {
+		this.correctsNames = correctsNames;
 		this.allowsTrailingText = allowsTrailingText;
 		this.isPlain = isPlain;
 		this.keys = keys;
@@ -71,8 +76,8 @@ public final class RecordDecoder {
 			this.keys.refuseTrailingText(record.key());
 			this.values.refuseTrailingText(record.value());
 		}
-		Object key = this.keys.decode(record.topic(), headers, record.key(), this.isPlain);
-		Object value = this.values.decode(record.topic(), headers, record.value(), this.isPlain);
+		Object key = this.keys.decode(record.topic(), headers, record.key(), this.isPlain, this.correctsNames);
+		Object value = this.values.decode(record.topic(), headers, record.value(), this.isPlain, this.correctsNames);
 		if (!this.isPlain && value instanceof String text && this.values.isUtf8()) {
 			return new TextRecord(record, key, text, headers);
 		}
@@ -112,7 +117,7 @@ public final class RecordDecoder {
 	 * failure of an {@code ErrorHandlingDeserializer} stays in its header.
 	 */
 	public RecordDecoder plain() {
-		return new RecordDecoder(this.keys, this.values, true, true);
+		return new RecordDecoder(this.keys, this.values, true, false, true);
 	}
 
 }

@@ -15,16 +15,28 @@ import org.springframework.messaging.Message;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Refuses values that one of Spring Kafka's JSON converters would silently misread. A
- * {@code StringDeserializer} replaces bytes that are not valid UTF-8, and the converter's
- * mapper may ignore what follows the first JSON value.
+ * Corrects or refuses values that one of Spring Kafka's JSON converters would silently
+ * misread. A {@code StringDeserializer} replaces bytes that are not valid UTF-8, and the
+ * converter's mapper may drop a misnamed field, or ignore what follows the first JSON
+ * value.
  *
- * @param converter the application's converter
- * @param refusesTrailingText whether the value must be a single JSON value
  * @since 0.1.0
  */
-public record StrictJsonConverter(RecordMessageConverter converter,
-		boolean refusesTrailingText) implements PortableConverter {
+public final class StrictJsonConverter implements PortableConverter {
+
+	private final RecordMessageConverter converter;
+
+	private final boolean allowsTrailingText;
+
+	/** Null if a subclass of the application reads the value. */
+	private final @Nullable SpringJson json;
+
+	private StrictJsonConverter(RecordMessageConverter converter, boolean allowsTrailingText) {
+		this.converter = converter;
+		this.allowsTrailingText = allowsTrailingText;
+		this.json = SpringJson.of(ReflectionUtils.findMethod(converter.getClass(), "extractAndConvertValue",
+				ConsumerRecord.class, Type.class));
+	}
 
 	/** Adds the check to a JSON converter, and returns any other converter unchanged. */
 	public static RecordMessageConverter around(RecordMessageConverter converter, boolean allowsTrailingText) {
@@ -32,10 +44,7 @@ public record StrictJsonConverter(RecordMessageConverter converter,
 			// Compared by name, because each version of Jackson has its own converter
 			// class.
 			if (type.getName().endsWith("JsonMessageConverter")) {
-				return new StrictJsonConverter(converter,
-						!allowsTrailingText
-								&& TrailingText.isReadBySpring(ReflectionUtils.findMethod(converter.getClass(),
-										"extractAndConvertValue", ConsumerRecord.class, Type.class)));
+				return new StrictJsonConverter(converter, allowsTrailingText);
 			}
 		}
 		return converter;
@@ -44,16 +53,28 @@ public record StrictJsonConverter(RecordMessageConverter converter,
 	@Override
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Object acknowledgment, @Nullable Object consumer,
 			@Nullable Type type) {
+		return PortableConverter.call(this.converter, corrected(record, type), acknowledgment, consumer, type);
+	}
+
+	private ConsumerRecord<?, ?> corrected(ConsumerRecord<?, ?> record, @Nullable Type type) {
+		byte[] sent;
 		try {
-			byte[] json = bytesOf(record);
-			if (this.refusesTrailingText && json != null) {
-				TrailingText.refuse("value", json);
-			}
+			sent = bytesOf(record);
 		}
 		catch (CharacterCodingException ex) {
 			throw new ConversionException(JsonReader.NOT_UTF8, record, ex);
 		}
-		return PortableConverter.call(this.converter, record, acknowledgment, consumer, type);
+		if (sent == null || this.json == null) {
+			return record;
+		}
+		if (!this.allowsTrailingText) {
+			TrailingText.refuse("value", sent);
+		}
+		byte[] value = this.json.forConverter(this.converter, record, sent, type);
+		return (value == sent) ? record
+				: new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
+						record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
+						value, record.headers(), record.leaderEpoch());
 	}
 
 	@Override

@@ -37,10 +37,10 @@ public final class Decoders implements AutoCloseable {
 	private final ConsumerSettings settings;
 
 	/**
-	 * Whether the factory's deserializer instance takes precedence over the listener's
-	 * property, as for a plain {@code @KafkaListener}.
+	 * As for a plain {@code @KafkaListener}, the factory's deserializer instance then
+	 * takes precedence over the listener's property, and fields need their exact names.
 	 */
-	private final boolean prefersInstances;
+	private final boolean isAdopted;
 
 	private final boolean allowsTrailingText;
 
@@ -52,10 +52,10 @@ public final class Decoders implements AutoCloseable {
 	/** Volatile; set before the queue starts. */
 	private volatile boolean hasInstances;
 
-	Decoders(ConsumerFactory<?, ?> application, ConsumerSettings settings, boolean prefersInstances,
+	Decoders(ConsumerFactory<?, ?> application, ConsumerSettings settings, boolean isAdopted,
 			boolean allowsTrailingText) {
 		this.allowsTrailingText = allowsTrailingText;
-		this.prefersInstances = prefersInstances;
+		this.isAdopted = isAdopted;
 		this.application = application;
 		this.settings = settings;
 	}
@@ -72,7 +72,7 @@ public final class Decoders implements AutoCloseable {
 		return new RecordDecoder(parts.keys(),
 				(isBinary && parts.values().uses(StringDeserializer.class))
 						? PartDecoder.single("value", new ByteArrayDeserializer()) : parts.values(),
-				this.allowsTrailingText);
+				this.allowsTrailingText, !this.isAdopted);
 	}
 
 	/**
@@ -100,7 +100,7 @@ public final class Decoders implements AutoCloseable {
 		if (instance != null) {
 			this.hasInstances = true;
 		}
-		if (instance != null && (this.prefersInstances || this.settings.listener().getProperty(name) == null)) {
+		if (instance != null && (this.isAdopted || this.settings.listener().getProperty(name) == null)) {
 			if (this.toClose.add(instance) && configuresInstances()) {
 				instance.configure(this.settings.all(), part.equals(KEY));
 			}

@@ -1,12 +1,15 @@
 package io.queuestarter.internal.engine.handler.decode;
 
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
@@ -20,9 +23,15 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,102 +39,163 @@ import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
-import tools.jackson.databind.PropertyNamingStrategies;
+import org.springframework.kafka.support.converter.ConversionException;
+import org.springframework.kafka.support.converter.JsonMessageConverter;
+import tools.jackson.core.json.JsonReadFeature;
 import tools.jackson.databind.annotation.JsonDeserialize;
-import tools.jackson.databind.annotation.JsonNaming;
 import tools.jackson.databind.deser.std.NullifyingDeserializer;
+import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.engine.handler.decode.fields.FieldNames;
 import io.queuestarter.test.QueueSimulator;
+import io.queuestarter.testkit.Fuzz;
 import io.queuestarter.testkit.JsonClasses;
 import io.queuestarter.testkit.LogLines;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatNoException;
-import static org.mockito.Mockito.mock;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Warnings about JSON that the mapper reads only in part, and their cures. The tests run
- * with both versions of Jackson.
+ * Fields that the mapper alone would drop: misnamed ones, and the content of envelopes.
+ * The tables run with both versions of Jackson.
  */
+@SuppressWarnings("removal")
 class DroppedFieldsTests {
 
 	private static final String LOGGER = "io.queuestarter.internal.engine.handler.decode";
 
-	private static final AtomicInteger CREATED = new AtomicInteger();
+	private static final String OWN = LOGGER + ".DroppedFieldsTests";
 
-	private static final Application DEFAULTS = new Application(Map.of());
+	private static final String SPRING = "org.springframework.kafka.support.serializer.";
 
-	private static final QueueSimulator CONTEXT = QueueSimulator.of(DEFAULTS);
+	private static final ObjectMapper JACKSON_2 = new ObjectMapper().registerModule(new Jdk8Module())
+		.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
-	private final JsonReader reader = DEFAULTS.newReader();
+	private static final JsonMapper JACKSON_3 = new JsonMapper();
 
-	@AfterAll
-	static void close() {
-		CONTEXT.close();
-	}
+	private static final FieldNames NAMES_2 = new FieldNames(JACKSON_2);
+
+	private static final FieldNames NAMES_3 = new FieldNames(JACKSON_3);
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-			Trip     | {'trip_id':'secret'}                              | trip_id | tripId  | Trip
-			Trip     | {'trip-id':'secret'}                              | trip-id | tripId  | Trip
-			Trip     | {'TRIP_ID':'secret'}                              | TRIP_ID | tripId  | Trip
-			Trip     | {'tripID':'secret','cents':1.0}                   | tripID  | tripId  | Trip
-			Trip     | {'paid':true}                                     | paid    | isPaid  | Trip
-			Bean     | {'isPaid':true}                                   | isPaid  | paid    | Bean
-			Bean     | {'is_paid':true}                                  | is_paid | paid    | Bean
-			Created  | {'paid':true}                                     | paid    | isPaid  | Created
-			Built    | {'trip_id':'secret'}                              | trip_id | tripId  | Built
-			Snake    | {'tripId':'secret'}                               | tripId  | trip_id | Snake
-			Tolerant | {'trip_id':'secret'}                              | trip_id | tripId  | Tolerant
-			Day      | {'next':{'first':{'trip_id':'secret'}}}           | trip_id | tripId  | Trip
-			Day      | {'list':[null,{},{'trip_id':'secret'}]}           | trip_id | tripId  | Trip
-			Day      | {'map':{'secret':[{'trip_id':'secret'}]}}         | trip_id | tripId  | Trip
-			Day      | {'maybe':{'trip_id':'secret'}}                    | trip_id | tripId  | Trip
-			Day      | {'box':{'data':{'trip_id':'secret'}}}             | trip_id | tripId  | Trip
-			Day      | {'events':[{'@type':'refund','trip_id':'secret'}]} | trip_id | tripId  | Refund
-			Day      | {'wrapped':{'refund':{'trip_id':'secret'}}}       | trip_id | tripId  | Refund
-			Day      | {'pairs':[['refund',{'trip_id':'secret'}]]}       | trip_id | tripId  | Refund
-			Event    | {'trip_id':'secret','@type':'refund'}             | trip_id | tripId  | Refund
-			Deduced  | {'tip':1,'trip_id':'secret'}                      | trip_id | tripId  | Tip
+			Trip     | {'trip_id':'a'}                               | tripId=a
+			Trip     | {'trip-id':'a'}                               | tripId=a
+			Trip     | { 'TRIP_ID' : 'a' }                           | tripId=a
+			Trip     | {'tripID':'a','Cents':1}                      | tripId=a, cents=1
+			Trip     | {'trip\\u005fid':'a'}                         | tripId=a
+			Trip     | {'trip_id':'a','TripId':'a'}                  | tripId=a
+			Trip     | {'paid':true}                                 | isPaid=true
+			Twins    | {'tripId':'a','trip_id':'b'}                  | tripId=a, tripID=b
+			Numbers  | {'net_amount':1.50,'GRÖßE_CM':'a'}            | netAmount=1.50, größeCm=a
+			Bean     | {'is_paid':true}                              | null null null null true
+			Bean     | {'last_event':{'trip_id':'a'},'kind':'refund'} | tripId=a
+			Built    | {'trip_id':'a'}                               | trip=a
+			Snake    | {'tripId':'a'}                                | tripId=a
+			Tolerant | {'trip_id':'a'}                               | tripId=a
+			Aliased  | {'TRIP-ID':'a','AmountCents':1}               | tripId=a, amountCents=1
+			Open     | {'trip_id':'a','b':1}                         | a {b=1, trip_id=a}
+			Flat     | {'first_trip_id':'b'}                         | b
+			Wrapper  | {'trip_id':'a'}                               | tripId=a
+			Day      | {'Next':{'FIRST':{'trip_id':'a'}}}            | tripId=a
+			Day      | {'list':[null,{},{'trip_id':'a'}]}            | tripId=a
+			Day      | {'maybe':{'trip_id':'a'}}                     | tripId=a
+			Day      | {'box':{'data':{'trip_id':'a'}}}              | tripId=a
+			Day      | {'map':{'First':[{'trip_id':'a'}]}}           | {First=[Trip[id=null, tripId=a
+			Day      | {'events':[{'@type':'refund','trip_id':'a'}]} | Refund[tripId=a
+			Day      | {'wrapped':{'refund':{'trip_id':'a'}}}        | Refund[tripId=a
+			Day      | {'pairs':[['refund',{'trip_id':'a'}]]}        | Refund[tripId=a
+			Event    | {'trip_id':'a','@type':'refund'}              | Refund[tripId=a, type=null
+			Outside  | {'event':{'trip_id':'a'},'event_type':'refund'} | Refund[tripId=a
+			Payment  | {'trip_id':'a','event_type':'paid'}           | Paid[tripId=a
+			Payment  | {'card_id':'a','eventType':'new'}             | Other[cardId=a
+			Deduced  | {'tip':1,'trip_id':'a'}                       | Tip[tip=1, tripId=a
+			Deduced  | {'card_id':'a'}                               | Fee[fee=null, cardId=a
 			""")
-	void similarNameIsReportedOnce(String type, String json, String field, String property, String owner)
-			throws Exception {
-		assertThat(warnings(named(type), json, json)).singleElement()
-			.asString()
-			.contains("field '" + field + "'", "property '" + property + "' of " + named(owner).getName(),
-					"@JsonAlias(\"" + field + "\")")
-			.doesNotContain("secret");
+	void similarNameIsRead(String type, String json, String payload) throws Exception {
+		assertThat(JACKSON_2.readValue(correct(NAMES_2, type, utf8(json)), named(type)).toString()).contains(payload);
+		assertThat(JACKSON_3.readValue(correct(NAMES_3, type, utf8(json)), named(type)).toString()).contains(payload);
 	}
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-			Trip       | {'driver':'a','tripIds':[],'trip':1}
+			Trip       | {'driver':'a','tripIds':[],'trip':1,'@id':'a','paid':'soon'}
 			Trip       | {'trip_id':'a','tripId':null}
-			Trip       | {'id':'a','driver':{'id':'b','cents':1}}
+			Trip       | {'tripId':'b','trip_id':'a','TRIP_ID':'c'}
+			Trip       | {'id':'a','driver':{'trip_id':'b','cents':1}}
 			Trip       | {'id':'a','cents':1,'data':{'tripId':'b'}}
 			Trip       | {'payload':{'other':1},'data':'a'}
-			Bean       | {'island':'a'}
-			Aliased    | {'trip_id':'a','TRIP_ID':'a','amount_cents':1}
-			Open       | {'trip_id':'a'}
-			OpenRecord | {'trip_id':'a'}
-			OpenCreated | {'trip_id':'a'}
+			Bean       | {'island':true,'user_role':'admin','card_id':'a'}
+			Aliased    | {'trip_id':'a','TRIP_ID':'b','amount_cents':1}
 			Ignoring   | {'trip_id':'a','card_id':'b','cardId':'b'}
 			Delegating | {'trip_id':'a'}
-			Flat       | {'trip_id':'a'}
-			Event      | {'@type':'refund'}
 			Refund     | {'@type':'refund'}
-			Day        | {'anyCase':{'TRIPID':'a'},'ignoring':{'trip_id':'a'},'map':{'FIRST':[]}}
+			Day        | {'anyCase':{'TRIPID':'a','trip_id':'b'},'ignoring':{'trip_id':'a'},'map':{'FIRST':[]}}
 			Day        | {'custom':{'trip_id':'a'},'customs':[{'trip_id':'a'}]}
 			Envelope   | {'specversion':'1.0','id':'a','data':{'id':'b'}}
 			Attributes | {'specversion':'1.0','id':'a','data':{'id':'b'}}
 			Attributes | {'specversion':'1.0','id':'a','data_base64':'e30='}
 			""")
-	void intendedReadingIsNotReported(String type, String json) throws Exception {
-		assertThat(warnings(named(type), json)).isEmpty();
-		assertThat(warnings(Map.class, json)).isEmpty();
+	void otherFieldsStayAsTheyAre(String type, String json) throws Exception {
+		byte[] bytes = utf8(json);
+		try (LogLines lines = LogLines.of(LOGGER, Level.DEBUG)) {
+			for (FieldNames names : List.of(NAMES_2, NAMES_3)) {
+				assertThat(correct(names, type, bytes)).isSameAs(bytes);
+				assertThat(names.correct("trips", "value", bytes, Map.class, false)).isSameAs(bytes);
+			}
+
+			assertThat(lines.textsFrom(Level.DEBUG)).isEmpty();
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+			Trip  | {'trip_id':'secret','TripId':null} | 'trip_id' and 'TripId'
+			Twins | {'trip_id':'secret'}               | resembles both
+			""")
+	void ambiguousNameIsRefused(String type, String json, String problem) {
+		assertThatExceptionOfType(ConversionException.class).isThrownBy(() -> correct(NAMES_3, type, utf8(json)))
+			.withMessageContaining(problem)
+			.withMessageNotContaining("secret");
+	}
+
+	@Test
+	void onlyTheNamesChangeWhateverTheValuesAre() {
+		Fuzz.check("field names", (fuzz) -> {
+			Map<String, Object> sent = new LinkedHashMap<>();
+			sent.put("x" + fuzz.text(), List.of(Map.of("trip_id", fuzz.text() + "}]'/*"), fuzz.number()));
+			sent.put(fuzz.oneOf(List.of("id", "other")), fuzz.text() + fuzz.oneOf(List.of("", "\\", "\"", "#")));
+			sent.put("TRIP_ID", fuzz.text());
+			String json = fuzz.oneOf(List.of("", "\uFEFF\n")) + JACKSON_3.writeValueAsString(Map.of("first", sent));
+
+			assertThat(correct(json)).isEqualTo(json.replace("TRIP_ID", "tripId"));
+			String damaged = fuzz.damage(json);
+			Fuzz.unless(ConversionException.class, () -> correct(damaged))
+				.ifPresent((result) -> assertThat(result.length()).isLessThanOrEqualTo(damaged.length() + 2));
+		});
+	}
+
+	@Test
+	void deepJsonDoesNotOverflowTheStack() {
+		String exact = "{\"next\":".repeat(2000) + "null" + "}".repeat(2000);
+
+		assertThat(correct(exact)).isEqualTo(exact);
+		assertThatExceptionOfType(ConversionException.class).isThrownBy(() -> correct(exact.replace("next", "Next")))
+			.withMessageContaining("nested too deeply");
+	}
+
+	@Test
+	void lenientJsonIsFollowed() {
+		JsonMapper mapper = JsonMapper.builder()
+			.enable(JsonReadFeature.ALLOW_JAVA_COMMENTS, JsonReadFeature.ALLOW_SINGLE_QUOTES,
+					JsonReadFeature.ALLOW_UNQUOTED_PROPERTY_NAMES)
+			.build();
+
+		assertThat(mapper.readValue(correct("{first: /* } */ {ID:'\"', // it's\n 'trip_id':'a'}}"), Day.class).first())
+			.isEqualTo(new Trip("\"", "a", null, null));
 	}
 
 	@ParameterizedTest
@@ -142,199 +212,153 @@ class DroppedFieldsTests {
 					Trip | {'schema':{},'payload':{'op':'c','after':{'id':'secret'}}}           | Envelope(Payload payload) {} and record Payload(Trip after)
 					""")
 	void envelopeIsReportedOnce(String type, String json, String cure) throws Exception {
-		assertThat(warnings(named(type), json, json)).singleElement()
-			.asString()
-			.contains("envelope", named(type).getName(), cure)
-			.doesNotContain("secret");
-	}
-
-	@Test
-	void curesWork() throws Exception {
-		Trip trip = new Trip("b", null, 1, null);
-
-		assertThat(read(Aliased.class, "{'trip_id':'a','amount_cents':1}")).isEqualTo(new Aliased("a", 1));
-		assertThat(read(AliasedBean.class, "{'isPaid':true,'trip_id':'a'}")).extracting("paid", "tripId")
-			.containsExactly(true, "a");
-		assertThat(read(Snake.class, "{'trip_id':'a'}")).isEqualTo(new Snake("a"));
-		assertThat(read(Envelope.class, "{'specversion':'1.0','id':'a','data':{'id':'b','cents':1}}").data())
-			.isEqualTo(trip);
-		assertThat(read(Envelope.class, "{'specversion':'1.0','data_base64':'e30='}").data_base64()).asString()
-			.isEqualTo("{}");
-		assertThat(read(Envelope.class, "{'schema':{},'payload':{'op':'c','after':{'id':'b','cents':1}}}").payload()
-			.after()).isEqualTo(trip);
-	}
-
-	@Test
-	void namingOfTheOtherJacksonIsReported() throws Exception {
-		List<String> warnings = new ArrayList<>(warnings(Snake2.class, "{'trip_id':'a'}"));
-		warnings.addAll(warnings(Snake3.class, "{'trip_id':'a'}"));
-
-		assertThat(warnings).singleElement().asString().contains("'trip_id'", "'tripId'");
-	}
-
-	@Test
-	void onlyTheFirstRecordsOfEachTypeAreChecked() throws Exception {
-		for (int count = 0; count < 99; count++) {
-			read(Trip.class, "{}");
-			read(Event.class, "{'@type':'id'}");
-		}
-
-		assertThat(warnings(Trip.class, "{'trip_id':'a'}", "{'paid':true}")).singleElement()
-			.asString()
-			.contains("trip_id");
-		assertThat(warnings(Event.class, "{'@type':'id'}", "{'@type':'refund','trip_id':'a'}")).hasSize(1);
-	}
-
-	@Test
-	void largeRecordsEndTheCheckSooner() throws Exception {
-		assertThat(warnings(Trip.class, "{'id':'" + "a".repeat(1_000_000) + "'}", "{'paid':true}")).isEmpty();
-	}
-
-	@Test
-	void constructorRunsOnce() throws Exception {
-		CREATED.set(0);
-
-		assertThat(warnings(Created.class, "{'paid':true}")).hasSize(1);
-		assertThat(CREATED).hasValue(1);
-	}
-
-	@Test
-	void failureOfTheCheckLeavesTheRecordAlone() {
-		JsonType.Source mapper = mock(JsonType.Source.class, (call) -> {
-			throw new NoSuchMethodError("Another version of Jackson");
-		});
-
-		assertThatNoException()
-			.isThrownBy(() -> new DroppedFields(mapper).check("trips", new byte[0], Id.class, new Id("a")));
-	}
-
-	@Test
-	void eachTopicHasItsOwnFirstRecordsAndWarning() throws Exception {
-		assertThat(warnings(Trip.class, Collections.nCopies(200, "{'trip_id':'a'}").toArray(String[]::new))).hasSize(1);
+		FieldNames names = new FieldNames(JACKSON_3);
 		try (LogLines lines = LogLines.of(LOGGER, Level.WARN)) {
-			new JsonReader(this.reader.json(), "partners").read("{\"trip_id\":\"a\"}".getBytes(StandardCharsets.UTF_8),
-					Trip.class);
+			correct(names, type, utf8(json));
+			correct(names, type, utf8(json));
 
-			assertThat(lines.texts(Level.WARN)).singleElement().asString().contains("topic 'partners'");
+			assertThat(lines.texts(Level.WARN)).singleElement()
+				.asString()
+				.contains("envelope", named(type).getName(), cure)
+				.doesNotContain("secret");
 		}
 	}
 
 	@Test
-	void nameCannotBreakTheLine() throws Exception {
-		assertThat(warnings(Trip.class, "{'trip\\nid':'a'}")).singleElement()
-			.asString()
-			.contains("trip?id")
-			.doesNotContain("\n");
-	}
-
-	@Test
-	void eachFormOfHandlerFollowsTheSettingsOfTheMapper() {
+	void eachFormOfHandlerAndDeserializerReadsSimilarNames() {
 		Handlers handlers = new Handlers();
-		Application application = new Application(Map.of("spring.jackson.property-naming-strategy", "SNAKE_CASE",
-				"spring.jackson.mapper.accept-case-insensitive-properties", "true",
-				"spring.jackson.deserialization.fail-on-null-for-primitives", "true", "deserializer",
-				JsonClasses.DESERIALIZER));
-		String json = "{\"tripId\":\"a\",\"amountCents\":1,\"ID\":\"b\"}";
-		try (QueueSimulator queues = QueueSimulator.of(application, handlers);
-				LogLines lines = LogLines.of(LOGGER, Level.WARN)) {
-			Stream.of("alias", "naming", "deserializer").forEach((cure) -> queues.send(cure, json).awaitProcessed());
-			assertThat(handlers.cured).containsExactly("a", "a", "a");
-			assertThat(lines.texts(Level.WARN)).isEmpty();
-
-			queues.send("batch", json);
-			queues.send("record", json).awaitProcessed();
-			for (int count = 0; count < 2; count++) {
-				assertThat(queues.send("primitive", json).awaitDeadLettered().exceptionMessage())
-					.contains("does not fit", "@JsonAlias(\"amountCents\")");
+		Application application = new Application();
+		try (QueueSimulator queues = QueueSimulator.of(application, handlers)) {
+			for (String queue : List.of("single", "batch", "record", "deserializer", "wrapped", "function")) {
+				readsSimilarNames(queues, queue, handlers);
 			}
+			ProducerRecord<byte[], byte[]> keyed = new ProducerRecord<>("key", utf8("{'amount_cents':8}"), utf8("a"));
+			keyed.headers().add("__Key_TypeId__", utf8(Fare.class.getName()));
+			queues.send(keyed).awaitProcessed();
 
-			assertThat(lines.texts(Level.WARN)).noneMatch((line) -> line.contains("'ID'"))
-				.map((line) -> line.replaceAll(".*\\$(\\w+).*", "$1"))
-				.containsExactly("Trip", "Tolerant", "Fare", "Snake");
+			assertThat(handlers.fares).containsExactly(new Fare(8));
+			assertThat(handlers.letters).containsExactly(new Tolerant("a"));
+			assertThat(
+					queues.send("single", "{\"payload\":{\"amountCents\":1}}").awaitDeadLettered().exceptionMessage())
+				.contains("Envelope(Fare payload)");
 		}
+	}
+
+	@Test
+	void jsonConverterReadsSimilarNames() {
+		Handlers handlers = new Handlers();
+		try (QueueSimulator queues = QueueSimulator.of(new Application(), handlers, new JsonMessageConverter())) {
+			List.of("single", "batch", "record").forEach((queue) -> readsSimilarNames(queues, queue, handlers));
+		}
+	}
+
+	private static void readsSimilarNames(QueueSimulator queues, String queue, Handlers handlers) {
+		queues.send(queue, "{\"amount_cents\":7}");
+		queues.advance(Duration.ofSeconds(1));
+
+		assertThat(handlers.fares).as(queue).containsExactly(new Fare(7));
+		assertThat(queues.send(queue, "{\"amount_cents\":7,\"AmountCents\":8,\"TRIP-ID\":\"a\"}")
+			.awaitDeadLettered()
+			.reason()).as(queue).isEqualTo("unprocessable");
+		handlers.fares.clear();
 	}
 
 	private static Class<?> named(String name) throws ClassNotFoundException {
-		return Class.forName(DroppedFieldsTests.class.getName() + "$" + name);
+		return Class.forName(OWN + "$" + name);
 	}
 
-	private <T> T read(Class<T> type, String json) throws Exception {
-		return type.cast(this.reader.read(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8), type));
+	private static byte[] utf8(String json) {
+		return json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
 	}
 
-	private List<String> warnings(Class<?> type, String... values) throws Exception {
-		try (LogLines lines = LogLines.of(LOGGER, Level.DEBUG)) {
-			for (String json : values) {
-				read(type, json);
-			}
-			assertThat(lines.texts(Level.DEBUG)).as("failures of the check").isEmpty();
-			return lines.texts(Level.WARN);
+	private static byte[] correct(FieldNames names, String type, byte[] json) throws Exception {
+		return names.correct("trips", "value", json, named(type), false);
+	}
+
+	private static String correct(String day) {
+		return new String(NAMES_3.correct("trips", "value", day.getBytes(StandardCharsets.UTF_8), Day.class, false),
+				StandardCharsets.UTF_8);
+	}
+
+	/** Spring Kafka calls this class, so it must be public. */
+	public static final class Types {
+
+		private Types() {
 		}
+
+		/** Chooses the type by the sender's name of a field. */
+		public static JavaType of(String topic, byte[] json, Headers headers) {
+			boolean isFare = new String(json, StandardCharsets.UTF_8).contains("amount_cents");
+			return TypeFactory.defaultInstance().constructType(isFare ? Fare.class : Trip.class);
+		}
+
 	}
 
-	/** Sets properties, and creates readers that have not warned yet. */
 	static class Application implements BeanFactoryPostProcessor {
-
-		private final Map<String, Object> properties;
-
-		private ConfigurableListableBeanFactory beans;
-
-		Application(Map<String, Object> properties) {
-			this.properties = properties;
-		}
 
 		@Override
 		public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
-			this.beans = beans;
 			beans.getBean(ConfigurableEnvironment.class)
 				.getPropertySources()
-				.addFirst(new MapPropertySource("test", this.properties));
-			if (this.properties.isEmpty()) {
-				beans.getBeanDefinition("queueStarterJsonPayloads").setScope("prototype");
-			}
-		}
-
-		JsonReader newReader() {
-			return new JsonReader(this.beans.getBean(JsonPayloads.class), "trips");
+				.addFirst(new MapPropertySource("test", Map.of("deserializer", JsonClasses.DESERIALIZER,
+						// The default of Spring Boot 4
+						"spring.jackson.deserialization.fail-on-null-for-primitives", "true")));
 		}
 
 	}
 
 	static class Handlers {
 
-		final List<String> cured = new ArrayList<>();
+		private static final String TYPE = "spring.json.value.default.type=" + OWN + "$Fare";
 
-		@QueueListener(id = "alias", topics = "alias", groupId = "alias")
-		void alias(CamelAlias trip) {
-			this.cured.add(trip.tripId());
-		}
+		private final List<Fare> fares = new ArrayList<>();
 
-		@QueueListener(id = "naming", topics = "naming", groupId = "naming")
-		void naming(Camel trip) {
-			this.cured.add(trip.tripId());
-		}
+		private final List<Tolerant> letters = new ArrayList<>();
 
-		@QueueListener(id = "deserializer", topics = "deserializer", groupId = "deserializer",
-				properties = { "value.deserializer=${deserializer}",
-						"spring.json.value.default.type=" + LOGGER + ".DroppedFieldsTests$Trip" })
-		void deserializer(Trip trip) {
-			this.cured.add(trip.tripId());
+		@QueueListener(id = "single", topics = "single", groupId = "single")
+		void single(Fare fare) {
+			this.fares.add(fare);
 		}
 
 		@QueueListener(id = "batch", topics = "batch", groupId = "batch")
-		void batch(List<Trip> trips) {
+		void batch(List<Fare> batch) {
+			this.fares.addAll(batch);
 		}
 
 		@QueueListener(id = "record", topics = "record", groupId = "record")
-		void record(ConsumerRecord<String, Tolerant> record) {
+		void record(ConsumerRecord<String, Fare> record) {
+			this.fares.add(record.value());
 		}
 
-		@QueueListener(id = "primitive", topics = "primitive", groupId = "primitive")
-		void primitive(Fare fare) {
+		@QueueDeadLetterListener(queue = "record")
+		void letter(QueueDeadLetter letter, @Nullable Tolerant trip) {
+			this.letters.add(trip);
 		}
 
-		@QueueDeadLetterListener(queue = "primitive")
-		void letter(QueueDeadLetter letter, @Nullable Snake trip) {
+		@QueueListener(id = "deserializer", topics = "deserializer", groupId = "deserializer",
+				properties = { "value.deserializer=${deserializer}", TYPE })
+		void deserializer(Fare fare) {
+			this.fares.add(fare);
+		}
+
+		@QueueListener(id = "wrapped", topics = "wrapped", groupId = "wrapped",
+				properties = { "value.deserializer=" + SPRING + "ErrorHandlingDeserializer",
+						"spring.deserializer.value.delegate.class=" + SPRING + "JsonDeserializer", TYPE })
+		void wrapped(Fare fare) {
+			this.fares.add(fare);
+		}
+
+		@QueueListener(id = "function", topics = "function", groupId = "function",
+				properties = { "value.deserializer=" + SPRING + "JsonDeserializer",
+						"spring.json.value.type.method=" + OWN + "$Types.of" })
+		void function(Fare fare) {
+			this.fares.add(fare);
+		}
+
+		@QueueListener(id = "key", topics = "key", groupId = "key",
+				properties = { "key.deserializer=${deserializer}", "spring.json.trusted.packages=" + LOGGER })
+		void key(ConsumerRecord<Fare, String> record) {
+			this.fares.add(record.key());
 		}
 
 	}
@@ -348,23 +372,7 @@ class DroppedFieldsTests {
 	record Aliased(@JsonAlias("trip_id") String tripId, @JsonAlias("amount_cents") long amountCents) {
 	}
 
-	record CamelAlias(@JsonAlias("tripId") String tripId) {
-	}
-
-	@JsonNaming(PropertyNamingStrategies.LowerCamelCaseStrategy.class)
-	@com.fasterxml.jackson.databind.annotation.JsonNaming(com.fasterxml.jackson.databind.PropertyNamingStrategies.LowerCamelCaseStrategy.class)
-	record Camel(String tripId) {
-	}
-
 	record Snake(@JsonProperty("trip_id") String tripId) {
-	}
-
-	@com.fasterxml.jackson.databind.annotation.JsonNaming(com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy.class)
-	record Snake2(String tripId) {
-	}
-
-	@JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
-	record Snake3(String tripId) {
 	}
 
 	@JsonIgnoreProperties(ignoreUnknown = true)
@@ -373,9 +381,6 @@ class DroppedFieldsTests {
 
 	@JsonIgnoreProperties("trip_id")
 	record Ignoring(String tripId, @JsonIgnore String cardId) {
-	}
-
-	record OpenRecord(String tripId, @JsonAnySetter Map<String, Object> others) {
 	}
 
 	record Envelope(Trip data, byte[] data_base64, Payload payload) {
@@ -390,7 +395,7 @@ class DroppedFieldsTests {
 	record Box<T>(T data) {
 	}
 
-	record Day(Day next, Trip first, List<Trip> list, Map<String, Trip[]> map, Optional<Trip> maybe, Box<Trip> box,
+	record Day(Day next, Trip first, List<Trip> list, Map<String, List<Trip>> map, Optional<Trip> maybe, Box<Trip> box,
 			List<Event> events,
 			@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.WRAPPER_OBJECT) Event wrapped,
 			@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.WRAPPER_ARRAY) List<Event> pairs,
@@ -421,7 +426,7 @@ class DroppedFieldsTests {
 	}
 
 	@JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
-	@JsonSubTypes(@JsonSubTypes.Type(Tip.class))
+	@JsonSubTypes({ @JsonSubTypes.Type(Tip.class), @JsonSubTypes.Type(Fee.class) })
 	interface Deduced {
 
 	}
@@ -438,90 +443,120 @@ class DroppedFieldsTests {
 
 	}
 
-	public static class Bean {
+	record Twins(String tripId, String tripID) {
+	}
 
-		public String land;
+	record Wrapper(Trip trip) {
 
-		public void setPaid(boolean paid) {
+		@JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+		static Wrapper of(Trip trip) {
+			return new Wrapper(trip);
 		}
 
 	}
 
-	public static class AliasedBean {
+	record Outside(String eventType, @JsonTypeInfo(use = JsonTypeInfo.Id.NAME,
+			include = JsonTypeInfo.As.EXTERNAL_PROPERTY, property = "eventType") Event event) {
+	}
 
-		private final String tripId;
+	record Numbers(BigDecimal netAmount, String größeCm) {
+	}
+
+	@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "eventType", defaultImpl = Other.class)
+	@JsonSubTypes(@JsonSubTypes.Type(name = "paid", value = Paid.class))
+	interface Payment {
+
+	}
+
+	record Paid(String tripId) implements Payment {
+	}
+
+	record Other(String cardId) implements Payment {
+	}
+
+	record Fee(Integer fee, String cardId) implements Deduced {
+	}
+
+	public static class Bean {
+
+		public Boolean land;
+
+		@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.EXTERNAL_PROPERTY, property = "kind")
+		public Event lastEvent;
+
+		@JsonProperty(access = JsonProperty.Access.READ_ONLY)
+		public String userRole;
+
+		@JsonIgnore
+		public String cardId;
 
 		private boolean paid;
 
-		@JsonCreator
-		AliasedBean(@JsonProperty("tripId") @JsonAlias("trip_id") String tripId) {
-			this.tripId = tripId;
-		}
-
-		@JsonAlias("isPaid")
 		public void setPaid(boolean paid) {
 			this.paid = paid;
+		}
+
+		@Override
+		public String toString() {
+			return Stream.of(this.land, this.lastEvent, this.userRole, this.cardId, this.paid)
+				.map(String::valueOf)
+				.collect(Collectors.joining(" "));
 		}
 
 	}
 
 	static class Flat {
 
-		public String id;
+		@JsonUnwrapped(prefix = "first_")
+		public Inner inner;
 
-		@JsonUnwrapped(prefix = "trip_")
-		public Id trip;
+		@Override
+		public String toString() {
+			return this.inner.tripId;
+		}
 
 	}
 
-	static class OpenCreated {
+	static class Inner {
 
-		@JsonCreator
-		OpenCreated(@JsonProperty("tripId") String tripId, @JsonAnySetter Map<String, Object> others) {
-		}
+		public String tripId;
 
 	}
 
 	static class Open {
 
+		private final Map<String, Object> others = new TreeMap<>();
+
 		public String tripId;
 
 		@JsonAnySetter
 		void other(String name, Object value) {
+			this.others.put(name, value);
 		}
 
-	}
-
-	/**
-	 * As Kotlin compiles it: the getter writes another name than the constructor reads.
-	 */
-	public static class Created {
-
-		@JsonCreator
-		Created(String tripId, Boolean isPaid) {
-			CREATED.incrementAndGet();
-		}
-
-		public boolean isPaid() {
-			return false;
+		@Override
+		public String toString() {
+			return this.tripId + " " + this.others;
 		}
 
 	}
 
 	@JsonDeserialize(builder = Builder.class)
 	@com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = Builder.class)
-	static class Built {
-
+	record Built(String trip) {
 	}
 
 	static class Builder {
 
+		private String trip;
+
 		Builder withTripId(String tripId) {
+			this.trip = tripId;
 			return this;
 		}
 
 		Built build() {
-			return new Built();
+			return new Built(this.trip);
 		}
 
 	}

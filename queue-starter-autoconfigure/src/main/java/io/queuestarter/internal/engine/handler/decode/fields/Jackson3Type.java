@@ -1,0 +1,222 @@
+package io.queuestarter.internal.engine.handler.decode.fields;
+
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.PropertyName;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.SettableBeanProperty;
+import tools.jackson.databind.deser.ValueInstantiator;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
+import tools.jackson.databind.deser.std.ContainerDeserializerBase;
+import tools.jackson.databind.deser.std.ReferenceTypeDeserializer;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.jsontype.NamedType;
+import tools.jackson.databind.jsontype.TypeDeserializer;
+import tools.jackson.databind.util.NameTransformer;
+
+/**
+ * Describes a type by the deserializer that Jackson 3 has built for it. Keep it in step
+ * with {@link Jackson2Type}.
+ *
+ * @param ids reads the id of a subtype, or null
+ * @param member the field, setter or parameter that has the type, or null
+ */
+record Jackson3Type(ObjectMapper mapper, JavaType type, @Nullable ValueDeserializer<?> deserializer,
+		@Nullable TypeDeserializer ids, @Nullable AnnotatedMember member) implements JsonType {
+
+	/** Returns null if the mapper reads another format than JSON. */
+	static @Nullable JsonType of(Object mapper, Type type) {
+		ObjectMapper json = (ObjectMapper) mapper;
+		JavaType root = json.constructType(type);
+		// A root name is like the only key of a map.
+		JavaType outermost = json.deserializationConfig().useRootWrapping()
+				? json.getTypeFactory().constructMapType(Map.class, json.constructType(String.class), root) : root;
+		return "JSON".equals(json.tokenStreamFactory().getFormatName())
+				? new Jackson3Type(json, root, null, null, null).inner(outermost, null) : null;
+	}
+
+	/** A new one for each use, because a context is not thread-safe. */
+	private DeserializationContext context() {
+		return this.mapper._deserializationContext();
+	}
+
+	private JsonType inner(JavaType inner, @Nullable Object custom) {
+		DeserializationContext context = context();
+		return new Jackson3Type(this.mapper, inner,
+				(custom instanceof ValueDeserializer<?> given) ? given
+						: context.findContextualValueDeserializer(inner, null),
+				(inner.getTypeHandler() instanceof TypeDeserializer own) ? own : context.findTypeDeserializer(inner),
+				this.member);
+	}
+
+	@Override
+	public @Nullable JsonType element() {
+		return (this.deserializer instanceof ContainerDeserializerBase<?> container)
+				? inner(container.getContentType(), container.getContentDeserializer()) : null;
+	}
+
+	@Override
+	public boolean isMap() {
+		JavaType read = (this.deserializer instanceof ContainerDeserializerBase<?> container) ? container.getValueType()
+				: null;
+		return read != null && !read.isCollectionLikeType() && !read.isArrayType();
+	}
+
+	@Override
+	public boolean isBoolean() {
+		return this.type.hasRawClass(boolean.class) || this.type.hasRawClass(Boolean.class);
+	}
+
+	@Override
+	public @Nullable JsonType delegate() {
+		if (this.deserializer instanceof ReferenceTypeDeserializer<?> reference) {
+			JavaType content = reference.getValueType().getContentType();
+			return inner(content, content.getValueHandler());
+		}
+		if (this.deserializer instanceof BeanDeserializerBase bean) {
+			ValueInstantiator creators = bean.getValueInstantiator();
+			DeserializationConfig config = context().getConfig();
+			if (creators.canCreateUsingDelegate()) {
+				return inner(creators.getDelegateType(config), null);
+			}
+			return (creators.canCreateUsingArrayDelegate() && !bean.properties().hasNext())
+					? inner(creators.getArrayDelegateType(config), null) : null;
+		}
+		ValueDeserializer<?> wrapped = (this.deserializer != null) ? this.deserializer.getDelegatee() : null;
+		return (wrapped != null) ? new Jackson3Type(this.mapper, this.type, wrapped, null, this.member) : null;
+	}
+
+	@Override
+	public @Nullable TypeId typeId() {
+		return (this.ids != null) ? TypeId.of(this.ids.getTypeInclusion(), this.ids.getPropertyName()) : null;
+	}
+
+	@Override
+	public @Nullable JsonType subtype(String id) {
+		JavaType subtype = (this.ids != null) ? this.ids.getTypeIdResolver().typeFromId(context(), id) : null;
+		if (subtype == null) {
+			return null;
+		}
+		return subtype.hasGenericTypes() ? concrete(subtype) : concrete(subtype.getRawClass());
+	}
+
+	@Override
+	public JsonType defaultSubtype() {
+		Class<?> named = (this.ids != null) ? this.ids.getDefaultImpl() : null;
+		return (named != null && this.type.isTypeOrSuperTypeOf(named)) ? concrete(named)
+				: new Jackson3Type(this.mapper, this.type, this.deserializer, null, this.member);
+	}
+
+	@Override
+	public List<JsonType> subtypes() {
+		DeserializationConfig config = context().getConfig();
+		List<JsonType> subtypes = new ArrayList<>();
+		for (NamedType named : config.getSubtypeResolver()
+			.collectAndResolveSubtypesByTypeId(config, this.member, this.type)) {
+			subtypes.add(concrete(named.getType()));
+		}
+		return subtypes;
+	}
+
+	private JsonType concrete(Class<?> subclass) {
+		return concrete(context().constructSpecializedType(this.type, subclass));
+	}
+
+	private JsonType concrete(JavaType subtype) {
+		return new Jackson3Type(this.mapper, subtype, context().findContextualValueDeserializer(subtype, null), null,
+				this.member);
+	}
+
+	@Override
+	public @Nullable Bean bean() {
+		return bean(NameTransformer.NOP);
+	}
+
+	/**
+	 * Describes a bean that may be unwrapped in another one.
+	 * @param outer the prefix and suffix that the enclosing beans give to its fields
+	 */
+	private @Nullable Bean bean(NameTransformer outer) {
+		if (!(this.deserializer instanceof BeanDeserializerBase bean)) {
+			return null;
+		}
+		DeserializationContext context = context();
+		DeserializationConfig config = context.getConfig();
+		Map<String, Property> properties = new LinkedHashMap<>();
+		Consumer<SettableBeanProperty> add = (property) -> properties.putIfAbsent(property.getName(),
+				new Property(property.getName(),
+						property.findAliases(config).stream().map(PropertyName::getSimpleName).toList(),
+						new Jackson3Type(this.mapper, property.getType(), property.getValueDeserializer(),
+								property.getValueTypeDeserializer(), property.getMember())));
+		bean.properties().forEachRemaining(add);
+		bean.creatorProperties().forEachRemaining(add);
+		BeanDescription description = context.introspectBeanDescription(bean.getValueType());
+		AnnotationIntrospector annotations = config.getAnnotationIntrospector();
+		// This comes first, because it makes Jackson collect the ignored names.
+		boolean takesAnyField = description.findAnySetterAccessor() != null || description.findProperties()
+			.stream()
+			.flatMap((property) -> Stream.ofNullable(property.getConstructorParameter()))
+			.anyMatch((parameter) -> Boolean.TRUE.equals(annotations.hasAnySetter(config, parameter)));
+		Set<String> ignored = new HashSet<>();
+		description.getIgnoredPropertyNames().forEach((name) -> ignored.add(outer.transform(name)));
+		Stream
+			.of(config.getDefaultPropertyIgnorals(description.getBeanClass(), description.getClassInfo()),
+					(this.member != null) ? annotations.findPropertyIgnoralByName(config, this.member) : null)
+			.filter(Objects::nonNull)
+			.flatMap((names) -> names.findIgnoredForDeserialization().stream())
+			.forEach((name) -> ignored.add(outer.transform(name)));
+		// The deserializer does not list unwrapped members, nor those with an external
+		// id.
+		for (BeanPropertyDefinition definition : description.findProperties()) {
+			AnnotatedMember target = definition.getMutator();
+			if (target == null || ignored.contains(outer.transform(definition.getName()))) {
+				continue;
+			}
+			JavaType declared = definition.getPrimaryType();
+			NameTransformer prefix = annotations.findUnwrappingNameTransformer(config, target);
+			if (prefix != null) {
+				NameTransformer both = NameTransformer.chainedTransformer(outer, prefix);
+				Bean unwrapped = new Jackson3Type(this.mapper, declared,
+						context.findContextualValueDeserializer(declared, null).unwrappingDeserializer(context, both),
+						null, target)
+					.bean(both);
+				if (unwrapped != null) {
+					properties.remove(definition.getName());
+					unwrapped.properties()
+						.stream()
+						.filter((property) -> !unwrapped.ignored().contains(property.name()))
+						.forEach((property) -> properties.putIfAbsent(property.name(), property));
+					takesAnyField |= unwrapped.takesAnyField();
+				}
+			}
+			else if (!properties.containsKey(definition.getName())) {
+				JsonType external = new Jackson3Type(this.mapper, declared, null,
+						context.findPropertyTypeDeserializer(declared, target), target);
+				TypeId id = external.typeId();
+				if (id != null && id.isExternal()) {
+					properties.put(definition.getName(), new Property(definition.getName(), List.of(), external));
+				}
+			}
+		}
+		return new Bean(this.type.getRawClass(), List.copyOf(properties.values()), ignored, bean.isCaseInsensitive(),
+				takesAnyField);
+	}
+
+}

@@ -1,0 +1,144 @@
+package io.queuestarter.internal.engine.handler.decode.fields;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the properties of one class by the names of fields. A name <em>resembles</em>
+ * another if they differ only in case and separators. <em>Thread-safe.</em>
+ */
+final class Spellings {
+
+	/** Stands for a field that has no property, and needs a closer look. */
+	static final Slot DOUBTFUL = new Slot("", null);
+
+	/** Stands for a field that is certainly unknown. */
+	private static final Slot UNKNOWN = new Slot("?", null);
+
+	/** The number of unknown names that are recognized as fast as the known ones. */
+	private static final int UNKNOWN_NAMES = 200;
+
+	/** Other signs have a meaning, as in {@code @type} or {@code tax%}. */
+	private static final String SEPARATORS = "_-. :/";
+
+	/** Java's getters drop this prefix, but records and Kotlin keep it. */
+	private static final Pattern BOOLEAN_PREFIX = Pattern.compile("^([iI]s(?=\\p{Lu})|(?i:is)[_-])");
+
+	private final JsonType.Bean bean;
+
+	private final List<Slot> slots = new ArrayList<>();
+
+	private final Map<String, Slot> byName = new HashMap<>();
+
+	private final Map<String, List<Slot>> byFolded = new HashMap<>();
+
+	private final Map<String, List<Slot>> booleans = new HashMap<>();
+
+	private final NameCache<Slot> seen;
+
+	Spellings(JsonType.Bean bean, Function<JsonType, Shape> shapes) {
+		this.bean = bean;
+		for (JsonType.Property property : bean.properties()) {
+			if (bean.ignored().contains(property.name())) {
+				continue;
+			}
+			Slot slot = new Slot(property.name(), shapes.apply(property.type()));
+			this.slots.add(slot);
+			this.byName.put(property.name(), slot);
+			Stream.concat(Stream.of(property.name()), property.aliases().stream()).forEach((name) -> {
+				this.byName.putIfAbsent(name, slot);
+				this.byFolded.computeIfAbsent(fold(name), (key) -> new ArrayList<>()).add(slot);
+			});
+			if (property.type().isBoolean()) {
+				this.booleans.computeIfAbsent(withoutPrefix(property.name()), (key) -> new ArrayList<>()).add(slot);
+			}
+		}
+		// A name that has only separators resembles nothing.
+		this.byFolded.remove("");
+		this.seen = new NameCache<>(this.byName.size() + UNKNOWN_NAMES, this::classify);
+	}
+
+	static String fold(String name) {
+		StringBuilder folded = new StringBuilder(name.length());
+		for (int index = 0; index < name.length(); index++) {
+			if (SEPARATORS.indexOf(name.charAt(index)) < 0) {
+				folded.append(name.charAt(index));
+			}
+		}
+		return folded.toString().toLowerCase(Locale.ROOT);
+	}
+
+	private static String withoutPrefix(String name) {
+		return fold(BOOLEAN_PREFIX.matcher(name).replaceFirst(""));
+	}
+
+	JsonType.Bean bean() {
+		return this.bean;
+	}
+
+	List<Slot> slots() {
+		return this.slots;
+	}
+
+	/**
+	 * Looks up the name between two indexes.
+	 * @return the property with exactly that name or alias; else {@link #DOUBTFUL}, or
+	 * another slot without a shape for a name that is certainly unknown
+	 */
+	Slot find(JsonText json, int start, int end) {
+		return this.seen.get(json, start, end);
+	}
+
+	private Slot classify(String name) {
+		boolean isDoubtful = this.byFolded.containsKey(fold(name)) || this.booleans.containsKey(withoutPrefix(name))
+				|| Envelopes.SIGNS.contains(name);
+		return this.byName.getOrDefault(name, isDoubtful ? DOUBTFUL : UNKNOWN);
+	}
+
+	/** The property with exactly this name or alias, or null. */
+	@Nullable Slot named(String name) {
+		return this.byName.get(name);
+	}
+
+	/** The property to which the mapper gives a field, or null. */
+	@Nullable Slot taking(String name) {
+		Slot exact = named(name);
+		return (exact != null || !this.bean.ignoresCase()) ? exact
+				: this.byName.keySet()
+					.stream()
+					.filter(name::equalsIgnoreCase)
+					.findFirst()
+					.map(this.byName::get)
+					.orElse(null);
+	}
+
+	/**
+	 * The properties whose name or alias a field resembles. For {@code true} and
+	 * {@code false}, a leading "is" does not count.
+	 */
+	List<Slot> resembling(JsonText.Field field) {
+		List<Slot> alike = this.byFolded.get(fold(field.name()));
+		if (alike != null) {
+			return alike;
+		}
+		return (field.kind() == 't' || field.kind() == 'f')
+				? this.booleans.getOrDefault(withoutPrefix(field.name()), List.of()) : List.of();
+	}
+
+	/**
+	 * A property that a field can set.
+	 *
+	 * @param shape of its value; null for a field without a property
+	 */
+	record Slot(String name, @Nullable Shape shape) {
+	}
+
+}
