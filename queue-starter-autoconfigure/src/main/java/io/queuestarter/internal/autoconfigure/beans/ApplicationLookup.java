@@ -17,6 +17,7 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
@@ -28,6 +29,7 @@ import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
 import io.queuestarter.internal.engine.handler.decode.StrictJsonConverter;
+import io.queuestarter.internal.engine.handler.decode.TypedHeaders;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.listener.consumer.ApplicationBeans;
 
@@ -114,7 +116,7 @@ public final class ApplicationLookup implements ApplicationBeans.Source {
 				: new OnDemandMessageConverter(unique(JsonPayloads.class), converters);
 		boolean allowsTrailingText = JacksonSettings.allowsTrailingText(this.environment);
 		return new ApplicationBeans(factory, !isCommon,
-				QueueIsolation.of(factory.getConfigurationProperties(), this.environment), handlerMethods(),
+				QueueIsolation.of(factory.getConfigurationProperties(), this.environment), handlerMethods(converters),
 				unique(PayloadValidation.class), StrictJsonConverter.around(converter, allowsTrailingText),
 				new ElementConverter(converters),
 				(manager != null) ? new SendTransactionLimiter(manager.getProducerFactory()) : null,
@@ -122,12 +124,15 @@ public final class ApplicationLookup implements ApplicationBeans.Source {
 				this.properties.mdc().enabled(), this::producerProperties, allowsTrailingText);
 	}
 
-	private MessageHandlerMethodFactory handlerMethods() {
+	private MessageHandlerMethodFactory handlerMethods(Supplier<ConversionService> converters) {
 		MessageHandlerMethodFactory methods = this.beans.getBean(KafkaListenerAnnotationBeanPostProcessor.class)
 			.getMessageHandlerMethodFactory();
 		PayloadValidation validation = unique(PayloadValidation.class);
-		return (validation != null)
-				? (bean, method) -> validation.addTo(methods.createInvocableHandlerMethod(bean, method)) : methods;
+		return (bean, method) -> {
+			InvocableHandlerMethod handler = TypedHeaders.addTo(methods.createInvocableHandlerMethod(bean, method),
+					converters, () -> unique(JsonPayloads.class));
+			return (validation != null) ? validation.addTo(handler) : handler;
+		};
 	}
 
 	@Override

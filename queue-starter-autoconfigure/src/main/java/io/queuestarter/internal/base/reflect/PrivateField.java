@@ -184,6 +184,14 @@ public enum PrivateField {
 	 */
 	MAX_RECOVERY_FAILURES("kafka.listener.FailedRecordTracker", "maxRecoveryFailures"),
 
+	/** Converts the values of {@code @Header} parameters. */
+	HEADER_CONVERTERS("messaging.handler.annotation.support.AbstractNamedValueMethodArgumentResolver",
+			"conversionService"),
+
+	/** Resolves the placeholders in {@code @Header}. */
+	HEADER_BEANS("messaging.handler.annotation.support.AbstractNamedValueMethodArgumentResolver",
+			"configurableBeanFactory"),
+
 	/** The argument resolvers of a handler method. */
 	ARGUMENT_RESOLVERS("messaging.handler.invocation.InvocableHandlerMethod", "resolvers");
 
