@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.handler;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +32,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePartialCommitException;
-import io.queuestarter.QueueRetryException;
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.test.QueueSimulator;
 import io.queuestarter.test.TestRecord;
@@ -185,13 +183,11 @@ class HandlerSendTests {
 		return Stream.of(Named.of("in the handler", () -> {
 			debit(() -> send(stored()));
 			send(later(refusal()));
-		}), Named.of("joined", afterDebit(() -> send(later(refusal())).join())),
-				Named.of("call that throws", afterDebit(throwing)),
-				Named.of("between two transactions", afterDebit(() -> {
-					send(later(refusal()));
-					debit(() -> {
-					});
-				})), Named.of("afterCommit", () -> debit(() -> afterCommit(() -> send(later(refusal()))))),
+		}), Named.of("between two transactions", afterDebit(() -> {
+			send(later(refusal()));
+			debit(() -> {
+			});
+		})), Named.of("afterCommit", () -> debit(() -> afterCommit(() -> send(later(refusal()))))),
 				Named.of("afterCommit, joined", () -> debit(() -> afterCommit(() -> send(refusal()).join()))),
 				Named.of("event listener whose call throws", () -> debit(() -> afterCompletion(throwing))));
 	}
@@ -208,16 +204,14 @@ class HandlerSendTests {
 	}
 
 	@Test
-	void returnedSendAfterTheCommitRepeatsNoDebit() {
+	void returnedSendAfterTheCommitIsRetried() {
 		HANDLERS.returning = () -> {
 			debit(() -> {
 			});
-			return send(refusal());
+			return send((debits() == 1) ? refusal() : stored());
 		};
 
-		assertThat(queues.send("returning", "trip").awaitDeadLettered().exception())
-			.isEqualTo(QueuePartialCommitException.class.getName());
-		assertThat(debits()).isOne();
+		assertThat(queues.send("returning", "trip").awaitProcessed().attempts()).isEqualTo(2);
 	}
 
 	@Test
@@ -239,9 +233,8 @@ class HandlerSendTests {
 				Named.of("other exception", afterDebit(() -> {
 					send(refusal()).exceptionally(String::valueOf);
 					throw new IllegalStateException("No mail server");
-				})), Named.of("requested retry", afterDebit(() -> {
-					throw new QueueRetryException(Duration.ZERO, catchRuntimeException(send(refusal())::join));
-				})), Named.of("commit that notes the failure", () -> {
+				})), Named.of("joined", afterDebit(() -> send(later(refusal())).join())),
+				Named.of("commit that notes the failure", () -> {
 					RuntimeException failure = catchRuntimeException(send(refusal())::join);
 					debit(() -> {
 					});

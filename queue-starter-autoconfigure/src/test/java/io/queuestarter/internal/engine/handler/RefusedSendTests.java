@@ -55,14 +55,14 @@ class RefusedSendTests {
 	@BeforeAll
 	static void start() {
 		JDBC.execute("CREATE TABLE debit (trip VARCHAR)");
-		for (String queue : Set.of("async", "adopted-async", "returned", "adopted-returned")) {
+		for (String queue : Set.of("async", "adopted-async", "twice", "adopted-twice")) {
 			Broker.createTopic(TOPIC + queue, 1, Map.of());
 			Broker.createTopic(TOPIC + queue + "-receipts", 1, Map.of("max.message.bytes", "20000"));
 		}
 		app = QueueApp.of(Billing.class)
 			.with("topic", TOPIC)
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest")
-			.with("kafka-queue.adopt", "adopted-async, adopted-returned")
+			.with("kafka-queue.adopt", "adopted-async, adopted-twice")
 			.start();
 	}
 
@@ -85,8 +85,8 @@ class RefusedSendTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "returned", "adopted-returned" })
-	void returnedSendAfterTheCommitRepeatsNoDebit(String queue) {
+	@ValueSource(strings = { "twice", "adopted-twice" })
+	void sendBetweenTwoCommitsRepeatsNoDebit(String queue) {
 		Broker.send(TOPIC + queue, null, queue);
 
 		QueueApp.eventually().until(() -> Broker.committedSum(TOPIC + queue, TOPIC + queue) == 1);
@@ -125,22 +125,28 @@ class RefusedSendTests {
 			return async(trip);
 		}
 
-		@QueueListener(id = "returned", topics = "${topic}returned", groupId = "${topic}returned")
-		CompletableFuture<?> returned(String trip) {
+		@Async
+		@QueueListener(id = "twice", topics = "${topic}twice", groupId = "${topic}twice")
+		CompletableFuture<?> twice(String trip) {
+			debit(trip);
+			sendReceipt(trip);
+			debit("fee");
+			return CompletableFuture.completedFuture(null);
+		}
+
+		@Async
+		@KafkaListener(id = "adopted-twice", topics = "${topic}adopted-twice", groupId = "${topic}adopted-twice")
+		CompletableFuture<?> adoptedTwice(String trip) {
+			return twice(trip);
+		}
+
+		private static void debit(String trip) {
 			new TransactionTemplate(MANAGER)
 				.executeWithoutResult((transaction) -> JDBC.update("INSERT INTO debit VALUES (?)", trip));
-			return sendReceipt(trip).thenApply((stored) -> null);
 		}
 
-		@KafkaListener(id = "adopted-returned", topics = "${topic}adopted-returned",
-				groupId = "${topic}adopted-returned")
-		CompletableFuture<?> adoptedReturned(String trip) {
-			return returned(trip);
-		}
-
-		private CompletableFuture<?> sendReceipt(String trip) {
-			return this.queues.send(this.topic + trip + "-receipts", trip,
-					this.seen.add(trip) ? "x".repeat(40_000) : trip);
+		private void sendReceipt(String trip) {
+			this.queues.send(this.topic + trip + "-receipts", trip, this.seen.add(trip) ? "x".repeat(40_000) : trip);
 		}
 
 	}

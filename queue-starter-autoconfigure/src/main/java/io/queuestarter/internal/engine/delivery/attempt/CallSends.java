@@ -27,8 +27,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 import io.queuestarter.QueueException;
 import io.queuestarter.QueuePartialCommitException;
-import io.queuestarter.QueueRejectException;
-import io.queuestarter.QueueRetryException;
 
 /**
  * The records that one handler call sends with the {@code QueueTemplate}, or as replies.
@@ -44,8 +42,9 @@ import io.queuestarter.QueueRetryException;
  * Each commit waits for the sends so far. So if a send fails although the call's last
  * transaction has committed, it was made after that commit. A retry would repeat the
  * committed work, so the record is rejected instead. With a single record, that also
- * holds if the failure ends the handler. A batch may then have records that have not run
- * yet.
+ * holds if the failure ends a later transaction. A batch may then have records that have
+ * not run yet. A handler that joins or returns a send decides itself, so its exception is
+ * retried as any other. Otherwise an outage of the target would dead-letter each record.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class CallSends {
@@ -115,18 +114,18 @@ public final class CallSends {
 			return send.get();
 		}
 		CompletableFuture<Boolean> answered = new CompletableFuture<>();
-		if ((current.commit != null && current.isCommitted) || current.hasCommittedItsOnlyRecord()) {
+		if (current.commit != null && current.isCommitted) {
 			current.rejectBeforeTimeout(name, answered);
 		}
 		try {
 			return current.add(name, send.get(), answered);
 		}
 		catch (RuntimeException ex) {
-			SendFuture<T> failed = current.add(name, CompletableFuture.failedFuture(ex), answered);
 			// Spring only logs the exception of a @TransactionalEventListener.
-			if (current.commit == null) {
-				failed.watch();
+			if (current.commit != null) {
+				current.add(name, CompletableFuture.failedFuture(ex), answered);
 			}
+			answered.complete(true);
 			throw ex;
 		}
 	}
@@ -136,8 +135,8 @@ public final class CallSends {
 	}
 
 	/**
-	 * After its commit, a handler can block in a send, or wait for the answer. A timeout
-	 * would then retry the committed work, so the records are rejected just before it.
+	 * A callback of the commit can block in its send, or in a join. A timeout would then
+	 * retry the committed work, so the records are rejected just before it.
 	 */
 	private void rejectBeforeTimeout(String name, CompletableFuture<Boolean> answered) {
 		answered.copy()
@@ -392,14 +391,12 @@ public final class CallSends {
 
 	/**
 	 * The exception that replaces that of a handler, if it is due to a send after the
-	 * commit. A handler that asks for a retry or a dead letter has decided itself.
+	 * commit.
 	 * @param causes the handler's exception and its causes
 	 */
 	public Optional<QueuePartialCommitException> partialCommit(List<Throwable> causes) {
-		boolean hasDecided = causes.stream()
-			.anyMatch((cause) -> cause instanceof QueueRetryException || cause instanceof QueueRejectException);
 		Send failed = find((send) -> (send.isInCommit && send.error != null && this.isCommitted)
-				|| (send.isAfterCommit && !hasDecided && causes.contains(send.cause())));
+				|| (send.isAfterCommit && !send.result.isWatched() && causes.contains(send.cause())));
 		return Optional.ofNullable(failed).map(Send::failure).map(QueuePartialCommitException::new);
 	}
 

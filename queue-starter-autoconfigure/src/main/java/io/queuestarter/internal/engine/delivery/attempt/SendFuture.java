@@ -34,7 +34,7 @@ final class SendFuture<T> extends CompletableFuture<T> {
 		return this.joined;
 	}
 
-	void watch() {
+	private void watch() {
 		this.watched.complete(true);
 	}
 
