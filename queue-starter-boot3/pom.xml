@@ -20,7 +20,7 @@
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
 		<!-- The smoke test of mvn -Pslow verify: listeners, and the JSON and health of this module -->
-		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,AnswerWriterTests,ContainerSettingsTests,RetryTopicAndReplyTests,OutboxTestKitTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,TypeHeaderTests,DroppedFieldsTests,StandardJsonTests#httpClients*,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
+		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,AnswerWriterTests,ContainerSettingsTests,RetryTopicAndReplyTests,OutboxTestKitTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,TypeHeaderTests,TypedHeaderTests,DroppedFieldsTests,StandardJsonTests#httpClients*,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
 		<skipTests>true</skipTests>
 	</properties>
 
