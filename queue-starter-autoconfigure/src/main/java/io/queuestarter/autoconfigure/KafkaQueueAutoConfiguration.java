@@ -6,6 +6,7 @@ import java.time.Instant;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -33,11 +34,13 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueMonitor;
+import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.QueueRegistry;
 import io.queuestarter.internal.autoconfigure.beans.ApplicationLookup;
 import io.queuestarter.internal.autoconfigure.condition.ConditionalOnSwitch;
 import io.queuestarter.internal.autoconfigure.pool.MainPool;
 import io.queuestarter.internal.autoconfigure.registry.CodeQueues;
+import io.queuestarter.internal.autoconfigure.security.Roles;
 import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.autoconfigure.settings.KeyOrigins;
 import io.queuestarter.internal.autoconfigure.settings.LenientValueBinding;
@@ -79,6 +82,7 @@ import io.queuestarter.internal.view.observe.QueueSnapshots;
 import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.status.Application;
+import io.queuestarter.internal.view.report.status.MessagePolicy;
 import io.queuestarter.internal.view.search.JournalAttempts;
 
 /**
@@ -270,6 +274,16 @@ public final class KafkaQueueAutoConfiguration {
 		return new Reports(queues, doctor, deadLetters, jobs, runtime,
 				new Application((version == null && built != null) ? built.getVersion() : version,
 						Instant.ofEpochMilli(context.getStartupDate()), StarterRelease.NAME));
+	}
+
+	// Last, because a mask may depend on beans that need the reports. The endpoint is
+	// found by name, because its class needs the actuator.
+	@Bean
+	SmartInitializingSingleton queueStarterMessagePolicy(Reports reports, KafkaQueueProperties properties,
+			ObjectProvider<QueuePayloadMask> masks, ApplicationContext context) {
+		return () -> reports.setMessagePolicy(new MessagePolicy(
+				context.containsLocalBean("queueStarterEndpoint") && Roles.of(properties).canShowPayloads(),
+				masks.orderedStream().toList()));
 	}
 
 	@Bean

@@ -419,11 +419,13 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param topic Topic for the reports of all instances. '{group}' stands for the
 	 * consumer group. With 'none', each instance shows only itself.
 	 * @param exceptionMessages Whether reports hold the exception messages of waiting
-	 * records, so that each instance can show them. They may quote the payload.
+	 * records, so that each instance can show them. They may quote the payload, and pass
+	 * each QueuePayloadMask. By default, they are reported only if the endpoint 'queues'
+	 * is exposed and 'kafka-queue.dlq.show-payloads' lets somebody see them.
 	 * 'dlq.exception-details: false' overrules it.
 	 */
 	public record Reporting(@Setting(builtIn = "queue-reports-{group}") String topic,
-			@Setting(builtIn = "true") Boolean exceptionMessages) {
+			@Nullable Boolean exceptionMessages) {
 
 	}
 

@@ -201,7 +201,7 @@ class DefaultsTests {
 				"circuit-breaker.report-all-successes", "false")
 			.forEach(
 					(key, value) -> assertThat(queue.origins()).containsEntry(key, new Origin(value, Origin.BUILT_IN)));
-		assertThat(queue.properties().reports().exceptionMessages()).isTrue();
+		assertThat(queue.properties().reports().exceptionMessages()).isNull();
 	}
 
 	private static QueueSettings settings(ApplicationContext context, String id) {

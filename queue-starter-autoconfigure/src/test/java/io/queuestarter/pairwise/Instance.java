@@ -51,6 +51,7 @@ import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.DoctorSettings;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.report.status.Application;
+import io.queuestarter.internal.view.report.status.MessagePolicy;
 import io.queuestarter.internal.view.report.verdict.GroupSummary;
 import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
@@ -201,6 +202,7 @@ final class Instance {
 		this.doctor = new Doctor(this.queues, DOCTOR, this.clock);
 		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.runtime,
 				new Application(null, null, null));
+		this.reports.setMessagePolicy(new MessagePolicy(false, List.of()));
 		this.reports.start();
 		tasks.startView(this.doctor, letters, this.reports);
 	}

@@ -12,7 +12,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.QueuePayloadMask;
+import io.queuestarter.internal.actuate.content.ContentView;
+import io.queuestarter.internal.actuate.content.Excerpt;
+import io.queuestarter.internal.actuate.content.GroupContents;
+import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.status.MessagePolicy;
+import io.queuestarter.internal.view.report.verdict.Group;
 import io.queuestarter.internal.view.report.verdict.GroupSummary;
 import io.queuestarter.internal.view.report.verdict.KeyVerdict;
 import io.queuestarter.internal.view.report.verdict.LastHour;
@@ -93,14 +101,48 @@ class KeyReportTests {
 
 		Map<String, ErrorMessage> known = owner().reports.of(owner().queue).reports().get(0).status().messages();
 		assertThat(known).containsOnlyKeys("trips-0@0");
-		List<String> written = this.world.kafka.records(World.REPORTS)
+		List<String> written = writtenReports();
+		assertThat(written.stream().anyMatch((report) -> report.contains(known.get("trips-0@0").text())))
+			.isEqualTo(isReported);
+		assertThat(written).noneMatch((report) -> report.contains("acct-7"));
+	}
+
+	@Test
+	void messageIsMaskedOnceBeforeItLeavesItsOwner() {
+		List<QueuePayloadMask> masks = List.of((queue, part, text) -> "[" + text.replace("Poison", part) + "]");
+
+		assertThat(shownByOther(masks)).isEqualTo(Excerpt.ofText("[exception]", 100));
+		assertThat(writtenReports()).noneMatch((report) -> report.contains("Poison"));
+	}
+
+	@Test
+	void messageIsHiddenIfAMaskFails() {
+		List<QueuePayloadMask> masks = List.of((queue, part, text) -> {
+			throw new StackOverflowError();
+		});
+
+		assertThat(shownByOther(masks)).isEqualTo(Excerpt.HIDDEN);
+		assertThat(writtenReports()).noneMatch((report) -> report.contains("Poison"));
+	}
+
+	private Excerpt shownByOther(List<QueuePayloadMask> masks) {
+		start(ordered());
+		this.world.instances.forEach((instance) -> instance.reports.setMessagePolicy(new MessagePolicy(true, masks)));
+		send("acct-7", 2, 0).get(0).isPoison = true;
+		this.world.run(10_000);
+		Queue queue = other().queue;
+		Group group = other().reports.of(queue);
+		return new GroupContents(queue, group, new ContentView(queue.id(), true, masks, 100, new ContentReader(queue)),
+				null, null)
+			.message(group.keys().get(0).report(), "trips-0@0");
+	}
+
+	private List<String> writtenReports() {
+		return this.world.kafka.records(World.REPORTS)
 			.stream()
 			.flatMap((report) -> Stream.ofNullable(report.value()))
 			.map((value) -> new String(value, StandardCharsets.UTF_8))
 			.toList();
-		assertThat(written.stream().anyMatch((report) -> report.contains(known.get("trips-0@0").text())))
-			.isEqualTo(isReported);
-		assertThat(written).noneMatch((report) -> report.contains("acct-7"));
 	}
 
 	@Test

@@ -1,14 +1,12 @@
 package io.queuestarter.internal.actuate.content;
 
 import java.util.List;
-import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 import io.queuestarter.QueuePayloadMask;
+import io.queuestarter.internal.base.log.Masks;
 import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.control.browse.search.ContentSearch;
 import io.queuestarter.internal.engine.delivery.ErrorMessage;
@@ -28,8 +26,6 @@ import io.queuestarter.internal.engine.delivery.ErrorMessage;
  */
 public record ContentView(String queue, boolean shown, List<QueuePayloadMask> masks, int maxLength,
 		ContentReader reader) {
-
-	private static final Logger LOGGER = LoggerFactory.getLogger(ContentView.class);
 
 	/** Returns a view that hides and masks, but does not truncate. */
 	public ContentView untruncated() {
@@ -59,8 +55,14 @@ public record ContentView(String queue, boolean shown, List<QueuePayloadMask> ma
 		return (masked != null) ? Excerpt.ofText(masked, this.maxLength) : Excerpt.HIDDEN;
 	}
 
-	/** A message that was cut is hidden if masks exist, which may need its end. */
+	/**
+	 * A message that was cut is hidden if masks exist, which may need its end. One that
+	 * its owner has masked is not masked again, which could change it further.
+	 */
 	Excerpt of(ErrorMessage message) {
+		if (message.isMasked()) {
+			return (this.shown && !message.isCut()) ? Excerpt.ofText(message.text(), this.maxLength) : Excerpt.HIDDEN;
+		}
 		return (message.isCut() && !this.masks.isEmpty()) ? Excerpt.HIDDEN : of("exception", message.text());
 	}
 
@@ -81,20 +83,7 @@ public record ContentView(String queue, boolean shown, List<QueuePayloadMask> ma
 	}
 
 	private @Nullable String masked(String part, String text, Level failureLevel) {
-		String current = text;
-		try {
-			for (QueuePayloadMask mask : this.masks) {
-				current = Objects.requireNonNull(mask.mask(this.queue, part, current));
-			}
-			return current;
-		}
-		catch (RuntimeException ex) {
-			// Log only the class, because the exception's message may quote the payload.
-			LOGGER.atLevel(failureLevel)
-				.log("QueuePayloadMask failed for queue '{}' with {}; its {} is hidden", this.queue,
-						ex.getClass().getName(), part);
-			return null;
-		}
+		return new Masks(this.queue, this.masks).apply(part, text, failureLevel);
 	}
 
 }

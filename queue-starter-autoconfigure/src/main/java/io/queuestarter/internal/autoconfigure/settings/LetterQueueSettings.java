@@ -61,7 +61,8 @@ record LetterQueueSettings(Queue mainQueue) {
 			case "inbox" -> (this.mainQueue.settings().inbox() != null) ? IdentityRule.RECORD : "none";
 			case "reports.topic" ->
 				values.reports().topic().replace("{group}", TopicState.toLegalName(this.mainQueue.group()));
-			case "reports.exception-messages" -> values.reports().exceptionMessages() && storesExceptionDetails();
+			case "reports.exception-messages" ->
+				storesExceptionDetails() ? values.reports().exceptionMessages() : Boolean.FALSE;
 			case "zone.header" -> values.zone().header();
 			case "zone.own" -> values.zone().own();
 			case "zone.mode" -> QueueProperties.ZoneMode.PREFER;

@@ -14,6 +14,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,7 @@ import io.queuestarter.internal.view.report.handover.NoticeReader;
 import io.queuestarter.internal.view.report.handover.ReportedHandovers;
 import io.queuestarter.internal.view.report.journal.JournalLookup;
 import io.queuestarter.internal.view.report.status.Application;
+import io.queuestarter.internal.view.report.status.MessagePolicy;
 import io.queuestarter.internal.view.report.transport.ReceivedReports;
 import io.queuestarter.internal.view.report.transport.ReportKey.Kind;
 import io.queuestarter.internal.view.report.verdict.Group;
@@ -86,6 +88,9 @@ public final class Reports implements AutoCloseable {
 	private volatile BiConsumer<KafkaCluster, RecurringTask> onCluster = (cluster, writer) -> {
 	};
 
+	/** Volatile; set once, before any queue starts. */
+	private volatile @Nullable MessagePolicy messagePolicy;
+
 	/** Creates the reports; {@link #start()} starts them. */
 	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs, QueueRuntime runtime,
 			Application application) {
@@ -94,7 +99,12 @@ public final class Reports implements AutoCloseable {
 		this.jobs = jobs;
 		this.time = runtime.time();
 		this.instance = new Reporter.Instance(jobs.instance(), runtime.randomness().newId().substring(0, 8),
-				application, doctor, deadLetters);
+				application, doctor, deadLetters, () -> this.messagePolicy);
+	}
+
+	/** Until this call, reports hold no exception messages. */
+	public void setMessagePolicy(MessagePolicy policy) {
+		this.messagePolicy = policy;
 	}
 
 	/**

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,6 +40,7 @@ import io.queuestarter.internal.view.report.journal.JournalPage;
 import io.queuestarter.internal.view.report.journal.JournalPages;
 import io.queuestarter.internal.view.report.status.Application;
 import io.queuestarter.internal.view.report.status.Keys;
+import io.queuestarter.internal.view.report.status.MessagePolicy;
 import io.queuestarter.internal.view.report.status.PartitionStatus;
 import io.queuestarter.internal.view.report.status.PartitionStatuses;
 import io.queuestarter.internal.view.report.status.Report;
@@ -285,7 +287,7 @@ public final class Reporter {
 	private Status status(boolean staysHere) {
 		Queue own = this.queue;
 		KeyFigures keys = own.figures().keys();
-		ReportedMessages messages = new ReportedMessages(own, staysHere);
+		ReportedMessages messages = new ReportedMessages(own, staysHere, this.instance.messagePolicy().get());
 		keys.listed().forEach((key) -> messages.add(key.partition(), key.first()));
 		PartitionStatuses partitions = new PartitionStatuses(own, messages);
 		List<PartitionView> views = own.partitions();
@@ -340,9 +342,10 @@ public final class Reporter {
 	 * @param application what it runs
 	 * @param doctor provides its findings
 	 * @param deadLetters provides its counts of dead letters
+	 * @param messagePolicy returns {@code null} until the application's masks are known
 	 */
-	public record Instance(String name, String run, Application application, Doctor doctor,
-			DeadLetterWatch deadLetters) {
+	public record Instance(String name, String run, Application application, Doctor doctor, DeadLetterWatch deadLetters,
+			Supplier<@Nullable MessagePolicy> messagePolicy) {
 	}
 
 }

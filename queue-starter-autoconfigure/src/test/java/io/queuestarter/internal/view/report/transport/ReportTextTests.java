@@ -94,7 +94,7 @@ class ReportTextTests {
 						new RecordDetail(7, "", "PT1S", "WAITING", null, 3, "a.F", null, List.of(), null, null, false,
 								false),
 						Instant.EPOCH, 7, 44, 30, 1, true, Duration.ofSeconds(85), 0.5))),
-				Map.of("a.b-0@7", new ErrorMessage("a = b", true)));
+				Map.of("a.b-0@7", new ErrorMessage("a = b", true, true)));
 	}
 
 	@Test
