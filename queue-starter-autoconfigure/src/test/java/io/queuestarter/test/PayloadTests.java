@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
@@ -63,9 +64,11 @@ class PayloadTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource(delimiter = '|', value = { "{\"cents\":25.99}|cents", "{\"cents\":25.0,\"stops\":[1,2.5]}|stops[1]",
-			"{\"cents\":1e-1}|cents", "{\"cents\":1,\"stops\":[9007199254740993.0]}|stops[0]",
-			"{\"cents\":1,\"day\":\"24.12.2026\"}|day", "{\"cents\":99999999999}|cents", "{\"cents\":\"many\"}|cents" })
+	@CsvSource(delimiter = '|',
+			value = { "{\"cents\":25.99}|cents", "{\"cents\":25.0,\"stops\":[1,2.5]}|stops[1]",
+					"{\"cents\":1e-1}|cents", "{\"cents\":1,\"stops\":[9007199254740993.0]}|stops[0]",
+					"{\"cents\":1,\"day\":\"24.12.2026\"}|day", "{\"cents\":99999999999}|cents",
+					"{\"cents\":\"many\"}|cents", "{\"cents\":1,\"shares\":{\"4111111111111111\":\"many\"}}|shares.*" })
 	void valueThatDoesNotFitNamesItsField(String json, String field) {
 		TestRecord fare = QUEUES.send("fares", json).awaitDeadLettered();
 
@@ -79,7 +82,8 @@ class PayloadTests {
 		QUEUES.send("fares", "{\"cents\":25.00,\"stops\":[1e2],\"tip\":2.50,\"note\":\"a \\\"1.0\\\" $1\"}")
 			.awaitProcessed();
 
-		assertThat(RECEIVED).containsExactly(new Fare(25, List.of(100L), null, new BigDecimal("2.50"), "a \"1.0\" $1"));
+		assertThat(RECEIVED)
+			.containsExactly(new Fare(25, List.of(100L), null, new BigDecimal("2.50"), "a \"1.0\" $1", null));
 	}
 
 	@Test
@@ -279,7 +283,7 @@ class PayloadTests {
 		assertThat(QUEUES.now()).isBetween(due, due.plusSeconds(1));
 	}
 
-	record Fare(int cents, List<Long> stops, LocalDate day, BigDecimal tip, String note) {
+	record Fare(int cents, List<Long> stops, LocalDate day, BigDecimal tip, String note, Map<String, Integer> shares) {
 	}
 
 	record Trip(String card) {

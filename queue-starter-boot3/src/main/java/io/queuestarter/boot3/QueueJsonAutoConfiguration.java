@@ -121,7 +121,8 @@ public final class QueueJsonAutoConfiguration {
 						&& !(error.getCause() instanceof JsonParseException)) {
 					return mismatch.getPath()
 						.stream()
-						.<Object>map((step) -> (step.getFieldName() != null) ? step.getFieldName() : step.getIndex())
+						.<Object>map(
+								(step) -> JsonPayloads.stepOf(step.getFrom(), step.getFieldName(), step.getIndex()))
 						.toList();
 				}
 				return null;

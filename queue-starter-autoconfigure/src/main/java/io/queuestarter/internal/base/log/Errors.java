@@ -39,11 +39,18 @@ public final class Errors {
 		.compile("Cannot convert from \\[[^\\]]{1,200}\\] to \\[[^\\]]{1,200}\\]"
 				+ "|Request could not be sent|Missing header '[^']{1,100}'|Header '[^']{1,100}' must be [^,]{1,100}"
 				+ "|(POST [^ ]{1,200}|[\\w./-]{1,300} on [^ ]{1,100}) (failed|answered \\w{1,30})"
-				+ "|The (key|value) (is not valid \\w+ for|does not fit) [\\w.$<>,? \\[\\]]{1,200}('[\\w.\\[\\]-]{1,100}')?"
+				+ "|The (key|value) (is not valid \\w+ for|does not fit) [\\w.$<>,? \\[\\]]{1,200}('[\\w.*\\[\\]-]{1,100}')?"
 				+ "|The value (is not valid UTF-8|is a JSON array)[^\\n]{1,400}"
 				+ "|The record's type is [^ ]{1,500}, but the handler takes [^\\n]{1,700}"
 				+ "|Lane '[^']{1,100}' is not served here(: header '[^']{1,100}')?"
 				+ "|The record is a tombstone[^.]{1,200}|No @KafkaHandler method of [^,]{1,200}|An interceptor changed [^.]{1,200}");
+
+	/**
+	 * The packages that write such messages. One that the application has written may
+	 * only look alike, as {@code Charge on 4111111111111111 failed} does.
+	 */
+	private static final List<String> SAFE_WRITERS = List.of("io.queuestarter.internal.",
+			"org.springframework.messaging.", "org.springframework.kafka.");
 
 	private Errors() {
 	}
@@ -98,7 +105,12 @@ public final class Errors {
 	private static @Nullable String safeMessageOf(Throwable error) {
 		String message = error.getMessage();
 		Matcher part = SAFE_MESSAGE.matcher((message != null) ? message : "");
-		return part.lookingAt() ? part.group() : null;
+		return (part.lookingAt() && hasSafeWriter(error)) ? part.group() : null;
+	}
+
+	private static boolean hasSafeWriter(Throwable error) {
+		StackTraceElement[] frames = error.getStackTrace();
+		return frames.length > 0 && SAFE_WRITERS.stream().anyMatch(frames[0].getClassName()::startsWith);
 	}
 
 	/** Returns the cause of an exception. Never throws. */

@@ -5,6 +5,7 @@ import java.util.Objects;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,6 +41,16 @@ class ErrorsTests {
 				new StackTraceElement("com.shop.Orders", "place", "Orders.java", 7) });
 
 		assertThat(Errors.describe(error)).endsWith(" at com.shop.Orders.place(Orders.java:7)");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "com.shop.Orders, false", "org.springframework.util.Assert, false",
+			"io.queuestarter.internal.spring.push.Answer, true" })
+	void messageThatLooksSafeIsToldOnlyIfTheStarterWroteIt(String writer, boolean isTold) {
+		IllegalStateException error = new IllegalStateException("Charge on 4711 failed");
+		error.setStackTrace(new StackTraceElement[] { new StackTraceElement(writer, "run", null, -1) });
+
+		assertThat(Errors.describe(error).contains("4711")).isEqualTo(isTold);
 	}
 
 	@Test

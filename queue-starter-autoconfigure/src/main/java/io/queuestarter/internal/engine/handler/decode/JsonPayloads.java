@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.handler.decode;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,17 @@ public interface JsonPayloads {
 	 */
 	default @Nullable List<Object> fieldOf(Exception error) {
 		return null;
+	}
+
+	/**
+	 * One element of {@link #fieldOf}. The key of a map is data of the record, and the
+	 * path goes into logs and reports, so an asterisk stands for it.
+	 * @param container the object that was being read, or its class
+	 */
+	static Object stepOf(@Nullable Object container, @Nullable String name, int index) {
+		boolean isMap = container instanceof Map<?, ?>
+				|| (container instanceof Class<?> type && Map.class.isAssignableFrom(type));
+		return (name == null) ? index : isMap ? "*" : name;
 	}
 
 	/** The application's mapper bean, or null if it is unknown. */
