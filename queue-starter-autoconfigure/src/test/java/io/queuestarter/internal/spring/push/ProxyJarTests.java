@@ -52,13 +52,13 @@ class ProxyJarTests {
 		RigService billing = RigService.on(CompanyRig.standard()).grantAll();
 		RigService ratings = RigService.on(CompanyRig.standard()).grant(billing.name(), (resource, operation) -> true);
 		writeLoginJar();
-		Path hosts = Files.writeString(this.folder.resolve("hosts"), "127.0.0.1 localhost billing.test\n");
+		Path hosts = Files.writeString(this.folder.resolve("hosts"), "127.0.0.1 localhost billing.test billing_api\n");
 		Keys keys = Keys.create(this.folder.resolve("keys"), "localhost");
 		try (HttpService http = new HttpService().answering(HttpService.status(422));
 				HttpService https = new HttpService(keys.server());
 				HttpService tokens = new HttpService().answering(HttpService.token("abc", 3600));
 				GrpcService grpc = new GrpcService()) {
-			String first = queue(Charges.ID, billing, http.url());
+			String first = queue(Charges.ID, billing, "http://billing_api:" + http.port());
 			ProxyJar.write(this.folder, file(billing, first));
 			try (ProxyJar open = new ProxyJar(this.folder, with(hosts));
 					ProxyJar guarded = new ProxyJar(this.folder,
