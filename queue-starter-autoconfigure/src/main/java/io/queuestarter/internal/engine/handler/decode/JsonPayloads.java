@@ -69,7 +69,7 @@ public interface JsonPayloads {
 	static Object stepOf(@Nullable Object container, @Nullable String name, int index) {
 		boolean isMap = container instanceof Map<?, ?>
 				|| (container instanceof Class<?> type && Map.class.isAssignableFrom(type));
-		return (name == null) ? index : isMap ? "*" : name;
+		return (name != null) ? (isMap ? "*" : name) : index;
 	}
 
 	/** The application's mapper bean, or null if it is unknown. */
