@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.time.Instant;
 import java.util.List;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -94,6 +95,20 @@ class DeniedControlGroupTests {
 		this.world.finish(10_000);
 
 		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1);
+	}
+
+	/** A container that is stopped during a poll drops the result. */
+	@Test
+	void firstCommitOfAPauseSkipsNoRecordOfTheLastPoll() {
+		List<Trip> trips = send(8);
+		this.world.instances.forEach((instance) -> assertThat(instance.pollOnce()).isNotEmpty());
+		this.operator.pause("");
+
+		restartDenied();
+		this.world.run(5_000);
+
+		assertThat(trips).allMatch((trip) -> trip.starts.isEmpty());
+		assertThat(this.world.kafka.commits.values()).extracting(OffsetAndMetadata::offset).containsExactly(0L, 0L);
 	}
 
 	private void restartDenied() {

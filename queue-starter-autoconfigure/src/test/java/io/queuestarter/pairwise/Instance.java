@@ -274,7 +274,7 @@ final class Instance {
 	}
 
 	/** After the failures that a test has caused, the container polls again. */
-	private ConsumerRecords<byte[], byte[]> pollOnce() {
+	ConsumerRecords<byte[], byte[]> pollOnce() {
 		this.waits = 0;
 		try {
 			return this.consumer.poll(Duration.ZERO);

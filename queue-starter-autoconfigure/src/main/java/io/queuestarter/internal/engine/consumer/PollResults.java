@@ -63,6 +63,16 @@ final class PollResults {
 		}
 	}
 
+	/**
+	 * The first offset that has not been passed on, or -1 if it is unknown. The
+	 * consumer's own position is after any records that the container has dropped.
+	 */
+	long positionOf(TopicPartition partition) {
+		ConsumerRecords<byte[], byte[]> dropped = this.awaitingListener;
+		return (dropped != null && dropped.partitions().contains(partition))
+				? dropped.records(partition).get(0).offset() : this.positions.of(partition);
+	}
+
 	/** Seeks back to the records of the last poll if they never reached the listener. */
 	void seekBackToDropped() {
 		ConsumerRecords<byte[], byte[]> dropped = this.awaitingListener;

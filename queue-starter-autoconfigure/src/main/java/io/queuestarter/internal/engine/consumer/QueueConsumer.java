@@ -417,7 +417,7 @@ public final class QueueConsumer {
 		this.rebalances.askAgainIfDue();
 		this.deniedTopics.askIfDue(now);
 		this.retentionLoss.checkPositionsIfDue(now);
-		this.starter.notePositions(this.positions);
+		this.starter.notePositions(this.positions::of);
 	}
 
 	/**
@@ -579,7 +579,7 @@ public final class QueueConsumer {
 	void leave(Runnable afterCalls) {
 		boolean interrupted = Thread.interrupted();
 		try {
-			this.rebalances.leave(afterCalls);
+			this.rebalances.leave(this.results::positionOf, afterCalls);
 		}
 		finally {
 			this.crashSearch.close();

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -299,7 +300,7 @@ public final class PartitionStarter {
 	 * owner would start at the end again, and skip the records sent in between. A pause
 	 * also needs a commit, for its mark.
 	 */
-	public void notePositions(Positions positions) {
+	public void notePositions(ToLongFunction<TopicPartition> positions) {
 		if (this.queue.marksPauses()) {
 			for (OwnedPartition partition : this.intake.partitions()) {
 				if (partition.ranges().watermark() < 0 && partition.role().allowsSkipping()) {
@@ -312,7 +313,7 @@ public final class PartitionStarter {
 			if (partition == null || partition.reader().expectedPosition() >= 0) {
 				return true;
 			}
-			long position = positions.of(id);
+			long position = positions.applyAsLong(id);
 			if (position >= 0) {
 				this.intake.flowControl().reached(partition.reader(), position);
 				// At once, because the last commit may follow without another poll.

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.ToLongFunction;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.KafkaException;
@@ -12,7 +13,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
@@ -157,14 +157,15 @@ public final class RebalanceHandler {
 	/**
 	 * Drains and commits all partitions before the consumer leaves its group. Must not
 	 * throw, because the consumer has to be closed, or its sockets leak.
+	 * @param positions the first offset of a partition that the queue has not received
 	 */
-	public void leave(Runnable afterCalls) {
+	public void leave(ToLongFunction<TopicPartition> positions, Runnable afterCalls) {
 		try {
 			List<TopicPartition> all = this.intake.partitions().stream().map(OwnedPartition::id).toList();
 			this.starter.waiting().clear();
 			// A pause may have come during the last poll.
 			if (this.queue.marksPauses()) {
-				this.starter.notePositions(new Positions(this.consumer));
+				this.starter.notePositions(positions);
 			}
 			this.revoker.leave(close(all), afterCalls);
 			this.snapshot.run();
