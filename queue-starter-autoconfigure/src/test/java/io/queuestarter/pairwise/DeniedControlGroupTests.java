@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -109,6 +110,25 @@ class DeniedControlGroupTests {
 
 		assertThat(trips).allMatch((trip) -> trip.starts.isEmpty());
 		assertThat(this.world.kafka.commits.values()).extracting(OffsetAndMetadata::offset).containsExactly(0L, 0L);
+	}
+
+	/** A mirror may keep the commit of a pause long after its end. */
+	@Test
+	void markThatAMirrorHasCopiedStopsNoRecord() {
+		this.operator.pause("");
+		this.world.isWatched = false;
+		List.copyOf(this.world.instances).forEach(this.world::leave);
+		this.world.kafka.ids.put(World.TOPIC, new Uuid(7, 7));
+
+		// The first commits come before the answer about the control group.
+		this.world.kafka.silentGroup = World.GROUP + ".control";
+		restartDenied();
+		this.world.run(2_000);
+		this.world.kafka.silentGroup = null;
+		List<Trip> trips = send(8);
+		this.world.run(10_000);
+
+		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1);
 	}
 
 	private void restartDenied() {

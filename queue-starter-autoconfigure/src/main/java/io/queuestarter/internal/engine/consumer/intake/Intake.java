@@ -30,7 +30,6 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
-import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.PauseMark;
 
@@ -158,9 +157,7 @@ public final class Intake {
 		Progress progress = supportsKeys ? stored : withoutDeferred(partition, stored);
 		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
 		ranges.markCopiesWith(() -> this.copyMarks.apply(partition.topic()));
-		ranges.markPausesWith(
-				(committed != null) ? AckedSetText.pausesIn(committed.offset(), committed.metadata()) : List.of(),
-				() -> this.pauseMarks.apply(partition));
+		ranges.markPausesWith(() -> this.pauseMarks.apply(partition));
 		openRanges(partition, progress, ranges);
 		if (this.deferring != Deferring.UNSUPPORTED) {
 			ranges.setDeferredOfSources(this.deferredKeys);

@@ -37,6 +37,7 @@ import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
@@ -363,6 +364,12 @@ public final class PartitionStarter {
 		OwnedPartition owned = this.intake.begin(partition,
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
 				this.recreatedTopics.incarnationOf(partition));
+		if (committed != null) {
+			// With the next stamp, a mark that a mirror has copied would count as ours.
+			AckedSetText.read(committed.offset(), committed.metadata())
+				.filter((text) -> text.stamp().fits(this.recreatedTopics.identityOf(partition), partition.partition()))
+				.ifPresent((text) -> owned.ranges().inheritPauses(text.pauses()));
+		}
 		Handovers handovers = this.queue.handovers();
 		if (progress.mark() instanceof HandoverMark handover && handovers != null) {
 			owned.ranges()

@@ -459,12 +459,15 @@ public final class PartitionRanges implements RecordHolder {
 
 	/**
 	 * Sets who knows the marks of pauses for each commit.
-	 * @param found those in the commit from which the partition starts
 	 * @param inForce returns {@code null} while the pauses are unknown
 	 */
-	public void markPausesWith(List<PauseMark> found, Supplier<@Nullable List<PauseMark>> inForce) {
-		this.pauses = found;
+	public void markPausesWith(Supplier<@Nullable List<PauseMark>> inForce) {
 		this.pausesInForce = inForce;
+	}
+
+	/** Sets the marks of the commit from which the partition starts. */
+	public void inheritPauses(List<PauseMark> found) {
+		this.pauses = found;
 	}
 
 	/**
