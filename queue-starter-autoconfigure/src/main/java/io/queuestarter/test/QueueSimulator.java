@@ -153,7 +153,9 @@ public final class QueueSimulator implements AutoCloseable {
 		// The check would reject the settings of the application's queues that are not
 		// simulated.
 		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterPropertiesCheck"));
-		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterBackgroundTasks"));
+		created.addBeanFactoryPostProcessor(
+				(factory) -> Stream.of("queueStarterBackgroundTasks", "queueStarterMessagePolicy")
+					.forEach(created::removeBeanDefinition));
 		created.registerBean(Inbox.class, () -> {
 			SimulatedInbox inbox = new SimulatedInbox();
 			return new Inbox(inbox, inbox, List::of, this.clock);
