@@ -163,6 +163,21 @@ class TypedHeaderTests {
 	}
 
 	@Test
+	void largeDoubleWithoutAFractionIsAWholeNumber() {
+		send("typed", mapped("long", 1.8e12)).awaitProcessed();
+
+		assertThat(HANDLERS.got).containsExactly("1800000000000");
+		assertThat(send("typed", mapped("long", 1e18)).awaitDeadLettered().reason()).isEqualTo("unprocessable");
+	}
+
+	@Test
+	void handlerMayChangeAList() {
+		send("sorting", mapped("tags", new ArrayList<>(List.of("b", "a")))).awaitProcessed();
+
+		assertThat(HANDLERS.got).containsExactly("a", "b");
+	}
+
+	@Test
 	void emptyValueTakesTheDefaultButIsNeverFalse() {
 		send("primitives", (headers) -> headers.add("n", utf8("1")).add("n", utf8("1234")).add("size", utf8("")))
 			.awaitProcessed();
@@ -295,6 +310,12 @@ class TypedHeaderTests {
 		void primitives(String trip, @Header(required = false) int n, @Header(defaultValue = "5") long size,
 				@Header(required = false) boolean urgent) {
 			this.got.add(n + " " + size + " " + urgent);
+		}
+
+		@QueueListener(id = "sorting", topics = "sorting", groupId = "sorting")
+		void sorting(String trip, @Header List<String> tags) {
+			tags.sort(null);
+			this.got.addAll(tags);
 		}
 
 		@KafkaListener(id = "adopted", topics = "adopted", properties = { "value.deserializer=${deserializer}",

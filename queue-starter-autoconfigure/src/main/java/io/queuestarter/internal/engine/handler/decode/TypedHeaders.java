@@ -1,13 +1,17 @@
 package io.queuestarter.internal.engine.handler.decode;
 
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -145,7 +149,10 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		TypeDescriptor element = (value instanceof List && target.isCollection()) ? target.getElementTypeDescriptor()
 				: null;
 		if (element != null) {
-			return ((List<?>) value).stream().map((each) -> (each != null) ? convert(each, element) : null).toList();
+			// The handler may change the list, as in a plain listener.
+			return ((List<?>) value).stream()
+				.map((each) -> (each != null) ? convert(each, element) : null)
+				.collect(Collectors.toCollection(ArrayList::new));
 		}
 		if (type.isInstance(value)) {
 			return value;
@@ -163,11 +170,19 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 			return (bytes != null) ? fromText(textOf((byte[]) bytes), target, true) : null;
 		}
 		// Spring would cut 12.5 to 12.
-		if (value instanceof Number && isNumber(type)) {
-			return fromText(value.toString(), target, false);
+		if (value instanceof Number number && isNumber(type)) {
+			return fromText(isWhole(type) ? asDigits(number) : number.toString(), target, false);
 		}
 		return (type != byte[].class && this.spring.canConvert(TypeDescriptor.forObject(value), target))
 				? bySpring(value, target) : fromText(value.toString(), target, false);
+	}
+
+	/** Java writes a {@code double} of ten million as 1.0E7, although it is whole. */
+	private static String asDigits(Number number) {
+		double value = number.doubleValue();
+		boolean isFloating = (number instanceof Double || number instanceof Float) && Double.isFinite(value);
+		return (isFloating && JsonPayloads.isWhole(BigDecimal.valueOf(value))) ? Long.toString(number.longValue())
+				: number.toString();
 	}
 
 	private @Nullable Object fromBytes(byte[] bytes, TypeDescriptor target) {
@@ -247,14 +262,18 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		return Number.class.isAssignableFrom(type);
 	}
 
+	private static boolean isWhole(Class<?> type) {
+		return WIDTHS.containsKey(type) || type == BigInteger.class;
+	}
+
 	/** As in a payload, a whole number may be written as 25.0. */
 	private @Nullable Object toNumber(String text, TypeDescriptor target) {
 		// Spring removes all white space from a number, and would read "1 2" as 12.
 		if (NOT_ONE_NUMBER.matcher(text).find()) {
 			throw new IllegalArgumentException("Several numbers");
 		}
-		boolean isWhole = WIDTHS.containsKey(target.getObjectType());
-		Object number = bySpring(isWhole ? ZERO_FRACTION.matcher(text).replaceFirst("") : text, target);
+		Object number = bySpring(isWhole(target.getObjectType()) ? ZERO_FRACTION.matcher(text).replaceFirst("") : text,
+				target);
 		if (((number instanceof Double wide && wide.isInfinite())
 				|| (number instanceof Float narrow && narrow.isInfinite())) && !text.endsWith("Infinity")) {
 			throw new IllegalArgumentException("Out of range");
