@@ -1,12 +1,13 @@
 package io.queuestarter.internal.spring.push;
 
 import java.nio.charset.StandardCharsets;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
+
+import io.queuestarter.internal.base.names.JsonEscapes;
 
 /**
  * Removes the quotes that Spring's {@code KafkaTemplate} puts around the values of
@@ -20,7 +21,7 @@ final class QuotedHeaders {
 	/** A JSON string, or a text in single quotes. */
 	private static final Pattern QUOTED = Pattern.compile("\\s*+(?:\"((?:[^\"\\\\]++|\\\\.)*+)\"|'([^']*+)')\\s*+");
 
-	private static final Pattern ESCAPE = Pattern.compile("\\\\(u[0-9a-fA-F]{4}|[\"\\\\/bfnrt])");
+	private static final Pattern QUOTED_MEDIA_TYPE = Pattern.compile("\"[\\w.+*-]++/[\\w.+*-]++(;.*)?\"");
 
 	private QuotedHeaders() {
 	}
@@ -36,29 +37,26 @@ final class QuotedHeaders {
 		if (!quoted.matches() || text.indexOf('\uFFFD') >= 0) {
 			return value;
 		}
-		String inner = (quoted.group(1) != null) ? ESCAPE.matcher(quoted.group(1)).replaceAll(QuotedHeaders::unescaped)
-				: quoted.group(2);
+		String inner = (quoted.group(1) != null) ? JsonEscapes.decode(quoted.group(1)) : quoted.group(2);
 		return inner.getBytes(StandardCharsets.UTF_8);
 	}
 
-	private static String unescaped(MatchResult escape) {
-		String code = escape.group(1);
-		return Matcher.quoteReplacement(switch (code.charAt(0)) {
-			case 'u' -> Character.toString(Integer.parseInt(code.substring(1), 16));
-			case '/' -> code;
-			default -> escape.group().translateEscapes();
-		});
-	}
-
 	/**
-	 * Whether Spring says that it has written a header, and has put it in quotes.
-	 * Otherwise they may be a part of the value, as in an {@code If-Match}.
+	 * Whether Spring has put a header in quotes. Otherwise they may be a part of the
+	 * value, as in an {@code If-Match}. Spring adds none to a {@code String}, but also
+	 * lists a media type as one.
 	 */
 	static boolean isQuotedBySpring(Header header, Headers all) {
 		byte[] value = header.value();
 		Header types = (value != null && value.length > 0 && value[0] == '"') ? all.lastHeader(TYPES) : null;
-		return types != null && types.value() != null
-				&& new String(types.value(), StandardCharsets.UTF_8).contains("\"" + header.key() + "\":");
+		if (types == null || types.value() == null) {
+			return false;
+		}
+		String listed = new String(types.value(), StandardCharsets.UTF_8);
+		String entry = "\"" + header.key() + "\":";
+		return listed.contains(entry + "\"java.lang.String\"")
+				? QUOTED_MEDIA_TYPE.matcher(new String(value, StandardCharsets.UTF_8)).matches()
+				: listed.contains(entry);
 	}
 
 }

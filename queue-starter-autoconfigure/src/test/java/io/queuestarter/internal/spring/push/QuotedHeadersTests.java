@@ -1,10 +1,16 @@
 package io.queuestarter.internal.spring.push;
 
 import java.nio.charset.StandardCharsets;
+import java.time.DayOfWeek;
 
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.kafka.support.converter.MessagingMessageConverter;
+import org.springframework.messaging.support.MessageBuilder;
+import org.springframework.util.MimeType;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.testkit.Fuzz;
@@ -34,6 +40,22 @@ class QuotedHeadersTests {
 	@ValueSource(strings = { "text/plain; charset=\"utf-8\"", "\"a\", \"b\"", "\"", "W/\"abc\"", "" })
 	void quotesThatDoNotEncloseTheValueStay(String value) {
 		assertThat(QuotedHeaders.unquoted(bytes(value))).isEqualTo(bytes(value));
+	}
+
+	@Test
+	void onlyQuotesThatSpringHasAddedAreTakenForItsOwn() {
+		Headers headers = new MessagingMessageConverter()
+			.fromMessage(MessageBuilder.withPayload("trip")
+				.setHeader("If-Match", "\"v1\"")
+				.setHeader("Accept", MimeType.valueOf("text/plain;charset=UTF-8"))
+				.setHeader("day", DayOfWeek.MONDAY)
+				.build(), "trips")
+			.headers()
+			.add("ETag", bytes("\"v1\""));
+
+		assertThat(headers).filteredOn((header) -> QuotedHeaders.isQuotedBySpring(header, headers))
+			.extracting(Header::key)
+			.containsExactlyInAnyOrder("Accept", "day");
 	}
 
 	@Test

@@ -7,9 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+
+import io.queuestarter.internal.base.names.JsonEscapes;
 
 /**
  * Finds the tokens of JSON in UTF-8 by their indexes, without creating values. It accepts
@@ -21,8 +20,6 @@ final class JsonText {
 	private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
 	private static final long EACH_BYTE = 0x0101010101010101L;
-
-	private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u(\\p{XDigit}{4})|([\"'/\\\\]))");
 
 	private final byte[] bytes;
 
@@ -181,20 +178,12 @@ final class JsonText {
 		return Math.min(index + 1, this.bytes.length);
 	}
 
-	/**
-	 * The text of a name or value, without its quotes. Escapes for control characters,
-	 * such as {@code \n}, stay as they are.
-	 */
+	/** The text of a name or value, without its quotes and escapes. */
 	String text(int start, int end) {
 		int quotes = (isQuoted(start) && end - start > 1) ? 1 : 0;
 		String raw = (end > start)
 				? new String(this.bytes, start + quotes, end - start - 2 * quotes, StandardCharsets.UTF_8) : "";
-		return (raw.indexOf('\\') < 0) ? raw : ESCAPE.matcher(raw).replaceAll(JsonText::unescape);
-	}
-
-	private static String unescape(MatchResult escape) {
-		return Matcher.quoteReplacement((escape.group(1) != null)
-				? Character.toString(Integer.parseInt(escape.group(1), 16)) : escape.group(2));
+		return JsonEscapes.decode(raw);
 	}
 
 	/** The field whose name starts at an index. */
