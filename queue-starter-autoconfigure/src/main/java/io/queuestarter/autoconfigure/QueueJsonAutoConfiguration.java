@@ -110,7 +110,7 @@ public final class QueueJsonAutoConfiguration {
 						&& !(error instanceof InputCoercionException);
 				return (error instanceof JacksonException mismatch && !isMalformed) ? mismatch.getPath()
 					.stream()
-					.<Object>map((step) -> JsonPayloads.stepOf(step.from(), step.getPropertyName(), step.getIndex()))
+					.<Object>map((step) -> stepOf(step.from(), step.getPropertyName(), step.getIndex()))
 					.toList() : null;
 			}
 

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.google.protobuf.Timestamp;
@@ -68,7 +70,9 @@ class PayloadTests {
 			value = { "{\"cents\":25.99}|cents", "{\"cents\":25.0,\"stops\":[1,2.5]}|stops[1]",
 					"{\"cents\":1e-1}|cents", "{\"cents\":1,\"stops\":[9007199254740993.0]}|stops[0]",
 					"{\"cents\":1,\"day\":\"24.12.2026\"}|day", "{\"cents\":99999999999}|cents",
-					"{\"cents\":\"many\"}|cents", "{\"cents\":1,\"shares\":{\"4111111111111111\":\"many\"}}|shares.*" })
+					"{\"cents\":\"many\"}|cents", "{\"cents\":1,\"shares\":{\"4111111111111111\":\"many\"}}|shares.*",
+					"{\"cents\":1,\"extras\":{\"4111111111111111\":\"many\"}}|extras.*",
+					"{\"cents\":1,\"extras\":{\"toll\":\"many\"}}|extras.toll" })
 	void valueThatDoesNotFitNamesItsField(String json, String field) {
 		TestRecord fare = QUEUES.send("fares", json).awaitDeadLettered();
 
@@ -83,7 +87,7 @@ class PayloadTests {
 			.awaitProcessed();
 
 		assertThat(RECEIVED)
-			.containsExactly(new Fare(25, List.of(100L), null, new BigDecimal("2.50"), "a \"1.0\" $1", null));
+			.containsExactly(new Fare(25, List.of(100L), null, new BigDecimal("2.50"), "a \"1.0\" $1", null, null));
 	}
 
 	@Test
@@ -283,7 +287,17 @@ class PayloadTests {
 		assertThat(QUEUES.now()).isBetween(due, due.plusSeconds(1));
 	}
 
-	record Fare(int cents, List<Long> stops, LocalDate day, BigDecimal tip, String note, Map<String, Integer> shares) {
+	record Fare(int cents, List<Long> stops, LocalDate day, BigDecimal tip, String note, Map<String, Integer> shares,
+			Extras extras) {
+	}
+
+	static class Extras {
+
+		public int toll;
+
+		@JsonAnySetter
+		final Map<String, Integer> others = new HashMap<>();
+
 	}
 
 	record Trip(String card) {

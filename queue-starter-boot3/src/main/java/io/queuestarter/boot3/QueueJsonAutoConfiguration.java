@@ -121,8 +121,7 @@ public final class QueueJsonAutoConfiguration {
 						&& !(error.getCause() instanceof JsonParseException)) {
 					return mismatch.getPath()
 						.stream()
-						.<Object>map(
-								(step) -> JsonPayloads.stepOf(step.getFrom(), step.getFieldName(), step.getIndex()))
+						.<Object>map((step) -> stepOf(step.getFrom(), step.getFieldName(), step.getIndex()))
 						.toList();
 				}
 				return null;

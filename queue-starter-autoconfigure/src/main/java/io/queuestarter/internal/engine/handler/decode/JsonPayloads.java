@@ -62,14 +62,18 @@ public interface JsonPayloads {
 	}
 
 	/**
-	 * One element of {@link #fieldOf}. The key of a map is data of the record, and the
-	 * path goes into logs and reports, so an asterisk stands for it.
+	 * One element of {@link #fieldOf}. The key of a map or of a {@code @JsonAnySetter} is
+	 * data of the record, and the path goes into logs and reports, so an asterisk stands
+	 * for it.
 	 * @param container the object that was being read, or its class
 	 */
-	static Object stepOf(@Nullable Object container, @Nullable String name, int index) {
-		boolean isMap = container instanceof Map<?, ?>
-				|| (container instanceof Class<?> type && Map.class.isAssignableFrom(type));
-		return (name != null) ? (isMap ? "*" : name) : index;
+	default Object stepOf(@Nullable Object container, @Nullable String name, int index) {
+		if (container == null || name == null) {
+			return (name != null) ? name : index;
+		}
+		Class<?> type = (container instanceof Class<?> given) ? given : container.getClass();
+		FieldNames names = fieldNames();
+		return (Map.class.isAssignableFrom(type) || (names != null && names.takesAsKey(type, name))) ? "*" : name;
 	}
 
 	/** The application's mapper bean, or null if it is unknown. */

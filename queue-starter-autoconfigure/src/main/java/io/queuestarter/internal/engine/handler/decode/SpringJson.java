@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,8 +97,10 @@ final class SpringJson {
 		return corrected;
 	}
 
-	private @Nullable Type typeFor(Object deserializer, @Nullable Object function, String topic, Headers headers,
+	private @Nullable Type typeFor(Object deserializer, @Nullable Object function, String topic, Headers original,
 			byte[] json) {
+		// The function may remove a header that it needs when the deserializer calls it.
+		Headers headers = (function != null) ? new RecordHeaders(original.toArray()) : original;
 		try {
 			Object type = (function != null && this.resolve != null)
 					? ReflectionUtils.invokeMethod(this.resolve, function, topic, json, headers) : null;

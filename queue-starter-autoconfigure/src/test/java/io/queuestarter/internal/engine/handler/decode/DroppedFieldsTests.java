@@ -232,11 +232,14 @@ class DroppedFieldsTests {
 			for (String queue : List.of("single", "batch", "record", "deserializer", "wrapped", "function")) {
 				readsSimilarNames(queues, queue, handlers);
 			}
+			ProducerRecord<byte[], byte[]> marked = new ProducerRecord<>("function", utf8("{'amountCents':9}"));
+			marked.headers().add("fare", null);
+			queues.send(marked).awaitProcessed();
 			ProducerRecord<byte[], byte[]> keyed = new ProducerRecord<>("key", utf8("{'amount_cents':8}"), utf8("a"));
 			keyed.headers().add("__Key_TypeId__", utf8(Fare.class.getName()));
 			queues.send(keyed).awaitProcessed();
 
-			assertThat(handlers.fares).containsExactly(new Fare(8));
+			assertThat(handlers.fares).containsExactly(new Fare(9), new Fare(8));
 			assertThat(handlers.letters).containsExactly(new Tolerant("a"));
 			assertThat(
 					queues.send("single", "{\"payload\":{\"amountCents\":1}}").awaitDeadLettered().exceptionMessage())
@@ -286,9 +289,14 @@ class DroppedFieldsTests {
 		private Types() {
 		}
 
-		/** Chooses the type by the sender's name of a field. */
+		/**
+		 * Chooses the type by the sender's name of a field, or by a header that it
+		 * removes.
+		 */
 		public static JavaType of(String topic, byte[] json, Headers headers) {
-			boolean isFare = new String(json, StandardCharsets.UTF_8).contains("amount_cents");
+			boolean isFare = new String(json, StandardCharsets.UTF_8).contains("amount_cents")
+					|| headers.lastHeader("fare") != null;
+			headers.remove("fare");
 			return TypeFactory.defaultInstance().constructType(isFare ? Fare.class : Trip.class);
 		}
 

@@ -46,12 +46,11 @@ record FieldMatch(Spellings spellings, Map<Slot, Field> misnamed, List<String> u
 			List<Slot> slots = spellings.resembling(field).stream().distinct().filter(free::contains).toList();
 			Field earlier = slots.isEmpty() ? null : misnamed.putIfAbsent(slots.get(0), field);
 			if (slots.size() > 1) {
-				conflict = at(slots.get(0)) + "The field '" + Text.printable(field.name())
+				conflict = at(slots.get(0).name()) + "The field '" + Text.printable(field.name())
 						+ "' resembles both that property and '" + slots.get(1).name() + "'";
 			}
 			else if (earlier != null && !earlier.hasValueOf(field)) {
-				conflict = at(slots.get(0)) + "The fields '" + Text.printable(earlier.name()) + "' and '"
-						+ Text.printable(field.name()) + "' both resemble that property, and have different values";
+				conflict = differing(slots.get(0).name(), earlier, field);
 			}
 			else if (slots.isEmpty() && !spellings.bean().takesAnyField()) {
 				dropped.put(field.name(), field);
@@ -61,8 +60,14 @@ record FieldMatch(Spellings spellings, Map<Slot, Field> misnamed, List<String> u
 		return new FieldMatch(spellings, misnamed, free.stream().map(Slot::name).toList(), dropped, conflict);
 	}
 
-	private static String at(Slot slot) {
-		return "at field '" + slot.name() + "'. ";
+	/** Describes two fields that compete for a property. */
+	static String differing(String property, Field first, Field second) {
+		return at(property) + "The fields '" + Text.printable(first.name()) + "' and '" + Text.printable(second.name())
+				+ "' both resemble that property, and have different values";
+	}
+
+	private static String at(String property) {
+		return "at field '" + property + "'. ";
 	}
 
 	Class<?> type() {

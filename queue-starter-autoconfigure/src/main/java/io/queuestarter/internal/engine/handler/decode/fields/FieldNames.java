@@ -24,7 +24,7 @@ public final class FieldNames {
 
 	private final Map<Type, Shape> roots = new ConcurrentHashMap<>();
 
-	private final Map<JsonType, Shape> shapes = new ConcurrentHashMap<>();
+	private final Shapes shapes = new Shapes();
 
 	private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
@@ -59,17 +59,22 @@ public final class FieldNames {
 		return new FieldWalk(json, rootOf(type), false).envelope();
 	}
 
+	/**
+	 * Whether a class takes a field as one of any name, as with {@code @JsonAnySetter},
+	 * and not as a property.
+	 */
+	public boolean takesAsKey(Class<?> type, String name) {
+		Spellings bean = rootOf(type).ownProperties();
+		return bean != null && bean.bean().takesAnyField() && bean.taking(name) == null;
+	}
+
 	private Shape rootOf(Type type) {
 		Shape root = this.roots.get(type);
 		if (root == null) {
-			root = new Shape(describe(type), this::shapeOf);
+			root = new Shape(describe(type), this.shapes);
 			this.roots.put(type, root);
 		}
 		return root;
-	}
-
-	private Shape shapeOf(JsonType type) {
-		return this.shapes.computeIfAbsent(type, (same) -> new Shape(type, this::shapeOf));
 	}
 
 	private @Nullable JsonType describe(Type type) {

@@ -40,9 +40,10 @@ final class FieldWalk {
 
 	private final JsonText json;
 
-	private final boolean keepsOriginals;
-
 	private final List<Edit> edits = new ArrayList<>();
+
+	/** Whether a misnamed field at the current place also stays under its own name. */
+	private boolean keepsOriginals;
 
 	private int depth;
 
@@ -123,6 +124,8 @@ final class FieldWalk {
 		Spellings bean = parts.bean();
 		Shape element = parts.element();
 		Shape.Subtypes subtypes = parts.subtypes();
+		boolean keptOriginals = this.keepsOriginals;
+		this.keepsOriginals |= parts.isWatched();
 		this.depth++;
 		int end;
 		if (bean != null && kind == '{') {
@@ -139,6 +142,7 @@ final class FieldWalk {
 			end = this.json.end(start);
 		}
 		this.depth--;
+		this.keepsOriginals = keptOriginals;
 		return end;
 	}
 
@@ -186,8 +190,7 @@ final class FieldWalk {
 			return;
 		}
 		match.misnamed().forEach((slot, field) -> {
-			// A @JsonAnySetter may need the field, too.
-			if (this.keepsOriginals || bean.bean().takesAnyField()) {
+			if (this.keepsOriginals || bean.needs(field.name())) {
 				keep(field, match);
 			}
 			int quotes = this.json.isQuoted(field.start()) ? 1 : 0;
@@ -236,7 +239,7 @@ final class FieldWalk {
 		int first = this.json.next(start + 1);
 		boolean isObject = this.json.at(start) == '{';
 		if (place.isExternal() && parent >= 0) {
-			Field id = idField(parent, place.field());
+			Field id = idField(parent, place, null);
 			return value(start, shape.subtype(subtypes, (id != null) ? id.text() : null));
 		}
 		if (isObject ? place.inclusion().equals("WRAPPER_OBJECT") : this.json.isQuoted(first)) {
@@ -249,8 +252,8 @@ final class FieldWalk {
 		if (place.inclusion().equals(JsonType.TypeId.DEDUCED)) {
 			return value(start, deduce(this.json.fields(start), subtypes));
 		}
-		Field id = idField(start, place.field());
-		if (id != null && !id.name().equals(place.field())) {
+		Field id = idField(start, place, subtypes.fallback().parts().bean());
+		if (id != null && !place.isIn(id.name())) {
 			// The field also stays, because a property may have its name.
 			this.edits.add(new Edit(start + 1, start + 1, '"' + escape(place.field()) + "\":", id.value(), id.end()));
 		}
@@ -258,34 +261,49 @@ final class FieldWalk {
 				(id != null) ? place.field() : null);
 	}
 
-	/** The field with a name, or else the first with a text that resembles it. */
-	private @Nullable Field idField(int object, String name) {
+	/**
+	 * The field with the id of a subtype, or else one with a text that resembles it.
+	 * @param fallback the class that is read without an id, whose own fields are no id
+	 */
+	private @Nullable Field idField(int object, JsonType.TypeId place, @Nullable Spellings fallback) {
 		int index = this.json.next(object + 1);
 		while (this.json.hasItem(index)) {
 			Field field = this.json.field(index);
-			if (field.name().equals(name)) {
+			if (place.isIn(field.name())) {
 				return field;
 			}
 			index = this.json.next(field.end());
 		}
-		String folded = Spellings.fold(name);
-		return this.json.fields(object)
-			.stream()
+		String folded = Spellings.fold(place.field());
+		List<Field> alike = strangeTo(fallback, this.json.fields(object)).stream()
 			.filter((field) -> this.json.isQuoted(field.value()) && Spellings.fold(field.name()).equals(folded))
-			.findFirst()
-			.orElse(null);
+			.toList();
+		for (Field field : alike) {
+			if (!field.hasValueOf(alike.get(0))) {
+				this.conflict = "its type " + FieldMatch.differing(place.field(), alike.get(0), field)
+						+ ". Send the property's exact name";
+			}
+		}
+		return alike.isEmpty() ? null : alike.get(0);
+	}
+
+	/** The fields that a class neither takes nor ignores on purpose. */
+	private static List<Field> strangeTo(@Nullable Spellings bean, List<Field> fields) {
+		return (bean == null) ? fields : fields.stream()
+			.filter((field) -> bean.taking(field.name()) == null && !bean.bean().ignored().contains(field.name()))
+			.toList();
 	}
 
 	/**
 	 * Narrows the subtypes by each exact name, as Jackson does. If that leaves several,
-	 * the names that resemble a property decide.
+	 * the names that resemble a property decide, unless the default subtype has them.
 	 */
 	private static Shape deduce(List<Field> fields, Shape.Subtypes subtypes) {
 		List<Shape> left = subtypes.candidates();
 		for (Field field : fields) {
 			left = narrow(left, (bean) -> bean.taking(field.name()) != null);
 		}
-		for (Field field : fields) {
+		for (Field field : strangeTo(subtypes.fallback().parts().bean(), fields)) {
 			left = narrow(left, (bean) -> !bean.resembling(field).isEmpty());
 		}
 		return (left.size() == 1) ? left.get(0) : subtypes.fallback();

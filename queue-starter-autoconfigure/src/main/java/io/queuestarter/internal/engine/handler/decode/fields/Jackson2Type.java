@@ -18,6 +18,7 @@ import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.deser.BasicDeserializerFactory;
@@ -26,6 +27,7 @@ import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
 import com.fasterxml.jackson.databind.deser.ValueInstantiator;
 import com.fasterxml.jackson.databind.deser.std.ContainerDeserializerBase;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.deser.std.ReferenceTypeDeserializer;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
@@ -52,13 +54,18 @@ record Jackson2Type(ObjectMapper mapper, JavaType type, @Nullable JsonDeserializ
 		JavaType outermost = json.getDeserializationConfig().useRootWrapping()
 				? json.getTypeFactory().constructMapType(Map.class, json.constructType(String.class), root) : root;
 		return "JSON".equals(json.getFactory().getFormatName())
-				? new Jackson2Type(json, root, null, null, null).inner(outermost, null) : null;
+				? new Jackson2Type(json, root, null, null, null).inner(outermost) : null;
 	}
 
 	/** A new one for each use, because a context is not thread-safe. */
 	private DeserializationContext context() {
 		return ((DefaultDeserializationContext) this.mapper.getDeserializationContext())
 			.createDummyInstance(this.mapper.getDeserializationConfig());
+	}
+
+	/** Follows a deserializer that an annotation has attached to the type. */
+	private JsonType inner(JavaType inner) throws IOException {
+		return inner(inner, inner.getValueHandler());
 	}
 
 	private JsonType inner(JavaType inner, @Nullable Object custom) throws IOException {
@@ -92,25 +99,30 @@ record Jackson2Type(ObjectMapper mapper, JavaType type, @Nullable JsonDeserializ
 	@Override
 	public @Nullable JsonType delegate() throws IOException {
 		if (this.deserializer instanceof ReferenceTypeDeserializer<?> reference) {
-			JavaType content = reference.getValueType().getContentType();
-			return inner(content, content.getValueHandler());
+			return inner(reference.getValueType().getContentType());
 		}
 		if (this.deserializer instanceof BeanDeserializerBase bean) {
 			ValueInstantiator creators = bean.getValueInstantiator();
 			DeserializationConfig config = context().getConfig();
 			if (creators.canCreateUsingDelegate()) {
-				return inner(creators.getDelegateType(config), null);
+				return inner(creators.getDelegateType(config));
 			}
 			return (creators.canCreateUsingArrayDelegate() && !bean.properties().hasNext())
-					? inner(creators.getArrayDelegateType(config), null) : null;
+					? inner(creators.getArrayDelegateType(config)) : null;
 		}
 		JsonDeserializer<?> wrapped = (this.deserializer != null) ? this.deserializer.getDelegatee() : null;
 		return (wrapped != null) ? new Jackson2Type(this.mapper, this.type, wrapped, null, this.member) : null;
 	}
 
 	@Override
+	public boolean isOwnWrapper() {
+		return this.deserializer instanceof DelegatingDeserializer;
+	}
+
+	@Override
 	public @Nullable TypeId typeId() {
-		return (this.ids != null) ? TypeId.of(this.ids.getTypeInclusion(), this.ids.getPropertyName()) : null;
+		return (this.ids != null) ? TypeId.of(this.ids.getTypeInclusion(), this.ids.getPropertyName(),
+				this.mapper.isEnabled(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)) : null;
 	}
 
 	@Override
@@ -151,15 +163,16 @@ record Jackson2Type(ObjectMapper mapper, JavaType type, @Nullable JsonDeserializ
 
 	@Override
 	public @Nullable Bean bean() throws IOException {
-		return bean(NameTransformer.NOP);
+		return bean(NameTransformer.NOP, List.of());
 	}
 
 	/**
 	 * Describes a bean that may be unwrapped in another one.
 	 * @param outer the prefix and suffix that the enclosing beans give to its fields
+	 * @param enclosing the types of those beans, because a class may unwrap itself
 	 */
-	private @Nullable Bean bean(NameTransformer outer) throws IOException {
-		if (!(this.deserializer instanceof BeanDeserializerBase bean)) {
+	private @Nullable Bean bean(NameTransformer outer, List<JavaType> enclosing) throws IOException {
+		if (!(this.deserializer instanceof BeanDeserializerBase bean) || enclosing.contains(this.type)) {
 			return null;
 		}
 		DeserializationContext context = context();
@@ -201,7 +214,7 @@ record Jackson2Type(ObjectMapper mapper, JavaType type, @Nullable JsonDeserializ
 				Bean unwrapped = new Jackson2Type(this.mapper, declared,
 						context.findContextualValueDeserializer(declared, null).unwrappingDeserializer(both), null,
 						target)
-					.bean(both);
+					.bean(both, Stream.concat(enclosing.stream(), Stream.of(this.type)).toList());
 				if (unwrapped != null) {
 					properties.remove(definition.getName());
 					unwrapped.properties()
@@ -209,6 +222,9 @@ record Jackson2Type(ObjectMapper mapper, JavaType type, @Nullable JsonDeserializ
 						.filter((property) -> !unwrapped.ignored().contains(property.name()))
 						.forEach((property) -> properties.putIfAbsent(property.name(), property));
 					takesAnyField |= unwrapped.takesAnyField();
+				}
+				else {
+					takesAnyField |= !properties.containsKey(outer.transform(definition.getName()));
 				}
 			}
 			else if (!properties.containsKey(definition.getName())

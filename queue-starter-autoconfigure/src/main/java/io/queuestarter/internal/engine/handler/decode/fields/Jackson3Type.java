@@ -17,6 +17,7 @@ import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.ValueDeserializer;
@@ -24,6 +25,7 @@ import tools.jackson.databind.deser.SettableBeanProperty;
 import tools.jackson.databind.deser.ValueInstantiator;
 import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.deser.std.ContainerDeserializerBase;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.deser.std.ReferenceTypeDeserializer;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
@@ -49,12 +51,17 @@ record Jackson3Type(ObjectMapper mapper, JavaType type, @Nullable ValueDeseriali
 		JavaType outermost = json.deserializationConfig().useRootWrapping()
 				? json.getTypeFactory().constructMapType(Map.class, json.constructType(String.class), root) : root;
 		return "JSON".equals(json.tokenStreamFactory().getFormatName())
-				? new Jackson3Type(json, root, null, null, null).inner(outermost, null) : null;
+				? new Jackson3Type(json, root, null, null, null).inner(outermost) : null;
 	}
 
 	/** A new one for each use, because a context is not thread-safe. */
 	private DeserializationContext context() {
 		return this.mapper._deserializationContext();
+	}
+
+	/** Follows a deserializer that an annotation has attached to the type. */
+	private JsonType inner(JavaType inner) {
+		return inner(inner, inner.getValueHandler());
 	}
 
 	private JsonType inner(JavaType inner, @Nullable Object custom) {
@@ -87,25 +94,30 @@ record Jackson3Type(ObjectMapper mapper, JavaType type, @Nullable ValueDeseriali
 	@Override
 	public @Nullable JsonType delegate() {
 		if (this.deserializer instanceof ReferenceTypeDeserializer<?> reference) {
-			JavaType content = reference.getValueType().getContentType();
-			return inner(content, content.getValueHandler());
+			return inner(reference.getValueType().getContentType());
 		}
 		if (this.deserializer instanceof BeanDeserializerBase bean) {
 			ValueInstantiator creators = bean.getValueInstantiator();
 			DeserializationConfig config = context().getConfig();
 			if (creators.canCreateUsingDelegate()) {
-				return inner(creators.getDelegateType(config), null);
+				return inner(creators.getDelegateType(config));
 			}
 			return (creators.canCreateUsingArrayDelegate() && !bean.properties().hasNext())
-					? inner(creators.getArrayDelegateType(config), null) : null;
+					? inner(creators.getArrayDelegateType(config)) : null;
 		}
 		ValueDeserializer<?> wrapped = (this.deserializer != null) ? this.deserializer.getDelegatee() : null;
 		return (wrapped != null) ? new Jackson3Type(this.mapper, this.type, wrapped, null, this.member) : null;
 	}
 
 	@Override
+	public boolean isOwnWrapper() {
+		return this.deserializer instanceof DelegatingDeserializer;
+	}
+
+	@Override
 	public @Nullable TypeId typeId() {
-		return (this.ids != null) ? TypeId.of(this.ids.getTypeInclusion(), this.ids.getPropertyName()) : null;
+		return (this.ids != null) ? TypeId.of(this.ids.getTypeInclusion(), this.ids.getPropertyName(),
+				this.mapper.isEnabled(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)) : null;
 	}
 
 	@Override
@@ -146,15 +158,16 @@ record Jackson3Type(ObjectMapper mapper, JavaType type, @Nullable ValueDeseriali
 
 	@Override
 	public @Nullable Bean bean() {
-		return bean(NameTransformer.NOP);
+		return bean(NameTransformer.NOP, List.of());
 	}
 
 	/**
 	 * Describes a bean that may be unwrapped in another one.
 	 * @param outer the prefix and suffix that the enclosing beans give to its fields
+	 * @param enclosing the types of those beans, because a class may unwrap itself
 	 */
-	private @Nullable Bean bean(NameTransformer outer) {
-		if (!(this.deserializer instanceof BeanDeserializerBase bean)) {
+	private @Nullable Bean bean(NameTransformer outer, List<JavaType> enclosing) {
+		if (!(this.deserializer instanceof BeanDeserializerBase bean) || enclosing.contains(this.type)) {
 			return null;
 		}
 		DeserializationContext context = context();
@@ -196,7 +209,7 @@ record Jackson3Type(ObjectMapper mapper, JavaType type, @Nullable ValueDeseriali
 				Bean unwrapped = new Jackson3Type(this.mapper, declared,
 						context.findContextualValueDeserializer(declared, null).unwrappingDeserializer(context, both),
 						null, target)
-					.bean(both);
+					.bean(both, Stream.concat(enclosing.stream(), Stream.of(this.type)).toList());
 				if (unwrapped != null) {
 					properties.remove(definition.getName());
 					unwrapped.properties()
@@ -204,6 +217,9 @@ record Jackson3Type(ObjectMapper mapper, JavaType type, @Nullable ValueDeseriali
 						.filter((property) -> !unwrapped.ignored().contains(property.name()))
 						.forEach((property) -> properties.putIfAbsent(property.name(), property));
 					takesAnyField |= unwrapped.takesAnyField();
+				}
+				else {
+					takesAnyField |= !properties.containsKey(outer.transform(definition.getName()));
 				}
 			}
 			else if (!properties.containsKey(definition.getName())) {

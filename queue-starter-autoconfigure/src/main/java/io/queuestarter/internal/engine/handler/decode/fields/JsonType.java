@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.handler.decode.fields;
 
+import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Set;
 
@@ -11,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * <em>Thread-safe.</em>
  */
 interface JsonType {
+
+	/** The declared type, with its generics. */
+	Type type();
 
 	/**
 	 * The type of the elements of a collection or array, or of the values of a map; else
@@ -27,6 +31,12 @@ interface JsonType {
 	 * {@code Optional} or the parameter of a delegating creator; else null.
 	 */
 	@Nullable JsonType delegate() throws Exception;
+
+	/**
+	 * Whether the application has put a deserializer around that of the delegate, such as
+	 * one that converts the fields of an older version.
+	 */
+	boolean isOwnWrapper();
 
 	/** Where the JSON names the subtype, or null if the type is not polymorphic. */
 	@Nullable TypeId typeId();
@@ -51,14 +61,21 @@ interface JsonType {
 	 *
 	 * @param inclusion name of a constant of {@code JsonTypeInfo.As}
 	 * @param field the field with the id, unless the value is wrapped
+	 * @param ignoresCase whether the mapper finds that field in any case
 	 */
-	record TypeId(String inclusion, String field) {
+	record TypeId(String inclusion, String field, boolean ignoresCase) {
 
 		/** Stands for the inclusion if the names of the fields choose the subtype. */
 		static final String DEDUCED = "DEDUCED";
 
-		static TypeId of(@Nullable Enum<?> inclusion, @Nullable String field) {
-			return new TypeId((inclusion != null) ? inclusion.name() : DEDUCED, (field != null) ? field : "");
+		static TypeId of(@Nullable Enum<?> inclusion, @Nullable String field, boolean ignoresCase) {
+			return new TypeId((inclusion != null) ? inclusion.name() : DEDUCED, (field != null) ? field : "",
+					ignoresCase);
+		}
+
+		/** Whether the mapper takes a field for the id. */
+		boolean isIn(String name) {
+			return this.ignoresCase ? this.field.equalsIgnoreCase(name) : this.field.equals(name);
 		}
 
 		/** Whether the id is a field of the enclosing object. */
@@ -73,7 +90,8 @@ interface JsonType {
 	 *
 	 * @param properties with those of {@code @JsonUnwrapped} members
 	 * @param ignored names that the application ignores on purpose
-	 * @param takesAnyField whether it has a {@code @JsonAnySetter}
+	 * @param takesAnyField whether a {@code @JsonAnySetter}, or an unwrapped member whose
+	 * properties are unknown, gets the other fields
 	 */
 	record Bean(Class<?> type, List<Property> properties, Set<String> ignored, boolean ignoresCase,
 			boolean takesAnyField) {

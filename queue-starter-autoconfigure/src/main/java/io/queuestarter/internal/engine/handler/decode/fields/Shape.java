@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.handler.decode.fields;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,7 +24,7 @@ final class Shape {
 
 	private final @Nullable JsonType type;
 
-	private final Function<JsonType, Shape> shapes;
+	private final Shapes shapes;
 
 	private final Map<String, Shape> byId = new ConcurrentHashMap<>();
 
@@ -35,9 +34,8 @@ final class Shape {
 	/**
 	 * Creates a shape.
 	 * @param type null if the JSON must stay as it is
-	 * @param shapes returns the same shape for equal types
 	 */
-	Shape(@Nullable JsonType type, Function<JsonType, Shape> shapes) {
+	Shape(@Nullable JsonType type, Shapes shapes) {
 		this.type = type;
 		this.shapes = shapes;
 	}
@@ -46,7 +44,7 @@ final class Shape {
 		Parts known = this.parts;
 		if (known == null) {
 			try {
-				known = (this.type != null) ? partsOf(this.type) : Parts.NONE;
+				known = (this.type != null) ? partsOf(this.type, false) : Parts.NONE;
 			}
 			catch (Exception | LinkageError ex) {
 				reportUnknown(ex);
@@ -57,26 +55,36 @@ final class Shape {
 		return known;
 	}
 
+	/**
+	 * The properties of a root, also within a root name, if the JSON names no subtype.
+	 */
+	@Nullable Spellings ownProperties() {
+		Shape wrapped = parts().element();
+		Shape value = (wrapped != null) ? wrapped : this;
+		Subtypes subtypes = value.parts().subtypes();
+		return ((subtypes != null) ? subtypes.fallback() : value).parts().bean();
+	}
+
 	static void reportUnknown(Throwable error) {
 		LOGGER.warn("Could not find the properties of a payload's class, so its fields need their exact names", error);
 	}
 
-	private Parts partsOf(JsonType declared) throws Exception {
+	private Parts partsOf(JsonType declared, boolean isWatched) throws Exception {
 		JsonType.TypeId id = declared.typeId();
 		if (id != null) {
 			List<JsonType> candidates = id.inclusion().equals(JsonType.TypeId.DEDUCED) ? declared.subtypes()
 					: List.of();
-			return new Parts(null, null, false, new Subtypes(declared, id, this.shapes.apply(declared.defaultSubtype()),
-					candidates.stream().map(this.shapes).toList()));
+			return new Parts(null, null, false, new Subtypes(declared, id, this.shapes.of(declared.defaultSubtype()),
+					candidates.stream().map(this.shapes::of).toList()), isWatched);
 		}
 		JsonType delegate = declared.delegate();
 		if (delegate != null) {
-			return partsOf(delegate);
+			return partsOf(delegate, isWatched || declared.isOwnWrapper());
 		}
 		JsonType.Bean bean = declared.bean();
 		JsonType element = declared.element();
 		return new Parts((bean != null) ? new Spellings(bean, this.shapes) : null,
-				(element != null) ? this.shapes.apply(element) : null, declared.isMap(), null);
+				(element != null) ? this.shapes.of(element) : null, declared.isMap(), null, isWatched);
 	}
 
 	/** The subtype with an id, or else the default one. */
@@ -94,7 +102,7 @@ final class Shape {
 	private Shape resolve(Subtypes subtypes, String id) {
 		try {
 			JsonType subtype = subtypes.base().subtype(id);
-			return (subtype != null) ? this.shapes.apply(subtype) : subtypes.fallback();
+			return (subtype != null) ? this.shapes.of(subtype) : subtypes.fallback();
 		}
 		catch (Exception | LinkageError ex) {
 			LOGGER.debug("The mapper has no subtype for a record's id: {}", Errors.describe(ex));
@@ -106,10 +114,12 @@ final class Shape {
 	 * At most one of bean, element and subtypes is present.
 	 *
 	 * @param element the elements of a list, or the values of a map
+	 * @param isWatched whether a deserializer of the application sees the JSON first
 	 */
-	record Parts(@Nullable Spellings bean, @Nullable Shape element, boolean isMap, @Nullable Subtypes subtypes) {
+	record Parts(@Nullable Spellings bean, @Nullable Shape element, boolean isMap, @Nullable Subtypes subtypes,
+			boolean isWatched) {
 
-		static final Parts NONE = new Parts(null, null, false, null);
+		static final Parts NONE = new Parts(null, null, false, null, false);
 
 		/** Whether the JSON here may have fields for the properties of a class. */
 		boolean mayHaveProperties() {

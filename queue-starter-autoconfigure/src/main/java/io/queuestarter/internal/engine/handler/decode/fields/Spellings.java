@@ -2,10 +2,11 @@ package io.queuestarter.internal.engine.handler.decode.fields;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -42,21 +43,27 @@ final class Spellings {
 
 	private final Map<String, List<Slot>> booleans = new HashMap<>();
 
+	private final Set<String> externalIds = new HashSet<>();
+
 	private final NameCache<Slot> seen;
 
-	Spellings(JsonType.Bean bean, Function<JsonType, Shape> shapes) {
+	Spellings(JsonType.Bean bean, Shapes shapes) {
 		this.bean = bean;
 		for (JsonType.Property property : bean.properties()) {
 			if (bean.ignored().contains(property.name())) {
 				continue;
 			}
-			Slot slot = new Slot(property.name(), shapes.apply(property.type()));
+			Slot slot = new Slot(property.name(), shapes.of(bean, property));
 			this.slots.add(slot);
 			this.byName.put(property.name(), slot);
 			Stream.concat(Stream.of(property.name()), property.aliases().stream()).forEach((name) -> {
 				this.byName.putIfAbsent(name, slot);
 				this.byFolded.computeIfAbsent(fold(name), (key) -> new ArrayList<>()).add(slot);
 			});
+			JsonType.TypeId id = property.type().typeId();
+			if (id != null && id.isExternal()) {
+				this.externalIds.add(id.field());
+			}
 			if (property.type().isBoolean()) {
 				this.booleans.computeIfAbsent(withoutPrefix(property.name()), (key) -> new ArrayList<>()).add(slot);
 			}
@@ -101,6 +108,14 @@ final class Spellings {
 		boolean isDoubtful = this.byFolded.containsKey(fold(name)) || this.booleans.containsKey(withoutPrefix(name))
 				|| Envelopes.SIGNS.contains(name);
 		return this.byName.getOrDefault(name, isDoubtful ? DOUBTFUL : UNKNOWN);
+	}
+
+	/**
+	 * Whether the mapper also needs a field that no property takes: for a
+	 * {@code @JsonAnySetter}, or as the id of a property's subtype.
+	 */
+	boolean needs(String name) {
+		return this.bean.takesAnyField() || this.externalIds.contains(name);
 	}
 
 	/** The property with exactly this name or alias, or null. */
