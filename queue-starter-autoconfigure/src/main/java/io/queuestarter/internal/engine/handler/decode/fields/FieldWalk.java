@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.handler.decode.fields.JsonText.Field;
+import io.queuestarter.internal.engine.handler.decode.fields.Spellings.Meaning;
 import io.queuestarter.internal.engine.handler.decode.fields.Spellings.Slot;
 
 /**
@@ -22,8 +23,8 @@ import io.queuestarter.internal.engine.handler.decode.fields.Spellings.Slot;
  */
 /*
  * Each object is passed once, which follows the exact names and creates nothing. Only if
- * it has a doubtful name, its fields are listed afterwards, because an exact name wins
- * wherever it stands.
+ * a name resembles a property that is still unset at its end, its fields are listed
+ * afterwards, because an exact name wins wherever it stands.
  */
 final class FieldWalk {
 
@@ -125,7 +126,7 @@ final class FieldWalk {
 		Shape element = parts.element();
 		Shape.Subtypes subtypes = parts.subtypes();
 		boolean keptOriginals = this.keepsOriginals;
-		this.keepsOriginals |= parts.isWatched();
+		this.keepsOriginals |= parts.hasWrapper();
 		this.depth++;
 		int end;
 		if (bean != null && kind == '{') {
@@ -157,18 +158,20 @@ final class FieldWalk {
 
 	private int object(int start, Spellings bean, @Nullable String typeField) {
 		this.beans++;
-		boolean isDoubtful = false;
+		long set = 0;
+		long resembled = 0;
 		int index = this.json.next(start + 1);
 		while (this.json.hasItem(index)) {
 			int nameEnd = this.json.end(index);
-			Slot slot = bean.find(this.json, index, nameEnd);
-			Shape shape = slot.shape();
-			isDoubtful |= shape == null && slot.equals(Spellings.DOUBTFUL);
+			Meaning name = bean.find(this.json, index, nameEnd);
+			Shape shape = name.shape();
+			set |= name.sets();
+			resembled |= name.resembles();
 			index = this.json.next(nameEnd);
 			index = this.json.next((shape != null && this.json.isContainer(index)) ? value(index, shape, start, null)
 					: this.json.end(index));
 		}
-		if (isDoubtful) {
+		if ((resembled & ~set) != 0) {
 			this.renames++;
 			rename(start, bean, typeField);
 			this.renames--;
@@ -210,9 +213,8 @@ final class FieldWalk {
 	}
 
 	private void visit(Field field, @Nullable Slot slot, int object) {
-		Shape shape = (slot != null) ? slot.shape() : null;
-		if (shape != null) {
-			value(field.value(), shape, object, null);
+		if (slot != null) {
+			value(field.value(), slot.shape(), object, null);
 		}
 	}
 
@@ -275,7 +277,7 @@ final class FieldWalk {
 			index = this.json.next(field.end());
 		}
 		String folded = Spellings.fold(place.field());
-		List<Field> alike = strangeTo(fallback, this.json.fields(object)).stream()
+		List<Field> alike = unknownTo(fallback, this.json.fields(object)).stream()
 			.filter((field) -> this.json.isQuoted(field.value()) && Spellings.fold(field.name()).equals(folded))
 			.toList();
 		for (Field field : alike) {
@@ -288,9 +290,10 @@ final class FieldWalk {
 	}
 
 	/** The fields that a class neither takes nor ignores on purpose. */
-	private static List<Field> strangeTo(@Nullable Spellings bean, List<Field> fields) {
-		return (bean == null) ? fields : fields.stream()
-			.filter((field) -> bean.taking(field.name()) == null && !bean.bean().ignored().contains(field.name()))
+	private static List<Field> unknownTo(@Nullable Spellings bean, List<Field> fields) {
+		return fields.stream()
+			.filter((field) -> bean == null
+					|| (bean.taking(field.name()) == null && !bean.bean().ignored().contains(field.name())))
 			.toList();
 	}
 
@@ -303,7 +306,7 @@ final class FieldWalk {
 		for (Field field : fields) {
 			left = narrow(left, (bean) -> bean.taking(field.name()) != null);
 		}
-		for (Field field : strangeTo(subtypes.fallback().parts().bean(), fields)) {
+		for (Field field : unknownTo(subtypes.fallback().parts().bean(), fields)) {
 			left = narrow(left, (bean) -> !bean.resembling(field).isEmpty());
 		}
 		return (left.size() == 1) ? left.get(0) : subtypes.fallback();

@@ -115,7 +115,7 @@ record Jackson2Type(ObjectMapper mapper, JavaType type, @Nullable JsonDeserializ
 	}
 
 	@Override
-	public boolean isOwnWrapper() {
+	public boolean isWrapper() {
 		return this.deserializer instanceof DelegatingDeserializer;
 	}
 

@@ -110,7 +110,7 @@ record Jackson3Type(ObjectMapper mapper, JavaType type, @Nullable ValueDeseriali
 	}
 
 	@Override
-	public boolean isOwnWrapper() {
+	public boolean isWrapper() {
 		return this.deserializer instanceof DelegatingDeserializer;
 	}
 

@@ -36,7 +36,7 @@ interface JsonType {
 	 * Whether the application has put a deserializer around that of the delegate, such as
 	 * one that converts the fields of an older version.
 	 */
-	boolean isOwnWrapper();
+	boolean isWrapper();
 
 	/** Where the JSON names the subtype, or null if the type is not polymorphic. */
 	@Nullable TypeId typeId();

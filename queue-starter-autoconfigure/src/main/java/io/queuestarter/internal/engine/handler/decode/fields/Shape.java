@@ -69,22 +69,22 @@ final class Shape {
 		LOGGER.warn("Could not find the properties of a payload's class, so its fields need their exact names", error);
 	}
 
-	private Parts partsOf(JsonType declared, boolean isWatched) throws Exception {
+	private Parts partsOf(JsonType declared, boolean hasWrapper) throws Exception {
 		JsonType.TypeId id = declared.typeId();
 		if (id != null) {
 			List<JsonType> candidates = id.inclusion().equals(JsonType.TypeId.DEDUCED) ? declared.subtypes()
 					: List.of();
 			return new Parts(null, null, false, new Subtypes(declared, id, this.shapes.of(declared.defaultSubtype()),
-					candidates.stream().map(this.shapes::of).toList()), isWatched);
+					candidates.stream().map(this.shapes::of).toList()), hasWrapper);
 		}
 		JsonType delegate = declared.delegate();
 		if (delegate != null) {
-			return partsOf(delegate, isWatched || declared.isOwnWrapper());
+			return partsOf(delegate, hasWrapper || declared.isWrapper());
 		}
 		JsonType.Bean bean = declared.bean();
 		JsonType element = declared.element();
 		return new Parts((bean != null) ? new Spellings(bean, this.shapes) : null,
-				(element != null) ? this.shapes.of(element) : null, declared.isMap(), null, isWatched);
+				(element != null) ? this.shapes.of(element) : null, declared.isMap(), null, hasWrapper);
 	}
 
 	/** The subtype with an id, or else the default one. */
@@ -114,10 +114,10 @@ final class Shape {
 	 * At most one of bean, element and subtypes is present.
 	 *
 	 * @param element the elements of a list, or the values of a map
-	 * @param isWatched whether a deserializer of the application sees the JSON first
+	 * @param hasWrapper whether a deserializer of the application sees the JSON first
 	 */
 	record Parts(@Nullable Spellings bean, @Nullable Shape element, boolean isMap, @Nullable Subtypes subtypes,
-			boolean isWatched) {
+			boolean hasWrapper) {
 
 		static final Parts NONE = new Parts(null, null, false, null, false);
 

@@ -18,11 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Spellings {
 
-	/** Stands for a field that has no property, and needs a closer look. */
-	static final Slot DOUBTFUL = new Slot("", null);
-
-	/** Stands for a field that is certainly unknown. */
-	private static final Slot UNKNOWN = new Slot("?", null);
+	/** The bit that no field sets, so a field that has it always gets a closer look. */
+	private static final long ALWAYS_UNSET = Long.MIN_VALUE;
 
 	/** The number of unknown names that are recognized as fast as the known ones. */
 	private static final int UNKNOWN_NAMES = 200;
@@ -45,7 +42,7 @@ final class Spellings {
 
 	private final Set<String> externalIds = new HashSet<>();
 
-	private final NameCache<Slot> seen;
+	private final NameCache<Meaning> seen;
 
 	Spellings(JsonType.Bean bean, Shapes shapes) {
 		this.bean = bean;
@@ -53,7 +50,8 @@ final class Spellings {
 			if (bean.ignored().contains(property.name())) {
 				continue;
 			}
-			Slot slot = new Slot(property.name(), shapes.of(bean, property));
+			Slot slot = new Slot(property.name(), shapes.of(bean, property),
+					1L << Math.min(this.slots.size(), Long.SIZE - 1));
 			this.slots.add(slot);
 			this.byName.put(property.name(), slot);
 			Stream.concat(Stream.of(property.name()), property.aliases().stream()).forEach((name) -> {
@@ -70,7 +68,7 @@ final class Spellings {
 		}
 		// A name that has only separators resembles nothing.
 		this.byFolded.remove("");
-		this.seen = new NameCache<>(this.byName.size() + UNKNOWN_NAMES, this::classify);
+		this.seen = new NameCache<>(this.byName.size() + UNKNOWN_NAMES, this::meaningOf);
 	}
 
 	static String fold(String name) {
@@ -95,19 +93,24 @@ final class Spellings {
 		return this.slots;
 	}
 
-	/**
-	 * Looks up the name between two indexes.
-	 * @return the property with exactly that name or alias; else {@link #DOUBTFUL}, or
-	 * another slot without a shape for a name that is certainly unknown
-	 */
-	Slot find(JsonText json, int start, int end) {
+	/** Looks up the name between two indexes. */
+	Meaning find(JsonText json, int start, int end) {
 		return this.seen.get(json, start, end);
 	}
 
-	private Slot classify(String name) {
-		boolean isDoubtful = this.byFolded.containsKey(fold(name)) || this.booleans.containsKey(withoutPrefix(name))
-				|| Envelopes.SIGNS.contains(name);
-		return this.byName.getOrDefault(name, isDoubtful ? DOUBTFUL : UNKNOWN);
+	private Meaning meaningOf(String name) {
+		Slot exact = named(name);
+		if (exact != null) {
+			return new Meaning(exact.shape(), exact.bit() & ~ALWAYS_UNSET, 0);
+		}
+		long resembles = Envelopes.SIGNS.contains(name) ? ALWAYS_UNSET : 0;
+		for (Slot slot : this.byFolded.getOrDefault(fold(name), List.of())) {
+			resembles |= slot.bit();
+		}
+		for (Slot slot : this.booleans.getOrDefault(withoutPrefix(name), List.of())) {
+			resembles |= slot.bit();
+		}
+		return new Meaning(null, 0, resembles);
 	}
 
 	/**
@@ -151,9 +154,20 @@ final class Spellings {
 	/**
 	 * A property that a field can set.
 	 *
-	 * @param shape of its value; null for a field without a property
+	 * @param shape of its value
+	 * @param bit stands for it in a set; from the 64th property on, {@link #ALWAYS_UNSET}
 	 */
-	record Slot(String name, @Nullable Shape shape) {
+	record Slot(String name, Shape shape, long bit) {
+	}
+
+	/**
+	 * What the name of a field means to the class.
+	 *
+	 * @param shape of its value; null unless it is a property's exact name or alias
+	 * @param sets the bit of that property
+	 * @param resembles the bits of the properties that any other name may be meant for
+	 */
+	record Meaning(@Nullable Shape shape, long sets, long resembles) {
 	}
 
 }

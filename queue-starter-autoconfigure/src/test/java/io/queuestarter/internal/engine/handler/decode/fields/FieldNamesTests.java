@@ -3,6 +3,9 @@ package io.queuestarter.internal.engine.handler.decode.fields;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -32,6 +35,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.mockito.BDDMockito.given;
+import static org.mockito.Mockito.mock;
 
 /** Fields that resemble a property, but that the mapper already reads in another way. */
 class FieldNamesTests {
@@ -101,6 +106,24 @@ class FieldNamesTests {
 		}
 
 		assertThat(names).extracting("shapes.byPlace", InstanceOfAssertFactories.MAP).hasSize(3);
+	}
+
+	@Test
+	void eachPropertyOfAWideClassMayBeMisnamed() throws Exception {
+		List<String> names = IntStream.range(0, 66).mapToObj((index) -> "field" + index).toList();
+		JsonType text = Jackson3Type.of(JACKSON_3, String.class);
+		JsonType wide = mock(JsonType.class);
+		given(wide.bean()).willReturn(new JsonType.Bean(Object.class,
+				names.stream().map((name) -> new JsonType.Property(name, List.of(), text)).toList(), Set.of(), false,
+				false));
+		Shape shape = new Shapes().of(wide);
+		String exact = names.stream().collect(Collectors.joining("':1,'", "{'", "':1}"));
+
+		for (String name : names) {
+			byte[] sent = utf8(exact.replace(name + "'", name + "_'"));
+
+			assertThat(new FieldWalk(sent, shape, false).result()).as(name).isEqualTo(utf8(exact));
+		}
 	}
 
 	private static Object read(JsonMapper mapper, String json, Class<?> type) {
