@@ -62,7 +62,10 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 				Status.class, Sample.class, JournalPage.class, JobView.class, LastHour.class, PartitionRecords.class,
 				QueuesEndpoint.TenantList.class, QueuesEndpoint.ContentRights.class, QueueSearchEndpoint.Found.class);
 		Stream.of(PrivateField.values()).forEach((field) -> field.find().ifPresent(hints.reflection()::registerField));
-		Stream.of("kotlinx.coroutines.Job", "kotlinx.coroutines.future.FutureKt")
+		Stream
+			.of("kotlinx.coroutines.Job", "kotlinx.coroutines.future.FutureKt", "kotlin.coroutines.CoroutineContext",
+					"kotlinx.coroutines.Dispatchers", "kotlinx.coroutines.ThreadContextElementKt",
+					"org.springframework.core.CoroutinesUtils")
 			.forEach((type) -> hints.reflection()
 				.registerTypeIfPresent(classLoader, type, MemberCategory.INVOKE_PUBLIC_METHODS));
 	}

@@ -6,6 +6,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
@@ -30,6 +32,17 @@ class QueueRuntimeHintsTests {
 				.map((file) -> resources.relativize(file).toString().replace('\\', '/'))).hasSizeGreaterThan(6)
 				.allMatch((name) -> RuntimeHintsPredicates.resource().forResource(name).test(hints));
 		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "kotlin.coroutines.CoroutineContext", "kotlinx.coroutines.Dispatchers",
+			"kotlinx.coroutines.ThreadContextElementKt", "org.springframework.core.CoroutinesUtils" })
+	void typeThatCallsASuspendFunctionHasAHint(Class<?> type) {
+		RuntimeHints hints = new RuntimeHints();
+
+		new QueueRuntimeHints().registerHints(hints, null);
+
+		assertThat(RuntimeHintsPredicates.reflection().onType(type)).accepts(hints);
 	}
 
 }
