@@ -43,6 +43,8 @@ import tools.jackson.databind.json.JsonMapper;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
@@ -292,8 +294,9 @@ class AccessWalkTests {
 
 	/** All that a change could touch. */
 	private List<Object> state() {
+		Commands commands = QueueControl.of(this.app.queue("cards")).commands();
 		List<Object> state = new ArrayList<>(List.of(cards().audited.get(), cards().calls.get(),
-				Broker.records(this.refunds + "-dlq").size(), this.app.queue("cards").pausesAndLimits()));
+				Broker.records(this.refunds + "-dlq").size(), commands.pauses(), commands.limits()));
 		jmx("queuejobs", "list").get("jobs").forEach((each) -> state.add(each.get("id") + " " + each.get("status")));
 		return state;
 	}

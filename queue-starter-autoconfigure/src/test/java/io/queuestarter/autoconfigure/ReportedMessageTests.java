@@ -43,8 +43,9 @@ class ReportedMessageTests {
 					? "kafka-queue.defaults.reports.exception-messages" : "kafka-queue.dlq." + setting[0], setting[1]));
 
 		try (QueueApp app = builder.start()) {
-			QueueApp.eventually()
-				.until(() -> reports(topic).stream().anyMatch((report) -> report.contains("IllegalStateException")));
+			// A report may count the failure before it describes the record.
+			String awaited = isReported ? "is declined" : "IllegalStateException";
+			QueueApp.eventually().until(() -> reports(topic).stream().anyMatch((report) -> report.contains(awaited)));
 		}
 
 		assertThat(reports(topic)).noneMatch((report) -> report.contains("4111111111111111"));
