@@ -65,6 +65,8 @@ class WrittenNumbersTests {
 			buffer.max-size                     | 1.5MB       | smaller unit
 			lanes.named.test.values             | 1.10        | quotes
 			zone.own                            | 01          | quotes
+			zone.own                            | no          | quotes
+			lanes.named.test.values             | NO          | quotes
 			""")
 	void numberInYamlIsRefusedWithTheCause(String key, String value, String cause) {
 		assertThatExceptionOfType(QueueConfigurationException.class).isThrownBy(() -> yaml(key, value))
@@ -83,6 +85,20 @@ class WrittenNumbersTests {
 		assertThat(yaml("retry.multiplier", "1.500").properties().retry().multiplier()).isEqualTo(1.5);
 		assertThat(yaml("timeout", "PT1.5S").properties().timeout()).hasMillis(1500);
 		assertThat(yaml("group", "1.5").properties().group()).isEqualTo("1.5");
+	}
+
+	@Test
+	void wordThatYamlReadsAsABooleanIsRefusedOnlyAsTheValueOfAHeader() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> yaml("lanes.named.nordic.values", "[SE, NO, DK]"))
+			.withMessageContainingAll("values[1]", "is NO, which YAML reads as false", "quotes");
+		assertThat(yaml("lanes", "{header: country, named.nordic.values: ['NO', true]}").properties()
+			.lanes()
+			.named()
+			.get("nordic")
+			.values()).containsExactly("NO", "true");
+		assertThat(yaml("dlq.topic", "off").properties().dlq()).isEqualTo(yaml("dlq.topic", "none").properties().dlq());
+		assertThat(yaml("dlq.create", "no").properties().dlq().create()).isFalse();
 	}
 
 	/** As in a properties file, in SPRING_APPLICATION_JSON, and from a server. */

@@ -73,9 +73,13 @@ public final class LenientValueBinding implements ConfigurationPropertiesBindHan
 			public @Nullable Object onSuccess(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
 					Object result) {
 				ConfigurationProperty property = context.getConfigurationProperty();
-				if (PREFIX.isAncestorOf(name) && property != null && property.getName().equals(name)
-						&& property.getValue() instanceof Number number) {
-					numbers.check(property, number, target.getType().toClass());
+				if (PREFIX.isAncestorOf(name) && property != null && property.getName().equals(name)) {
+					if (property.getValue() instanceof Number number) {
+						numbers.check(property, number, target.getType().toClass());
+					}
+					else if (property.getValue() instanceof Boolean) {
+						numbers.checkBoolean(property);
+					}
 				}
 				if (PREFIX.isAncestorOf(name) && property != null
 						&& (result instanceof Duration || result instanceof DataSize)) {

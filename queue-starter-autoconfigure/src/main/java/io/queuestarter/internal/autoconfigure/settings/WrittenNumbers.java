@@ -26,7 +26,8 @@ import io.queuestarter.QueueConfigurationException;
  * Refuses numbers that would not mean what was written. Spring cuts {@code 2.5} to 2 for
  * a whole number, and YAML reads {@code 1.000} as 1, {@code 010} as 8 and {@code 1:30} as
  * 90. Only the text in the file tells {@code 1.000} from {@code 1.0}, so it is read
- * again. <em>Not thread-safe.</em>
+ * again. YAML also reads the country {@code NO} as {@code false}. <em>Not
+ * thread-safe.</em>
  */
 final class WrittenNumbers {
 
@@ -34,6 +35,11 @@ final class WrittenNumbers {
 
 	/** Finds a number where a YAML value begins, after its anchor or tag. */
 	private static final Pattern NUMBER = Pattern.compile("(?:[&!]\\S+\\s+)*([+-]?[\\d.][\\w.:+-]*)");
+
+	private static final Pattern BOOLEAN_WORD = Pattern.compile("(?i)(?:[&!]\\S+\\s+)*(yes|no|on|off)\\b");
+
+	/** The settings that are compared with headers. Elsewhere, 'off' can mean 'none'. */
+	private static final Pattern HEADER_VALUE = Pattern.compile(".*\\.(values(\\[\\d+])?|zone\\.own)");
 
 	private static final Pattern THOUSANDS = Pattern.compile("[+-]?[1-9]\\d{0,2}([.,']\\d{3})+");
 
@@ -44,11 +50,10 @@ final class WrittenNumbers {
 	 * @param type the type of its setting
 	 */
 	void check(ConfigurationProperty property, Number number, Class<?> type) {
-		String written = writtenAt(property.getOrigin());
+		String written = writtenAt(property.getOrigin(), NUMBER);
 		String text = (written != null) ? written : number.toString();
 		if ((type == String.class || Iterable.class.isAssignableFrom(type)) && !text.equals(number.toString())) {
-			throw refusal(property, text, "which YAML reads as " + number,
-					"Put it in quotes, or write " + number + " to keep that value.");
+			throw changedText(property, text);
 		}
 		if (text.contains(":")) {
 			throw refusal(property, text, "which YAML reads in base 60, as " + number,
@@ -63,6 +68,20 @@ final class WrittenNumbers {
 		if (isWhole(type) && (number.doubleValue() != number.intValue() || (isFloating(number) && isUnclear))) {
 			throw notWhole(property, text, Math.abs(number.doubleValue()) > Integer.MAX_VALUE);
 		}
+	}
+
+	/** Checks a value that YAML or JSON has read as a boolean. */
+	void checkBoolean(ConfigurationProperty property) {
+		String word = HEADER_VALUE.matcher(property.getName().toString()).matches()
+				? writtenAt(property.getOrigin(), BOOLEAN_WORD) : null;
+		if (word != null) {
+			throw changedText(property, word);
+		}
+	}
+
+	private static QueueConfigurationException changedText(ConfigurationProperty property, String text) {
+		return refusal(property, text, "which YAML reads as " + property.getValue(),
+				"Put it in quotes, or write " + property.getValue() + " to keep that value.");
 	}
 
 	/** Names the cause if a text could not be converted because of its number. */
@@ -100,18 +119,18 @@ final class WrittenNumbers {
 		return !number.toString().matches("-?\\d+");
 	}
 
-	/** The text of a number in its file, or null if there is none to read. */
-	private @Nullable String writtenAt(@Nullable Origin origin) {
+	/** The text of a value in its file, or null if none of this form is there. */
+	private @Nullable String writtenAt(@Nullable Origin origin, Pattern form) {
 		if (origin instanceof OriginProvider wrapper) {
-			return writtenAt(wrapper.getOrigin());
+			return writtenAt(wrapper.getOrigin(), form);
 		}
 		if (!(origin instanceof TextResourceOrigin text) || text.getResource() == null || text.getLocation() == null) {
 			return null;
 		}
 		List<String> lines = this.files.computeIfAbsent(text.getResource(), WrittenNumbers::read);
 		String line = (text.getLocation().getLine() < lines.size()) ? lines.get(text.getLocation().getLine()) : "";
-		Matcher number = NUMBER.matcher(line.substring(Math.min(text.getLocation().getColumn(), line.length())));
-		return number.lookingAt() ? number.group(1) : null;
+		Matcher value = form.matcher(line.substring(Math.min(text.getLocation().getColumn(), line.length())));
+		return value.lookingAt() ? value.group(1) : null;
 	}
 
 	private static List<String> read(Resource file) {
