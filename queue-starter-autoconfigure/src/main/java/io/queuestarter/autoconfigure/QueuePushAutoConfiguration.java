@@ -19,6 +19,7 @@ import org.springframework.security.oauth2.client.registration.ClientRegistratio
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.autoconfigure.push.PushQueues;
+import io.queuestarter.internal.autoconfigure.settings.EnvironmentVariables;
 import io.queuestarter.internal.autoconfigure.settings.PushConfiguration;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinitions;
 import io.queuestarter.internal.spring.push.OAuth2Token;
@@ -43,8 +44,9 @@ public final class QueuePushAutoConfiguration {
 
 	@Bean
 	PushQueues queueStarterPushQueues(KafkaQueueProperties properties, Environment environment,
-			QueueDefinitions definitions, RuntimeQueues queues, ConfigurableListableBeanFactory beans) {
-		return new PushQueues(new PushConfiguration(properties, environment), definitions, queues, beans);
+			EnvironmentVariables variables, QueueDefinitions definitions, RuntimeQueues queues,
+			ConfigurableListableBeanFactory beans) {
+		return new PushQueues(new PushConfiguration(properties, environment, variables), definitions, queues, beans);
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,10 @@ class WrongKeysTests {
 
 	private static final String TYPO = "KAFKA_QUEUE_LISTENERS_BILLING_ORDERNG";
 
+	private static final String PUSH = "KAFKA_QUEUE_LISTENERS_SHIP_PARCELS_PUSH_";
+
+	private static final String URL = "http://localhost/parcels";
+
 	private static final List<String> IDS = List.of("billing", "trip_ratings", "orders.v1", "mail-retry", "fares-max");
 
 	private final ApplicationContextRunner billing = SpringCaches.newRunner()
@@ -73,7 +78,7 @@ class WrongKeysTests {
 		with(this.billing.withUserConfiguration(OwnKeys.class),
 				variables(Map.of("KAFKA_QUEUE_DLQ", "a", "KAFKA_QUEUE_DLQ_MERGE_RATE", "7",
 						"KAFKA_QUEUE_SECURITY_PROTOCOL", "SSL", "KAFKA_QUEUE_METRICS_ENABLED", "false",
-						"KAFKA_QUEUE_LISTENERS_LATE_ORDERNG", "key")))
+						"KAFKA_QUEUE_LISTENERS_LATE_ORDERNG", "key", PUSH + "URL", URL)))
 			.withPropertyValues("app.kafka-queue.defaults.timeout=5s")
 			.run((context) -> {
 				QueueRegistry registry = context.getBean(QueueRegistry.class);
@@ -126,7 +131,7 @@ class WrongKeysTests {
 			KAFKA_QUEUE_DLQ_SHOW_PAYLOAD, KAFKA_QUEUE_DLQ_SHOW_PAYLOADS
 			KAFKA_QUEUE_DLQ_TOPIC, KAFKA_QUEUE_DEFAULTS_DLQ_TOPIC
 			KAFKA_QUEUE_INBOX, KAFKA_QUEUE_DEFAULTS_INBOX
-			KAFKA_QUEUE_ADPOT, KAFKA_QUEUE_ADOPT
+			KAFKA_QUEUE_ADPOT, Correct its name. The key is KAFKA_QUEUE_ADOPT
 			SPRING_KAFKA_QUEUE_LISTENERS_BILLING_ORDERING, KAFKA_QUEUE_LISTENERS_BILLING_ORDERING
 			kafka-queue.listeners.billing.orderng, ordering
 			""")
@@ -239,6 +244,35 @@ class WrongKeysTests {
 	}
 
 	@Test
+	void pushVariablesDefineAQueueOnlyWithItsTopics() {
+		assertThat(pushQueues(variables(Map.of(PUSH + "URL", URL, PUSH + "FORMAT", "raw")))).isEmpty();
+		assertThat(pushQueues(variables(Map.of(PUSH + "URL", URL, PUSH + "TOPICS", "parcels"))))
+			.containsExactly("ship-parcels");
+	}
+
+	@Test
+	void incompletePushQueueOfThisServiceIsRefused() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> pushQueues(variables(Map.of(PUSH + "TOPICS", "parcels"))))
+			.withMessageContaining("push.url is not set");
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> pushQueues(variables(Map.of(PUSH + "URL", URL, PUSH + "TOPIC", "parcels"))))
+			.withMessageContaining("push.topics is not set");
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> pushQueues(variables(Map.of(PUSH + "URL", URL)),
+					file("kafka-queue.listeners.ship-parcels.group", "shipping")))
+			.withMessageContaining("push.topics is not set");
+	}
+
+	@Test
+	@Variant(of = "incompletePushQueueOfThisServiceIsRefused")
+	void pushVariableOfAQueueWithAMethodFailsTheStart() {
+		with(this.billing, variables(Map.of("KAFKA_QUEUE_LISTENERS_BILLING_PUSH_URL", URL)))
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("KAFKA_QUEUE_LISTENERS_BILLING_PUSH_URL", "needs no 'push'"));
+	}
+
+	@Test
 	void valueThatMayBeASecretIsLeftOut() {
 		assertThatExceptionOfType(QueueConfigurationException.class)
 			.isThrownBy(() -> check(variables(Map.of("KAFKA_QUEUE_SECURITY_PASSWORD", "hunter2"))))
@@ -247,9 +281,17 @@ class WrongKeysTests {
 	}
 
 	private static void check(PropertySource<?>... sources) {
+		reload(sources).settings(IDS, null);
+	}
+
+	private static Set<String> pushQueues(PropertySource<?>... sources) {
+		return reload(sources).configuration().definitions().keySet();
+	}
+
+	private static ConfigurationReload reload(PropertySource<?>... sources) {
 		MockEnvironment environment = new MockEnvironment();
 		List.of(sources).forEach(environment.getPropertySources()::addLast);
-		new ConfigurationReload(environment).settings(IDS, null);
+		return new ConfigurationReload(environment);
 	}
 
 	private static ConfigurableApplicationContext startWithPrefix(Map<String, Object> variables) {

@@ -51,6 +51,7 @@ public final class PushQueues implements KafkaListenerConfigurer {
 
 	@Override
 	public synchronized void configureKafkaListeners(KafkaListenerEndpointRegistrar registrar) {
+		this.initialConfiguration.refusePushOfMethods(this.definitions.ids());
 		if (!this.initialConfiguration.definitions().isEmpty()) {
 			follow(this.initialConfiguration, this.beans.getBean(QueueSettingsSource.class), () -> {
 			});

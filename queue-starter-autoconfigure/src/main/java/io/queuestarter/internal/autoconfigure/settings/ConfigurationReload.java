@@ -122,7 +122,7 @@ public final class ConfigurationReload {
 	}
 
 	public PushConfiguration configuration() {
-		return new PushConfiguration(this.properties, this.environment);
+		return new PushConfiguration(this.properties, this.environment, this.variables);
 	}
 
 	/**

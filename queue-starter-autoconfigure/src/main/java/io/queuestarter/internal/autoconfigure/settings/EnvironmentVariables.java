@@ -67,6 +67,9 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 	 */
 	private final Set<String> sectionsWithValue = new TreeSet<>(Set.of(VariableNames.PREFIX));
 
+	/** The words of each variable that has our prefix, but is no setting. */
+	private final List<List<String>> unknown = new ArrayList<>();
+
 	private final VariableNames names;
 
 	public EnvironmentVariables(ConfigurableEnvironment environment) {
@@ -193,6 +196,9 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 			else if (words.size() == 1 && VariableNames.isSection(words.get(0))) {
 				this.sectionsWithValue.add(VariableNames.PREFIX + "." + words.get(0));
 			}
+			else {
+				this.unknown.add(WrittenKey.wordsOf(name));
+			}
 		}
 		return keys;
 	}
@@ -218,6 +224,11 @@ public final class EnvironmentVariables implements ConfigurationPropertiesBindHa
 			.filter((match) -> match.getValue().entries().stream().anyMatch((entry) -> entry.isOnlySourceOf(id)))
 			.map(Map.Entry::getKey)
 			.toList();
+	}
+
+	/** Whether a variable begins with this key, but is no setting. */
+	boolean hasUnknownUnder(String key) {
+		return this.unknown.stream().anyMatch((words) -> VariableNames.after(key, words) != null);
 	}
 
 	/**

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.autoconfigure.settings;
 
 import java.lang.reflect.Method;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,12 +17,13 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
+import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.push.PushHandler;
-import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
 import io.queuestarter.setting.QueueProperties.Push;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Reads the push queues from one version of the configuration. A push queue has no
@@ -30,8 +32,10 @@ import io.queuestarter.setting.QueueProperties.Push;
  *
  * @param properties the bound {@code kafka-queue} properties
  * @param environment the environment from which they were bound
+ * @param variables knows which keys come from environment variables
  */
-public record PushConfiguration(KafkaQueueProperties properties, Environment environment) {
+public record PushConfiguration(KafkaQueueProperties properties, Environment environment,
+		EnvironmentVariables variables) {
 
 	static final String LISTENERS = "kafka-queue.listeners.";
 
@@ -59,7 +63,7 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 		Map<String, QueueDefinition> definitions = new TreeMap<>();
 		for (String id : this.properties.listenerKeys()) {
 			Push push = queue(id).push();
-			if (push != null) {
+			if (push != null && !isOfAnotherService(id)) {
 				require(id, "topics", push.topics() != null && !push.topics().isEmpty());
 				require(id, "url", push.url() != null);
 				definitions.put(id, new QueueDefinition(id,
@@ -70,6 +74,27 @@ public record PushConfiguration(KafkaQueueProperties properties, Environment env
 			}
 		}
 		return definitions;
+	}
+
+	/**
+	 * Services often share their variables, such as the URL of a queue that only one of
+	 * them defines.
+	 */
+	private boolean isOfAnotherService(String id) {
+		return push(id).topics() == null && !this.variables.onlySourcesOf(id).isEmpty()
+				&& !this.variables.hasUnknownUnder(LISTENERS + id + ".push");
+	}
+
+	/**
+	 * Refuses {@code push} without topics for a queue that has a method.
+	 * @param ids the ids of all queues
+	 */
+	public void refusePushOfMethods(Collection<String> ids) {
+		for (String id : this.properties.listenerKeys()) {
+			if (queue(id).push() != null && ids.stream().map(Names::fold).anyMatch(Names.fold(id)::equals)) {
+				require(id, "topics", push(id).topics() != null);
+			}
+		}
 	}
 
 	private void require(String id, String key, boolean isSet) {

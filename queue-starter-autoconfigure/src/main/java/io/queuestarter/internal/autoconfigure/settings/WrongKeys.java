@@ -273,7 +273,7 @@ public final class WrongKeys {
 					: "";
 			String fix = (this.written.looksLikeVariable() && !this.written.isVariable())
 					? "Only a real environment variable may have this form."
-					: "Correct the indentation or the spelling.";
+					: this.written.isVariable() ? "Correct its name." : "Correct the indentation or the spelling.";
 			return new QueueConfigurationException(this.written.describe() + ", but there is no such setting.",
 					((this.match != null) ? fix + correction() : KeySuggestion.ADVICE + correction() + roles)
 							+ " If it is the application's own, rename it, or read it with a placeholder.");
