@@ -5,7 +5,9 @@ import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +24,7 @@ import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.convert.ConversionService;
 import org.springframework.core.convert.ConverterNotFoundException;
 import org.springframework.core.convert.TypeDescriptor;
+import org.springframework.format.annotation.DateTimeFormat;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;
@@ -31,6 +34,7 @@ import org.springframework.messaging.handler.annotation.support.HeaderMethodArgu
 import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolverComposite;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
+import io.queuestarter.internal.base.names.TimeParser;
 import io.queuestarter.internal.base.names.Utf8;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
@@ -58,6 +62,10 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 
 	/** Not that of 1.000, which some languages write for a thousand. */
 	private static final Pattern ZERO_FRACTION = Pattern.compile("(?<=\\d)\\.00?$");
+
+	private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+
+	private static final Pattern SINCE_1970 = Pattern.compile("[1-9]\\d{9}(\\d{3}){0,3}(\\.\\d+)?");
 
 	private final ConversionService spring;
 
@@ -173,7 +181,8 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		if (value instanceof Number number && isNumber(type)) {
 			return fromText(isWhole(type) ? asDigits(number) : number.toString(), target, false);
 		}
-		return (type != byte[].class && this.spring.canConvert(TypeDescriptor.forObject(value), target))
+		boolean isSince1970 = value instanceof Long && isMoment(target);
+		return (type != byte[].class && !isSince1970 && this.spring.canConvert(TypeDescriptor.forObject(value), target))
 				? bySpring(value, target) : fromText(value.toString(), target, false);
 	}
 
@@ -234,6 +243,14 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 		if (isOwn) {
 			return bySpring(text, target);
 		}
+		// Spring would trim the bytes of a binary value away, and read 1 as no boolean.
+		if (CONTROL.matcher(text).find() && (isNumber(type) || text.trim().isEmpty())) {
+			throw new IllegalArgumentException("No text");
+		}
+		Object moment = isMoment(target) ? since1970(text, type) : null;
+		if (moment != null) {
+			return moment;
+		}
 		// Spring would split a JSON array at its commas, and keep the brackets.
 		if (json.startsWith("[") && (target.isCollection() || target.isArray())) {
 			return fromJson(json, target);
@@ -248,6 +265,23 @@ public final class TypedHeaders extends HeaderMethodArgumentResolver {
 			}
 			return fromJson((isJson || "{[\"".indexOf(json.charAt(0)) >= 0) ? json : '"' + json + '"', target);
 		}
+	}
+
+	private static boolean isMoment(TypeDescriptor target) {
+		return (target.getType() == Instant.class || target.getType() == Date.class)
+				&& !target.hasAnnotation(DateTimeFormat.class);
+	}
+
+	/**
+	 * Spring would read seconds or microseconds as milliseconds. Returns null if the text
+	 * is no number whose digits give its unit.
+	 */
+	private static @Nullable Object since1970(String text, Class<?> type) {
+		if (!SINCE_1970.matcher(text).matches()) {
+			return null;
+		}
+		Instant moment = Instant.ofEpochMilli(TimeParser.toMillis(text));
+		return (type == Date.class) ? Date.from(moment) : moment;
 	}
 
 	private String unquote(String text) {
