@@ -100,7 +100,9 @@ class StoryPageTests {
 		look(page, "poison");
 
 		click(page, "Fix the cause and merge");
-		PlaywrightAssertions.assertThat(page.getByText("DeclinedException after")).hasCount(0);
+		Locator problem = page.locator("#problem");
+		await(page, () -> page.getByText("DeclinedException after").count() == 0 || !problem.textContent().isEmpty());
+		assertThat(problem.textContent()).isEmpty();
 		assertThat(skipped()).isZero();
 	}
 
