@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-import io.queuestarter.QueueListener;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-
 import org.springframework.format.annotation.DateTimeFormat;
 import org.springframework.messaging.handler.annotation.Header;
+
+import io.queuestarter.QueueListener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

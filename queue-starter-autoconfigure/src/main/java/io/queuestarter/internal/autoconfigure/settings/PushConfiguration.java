@@ -21,9 +21,9 @@ import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 import io.queuestarter.internal.spring.push.PushHandler;
+import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
 import io.queuestarter.setting.QueueProperties.Push;
-import io.queuestarter.setting.QueueProperties;
 
 /**
  * Reads the push queues from one version of the configuration. A push queue has no
