@@ -167,7 +167,7 @@ record KeySuggestion(List<String> words, Style style) {
 		/** The whole key. The name of a queue or lane may have several words. */
 		FULL_KEY,
 
-		/** The same as an environment variable. */
+		/** The full key as an environment variable. */
 		VARIABLE
 
 	}
