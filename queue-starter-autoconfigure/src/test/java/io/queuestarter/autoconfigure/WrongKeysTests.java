@@ -67,6 +67,21 @@ class WrongKeysTests {
 	}
 
 	@Test
+	void variableOfARemovedKeyFailsTheStart() {
+		String variable = "KAFKA_QUEUE_DEFAULTS_TIMEOUT_INITIAL";
+
+		with(this.billing, variables(Map.of(variable, "1s")))
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining(variable));
+	}
+
+	@Test
+	void variableThatOneOfOurKeysReadsIsAccepted() {
+		assertThatCode(() -> check(variables(Map.of("KAFKA_QUEUE_DEFAULTS_PATIENCE", "1s")),
+				file("kafka-queue.defaults.timeout", "${KAFKA_QUEUE_DEFAULTS_PATIENCE:5s}")))
+			.doesNotThrowAnyException();
+	}
+
+	@Test
 	void mistypedVariableFailsTheStart() {
 		with(this.billing, variables(Map.of(TYPO, "key"))).run((context) -> assertThat(context).getFailure()
 			.hasMessageContainingAll(TYPO + " is set to 'key'", "systemEnvironment",
