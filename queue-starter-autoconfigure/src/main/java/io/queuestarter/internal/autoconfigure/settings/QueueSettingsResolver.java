@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntSupplier;
@@ -29,6 +30,7 @@ import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.pool.ConnectionPool;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
@@ -178,7 +180,7 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 				new OutageSettings(breakerName, values.circuitBreaker().keyHeader(), pauses, values.dlq().enabled(),
 						definition.lettersOf() != null, pauses && values.isOrdered() && values.dlq().enabled(),
 						values.circuitBreaker().reportAllSuccesses()),
-				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
+				retry(lookup, values, definition.id()), LaneSettings.NONE, origins, adopted,
 				definition.lettersOf() != null);
 	}
 
@@ -338,12 +340,19 @@ public final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.require(partitionSize.compareTo(size) <= 0, key, "at most buffer.max-size, " + size);
 	}
 
-	private QueueSettings.Retry retry(SettingLookup lookup, Retry retry, String id) {
+	private QueueSettings.Retry retry(SettingLookup lookup, QueueProperties values, String id) {
+		Retry retry = values.retry();
+		Holding holding = (values.isOrdered() && values.dlq().enabled() && lookup.adopted() == null)
+				? Holding.upTo(isSet(lookup, "retry.max-attempts"), isSet(lookup, "retry.give-up-after")) : Holding.OFF;
 		ExceptionTypes exceptions = new ExceptionResolver(lookup, this.classLoader).resolve(retry);
-		return new QueueSettings.Retry(new FailureRule(retry.maxAttempts(), retry.giveUpAfter(), exceptions),
+		return new QueueSettings.Retry(new FailureRule(retry.maxAttempts(), retry.giveUpAfter(), exceptions, holding),
 				new Backoff(retry.initialInterval(), retry.multiplier(), retry.maxInterval(), retry.jitter(),
 						() -> ThreadLocalRandom.current().nextDouble()),
 				sideTopic(lookup, retry.sideTopic(), id));
+	}
+
+	private static boolean isSet(SettingLookup lookup, String key) {
+		return !Origin.BUILT_IN.equals(Objects.requireNonNull(lookup.origins().get(key)).source());
 	}
 
 	/** Name of the side topic, which still contains {@code {topic}}; null for none. */

@@ -24,8 +24,9 @@ import io.queuestarter.internal.engine.outage.Scope;
  * @param giveUpAfter minimum time that a record is retried if its failures look like an
  * outage
  * @param exceptions the exceptions that mean an outage, or are not retried
+ * @param holding which of the two limits count
  */
-public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes exceptions) {
+public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes exceptions, Holding holding) {
 
 	/** The reason of {@link Action#KEEP}. */
 	public static final String NO_DEAD_LETTER_TOPIC = "not dead-lettered: dlq.enabled is false";
@@ -35,6 +36,11 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	 * down.
 	 */
 	private static final int HANGING_KEYS = 5;
+
+	/** Creates a rule in which both limits count. */
+	public FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes exceptions) {
+		this(maxAttempts, giveUpAfter, exceptions, Holding.OFF);
+	}
 
 	public FailureClassifier classifier() {
 		return new FailureClassifier(this.exceptions);

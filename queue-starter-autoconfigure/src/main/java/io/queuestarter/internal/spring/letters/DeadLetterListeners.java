@@ -102,6 +102,7 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 			.addWithHandler(definition, settings, subscription, sourceQueue.beans().consumers(), handler, (parts) -> {
 				Queue queue = parts.queue();
 				queue.topics().keepOnly(handler::wants);
+				sourceQueue.queue().settings().noteLetterListener();
 				sourceQueue.queue().copyWriter().setListenerGroup(queue.group());
 				QueueMessageListenerContainer created = new QueueMessageListenerContainer(parts);
 				configure(created, queue, sourceQueue);

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.queue.settings;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
@@ -81,6 +82,24 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 		}
 		// A capacity promises that no record runs further ahead of an unfinished one.
 		return (this.properties.ledger().capacity() == Integer.MAX_VALUE) ? Deferring.ON : Deferring.OFF;
+	}
+
+	/**
+	 * Whether a failing record may hold its key without a time limit, in this lane or in
+	 * any lane of this queue. Do not keep the answer before the queue starts, because its
+	 * dead-letter listener is found late.
+	 */
+	public boolean holdsKeys() {
+		return ofEachLane().anyMatch((lane) -> !lane.retry().rule().holding().limitsTime());
+	}
+
+	/** Gives the retry limits their defaults, because a listener waits for letters. */
+	public void noteLetterListener() {
+		Stream.concat(Stream.of(this), ofEachLane()).forEach((lane) -> lane.retry().rule().holding().switchOff());
+	}
+
+	private Stream<QueueSettings> ofEachLane() {
+		return this.lanes.served().isEmpty() ? Stream.of(this) : this.lanes.served().values().stream();
 	}
 
 	/** Limits of buffered records. */
