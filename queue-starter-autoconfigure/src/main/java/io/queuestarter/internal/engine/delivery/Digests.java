@@ -6,6 +6,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.ledger.DeferredKey;
+
 /**
  * Replaces long keys and tenant names with their SHA-256 digest, which is enough to
  * compare them. That bounds the memory of a waiting record, which keeps its key and
@@ -30,10 +34,11 @@ public final class Digests {
 
 	/**
 	 * The number by which commits name a deferred key. It is stored, so it must not
-	 * change.
+	 * change. The records without a key have a number of their own.
 	 */
-	public static long ofKey(byte[] key) {
-		return ByteBuffer.wrap(sha256().digest(ifLong(key))).getLong();
+	public static long ofKey(byte @Nullable [] key) {
+		return (key != null) ? DeferredKey.digestOfHash(ByteBuffer.wrap(sha256().digest(ifLong(key))).getLong())
+				: DeferredKey.NO_KEY;
 	}
 
 	public static MessageDigest sha256() {

@@ -51,7 +51,8 @@ import java.util.zip.CRC32C;
  * {@code qs2} would take their records for finished. After the mark, the text has the
  * <em>front</em>, which is the first offset that is not settled, then the number of keys,
  * and the digest, offset and number of records of each. The settled offsets are relative
- * to the front.
+ * to the front. If the records without a key are deferred, the prefix is {@code qs6},
+ * because a reader of {@code qs5} would take those for finished. The layout is the same.
  * <p>
  * Tools that translate offsets between clusters may copy the text next to another offset.
  * The checksum includes the watermark, so it then fails. If the offset stays the same,
@@ -77,6 +78,8 @@ public final class AckedSetCodec {
 	static final String PREFIX = "qs2";
 
 	static final String PREFIX_WITH_KEYS = "qs5";
+
+	static final String PREFIX_WITH_NO_KEY = "qs6";
 
 	static final char RUNS = 'r';
 
@@ -425,8 +428,8 @@ public final class AckedSetCodec {
 	/** Fills in the checksum, and returns the text. */
 	private String text(Header header, Encoding encoding) {
 		char letter = header.letter((encoding == this.bitmap) ? BITMAP : RUNS);
-		int sum = this.checksum.of(header.watermark(), Checksum.kindOf(letter, !header.keys().isEmpty()),
-				encoding.content, CHECKSUM_BYTES, encoding.length);
+		int sum = this.checksum.of(header.watermark(), Checksum.kindOf(letter, header.prefix()), encoding.content,
+				CHECKSUM_BYTES, encoding.length);
 		for (int i = 0; i < CHECKSUM_BYTES; i++) {
 			encoding.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
 		}
@@ -468,7 +471,10 @@ public final class AckedSetCodec {
 	private record Header(long startedEnd, OwnerMark mark, long watermark, long front, List<DeferredKey> keys) {
 
 		String prefix() {
-			return this.keys.isEmpty() ? PREFIX : PREFIX_WITH_KEYS;
+			if (this.keys.isEmpty()) {
+				return PREFIX;
+			}
+			return this.keys.stream().allMatch(DeferredKey::isNamedByHash) ? PREFIX_WITH_KEYS : PREFIX_WITH_NO_KEY;
 		}
 
 		/**
@@ -556,8 +562,12 @@ public final class AckedSetCodec {
 		 * The letter as the checksum covers it, so that a text with the wrong prefix
 		 * fails.
 		 */
-		static char kindOf(char letter, boolean hasKeys) {
-			return hasKeys ? (char) (letter | 0x100) : letter;
+		static char kindOf(char letter, String prefix) {
+			return switch (prefix) {
+				case PREFIX_WITH_KEYS -> (char) (letter | 0x100);
+				case PREFIX_WITH_NO_KEY -> (char) (letter | 0x200);
+				default -> letter;
+			};
 		}
 
 		int of(long watermark, char letter, byte[] content, int from, int to) {

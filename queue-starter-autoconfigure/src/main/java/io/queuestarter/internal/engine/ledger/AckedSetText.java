@@ -41,7 +41,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 			return Optional.empty();
 		}
 		try {
-			return read(watermark, hasKeys(metadata), metadata.charAt(mark),
+			return read(watermark, metadata.substring(0, mark), metadata.charAt(mark),
 					Base64.getUrlDecoder().decode(metadata.substring(mark + 1)));
 		}
 		catch (IllegalArgumentException | ArithmeticException ex) {
@@ -54,13 +54,15 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 	}
 
 	private static boolean hasKeys(String metadata) {
-		return metadata.startsWith(AckedSetCodec.PREFIX_WITH_KEYS);
+		return metadata.startsWith(AckedSetCodec.PREFIX_WITH_KEYS)
+				|| metadata.startsWith(AckedSetCodec.PREFIX_WITH_NO_KEY);
 	}
 
-	private static Optional<AckedSetText> read(long watermark, boolean hasKeys, char letter, byte[] body) {
+	private static Optional<AckedSetText> read(long watermark, String prefix, char letter, byte[] body) {
+		boolean hasKeys = hasKeys(prefix);
 		int start = AckedSetCodec.CHECKSUM_BYTES;
 		if (body.length <= start || ByteBuffer.wrap(body).getInt() != new AckedSetCodec.Checksum().of(watermark,
-				AckedSetCodec.Checksum.kindOf(letter, hasKeys), body, start, body.length)) {
+				AckedSetCodec.Checksum.kindOf(letter, prefix), body, start, body.length)) {
 			return Optional.empty();
 		}
 		Reader reader = new Reader(body, start);
@@ -69,7 +71,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 		OwnerMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
 				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
 		long front = hasKeys ? Math.addExact(watermark, reader.readVarint()) : watermark;
-		List<DeferredKey> keys = hasKeys ? readKeys(watermark, reader) : List.of();
+		List<DeferredKey> keys = hasKeys ? readKeys(watermark, prefix, reader) : List.of();
 		List<Long> gapEnds = new ArrayList<>();
 		List<PauseMark> pauses = new ArrayList<>();
 		Optional<OffsetRanges> settled = switch (Character.toLowerCase(letter)) {
@@ -108,7 +110,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 			}
 			if (hasKeys(metadata)) {
 				reader.readVarint();
-				readKeys(0, reader);
+				readKeys(0, metadata.substring(0, prefix), reader);
 			}
 			int valueBits = (Character.toLowerCase(letter) == AckedSetCodec.RUNS) ? 0x7F : 0xFF;
 			int padding = 0;
@@ -142,11 +144,13 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 		return crash.equals(EndMark.STORED) ? EndMark.ORDERLY : crash;
 	}
 
-	private static List<DeferredKey> readKeys(long watermark, Reader reader) {
+	/** Under {@code qs5}, each number is the hash of a key, whatever its value. */
+	private static List<DeferredKey> readKeys(long watermark, String prefix, Reader reader) {
 		List<DeferredKey> keys = new ArrayList<>();
 		for (long left = reader.readVarint(); left > 0; left--) {
-			keys.add(new DeferredKey(reader.readLong(), Math.addExact(watermark, reader.readVarint()),
-					reader.readVarint()));
+			long stored = reader.readLong();
+			long digest = prefix.equals(AckedSetCodec.PREFIX_WITH_KEYS) ? DeferredKey.digestOfHash(stored) : stored;
+			keys.add(new DeferredKey(digest, Math.addExact(watermark, reader.readVarint()), reader.readVarint()));
 		}
 		return List.copyOf(keys);
 	}

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.ledger;
 
+import java.nio.ByteBuffer;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.LongStream;
 
@@ -47,6 +49,34 @@ class DeferredKeysTextTests {
 		String text = encode(new AckedSet(scatteredAfter(200, 0), 200, List.of(), List.of(FAILING))).text();
 
 		assertThat(AckedSetText.read(100, text.replace("qs5", "qs2"))).isEmpty();
+	}
+
+	@Test
+	void recordsWithoutAKeyAreDeferredUnderAPrefixOfTheirOwn() {
+		AckedSet set = withDigest(DeferredKey.NO_KEY);
+
+		String text = encode(set).text();
+
+		assertThat(text).startsWith("qs6");
+		assertThat(AckedSetCodec.decode(100, text)).contains(set);
+		assertThat(AckedSetText.read(100, text.replace("qs6", "qs5"))).isEmpty();
+		assertThat(AckedSetText.copiesIn(text)).isEqualTo(CopyMark.NONE);
+	}
+
+	/** Up to format 21, any number could be the digest of a key. */
+	@Test
+	void keyWhoseHashIsTheDigestOfNoKeyDoesNotCoverRecordsWithoutAKey() {
+		long digest = DeferredKey.digestOfHash(DeferredKey.NO_KEY);
+		byte[] body = Base64.getUrlDecoder().decode(encode(withDigest(DeferredKey.NO_KEY)).text().substring(4));
+		ByteBuffer.wrap(body).putInt(new AckedSetCodec.Checksum().of(100, (char) ('b' | 0x100), body, 4, body.length));
+
+		AckedSet read = AckedSetCodec.decode(100, "qs5b" + Base64.getUrlEncoder().withoutPadding().encodeToString(body))
+			.orElseThrow();
+
+		assertThat(read.covers(digest, 150)).isTrue();
+		assertThat(read.covers(DeferredKey.NO_KEY, 150)).isFalse();
+		assertThat(encode(read).text()).as("a reader of qs5 would not find that key").startsWith("qs6");
+		assertThat(AckedSetCodec.decode(100, encode(read).text())).contains(read);
 	}
 
 	/** Otherwise the records between that offset and the key's would run out of order. */
@@ -98,6 +128,10 @@ class DeferredKeysTextTests {
 		this.codec.shorten();
 
 		assertThat(this.codec.isShortened()).isTrue();
+	}
+
+	private static AckedSet withDigest(long digest) {
+		return new AckedSet(scatteredAfter(200, 0), 200, List.of(), List.of(FAILING, new DeferredKey(digest, 150, 2)));
 	}
 
 	private AckedSetCodec.Encoded encode(AckedSet set) {
