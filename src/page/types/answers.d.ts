@@ -12,6 +12,7 @@ type Instance = Schemas['Instance'];
 type Job = Schemas['Job'];
 type Key = Schemas['Key'];
 type KeyList = Schemas['KeyList'];
+type KeyPlan = Schemas['KeyPlan'];
 type Letter = Schemas['Letter'];
 type LetterHeader = Schemas['LetterHeader'];
 type LetterOverview = Schemas['LetterOverview'];

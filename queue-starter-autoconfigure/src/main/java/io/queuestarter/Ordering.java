@@ -23,8 +23,8 @@ public enum Ordering {
 
 	/**
 	 * Records with the same key run one at a time, in offset order, per partition.
-	 * Different keys run in parallel. Keys are compared as bytes. Records without a key
-	 * are not ordered.
+	 * Different keys run in parallel. Keys are compared as bytes. The records without a
+	 * key count as one key of their partition.
 	 */
 	KEY,
 

@@ -108,21 +108,6 @@ class OrderingTests {
 	}
 
 	@Test
-	void recordsWithoutAKeyDoNotWait() {
-		String topic = Broker.newTopic("ordered-null", 1);
-		for (int number = 0; number < 4; number++) {
-			Broker.send(topic, null, "held " + number);
-		}
-
-		try (QueueApp app = app("key", topic).start()) {
-			Handler handler = app.bean(Handler.class);
-			handler.hold.awaitArrived(4);
-			handler.hold.release();
-			QueueApp.eventually().until(() -> handler.handled.size() == 4);
-		}
-	}
-
-	@Test
 	void keysAreTheSameIfTheirBytesAre() {
 		String topic = Broker.newTopic("ordered-bytes", 1);
 		for (int number = 0; number < 50; number++) {

@@ -710,7 +710,7 @@ components:
       required: [partition, key, keyEncoding, lane, firstOffset, lastOffset, records, estimated, planId, expiresAt]
       properties:
         partition: { type: string, x-right: write, description: "Name of the source partition" }
-        key: { type: [string, 'null'], x-right: payloads, description: "The whole key" }
+        key: { type: [string, 'null'], x-right: payloads, description: "The whole key; null for the records without a key" }
         keyEncoding: { type: [string, 'null'], x-right: write, description: "`base64`, or null for text" }
         lane: { type: string, x-right: write, description: "Lane of the records" }
         firstOffset: { type: integer, format: int64, x-right: write, description: "Offset of the first record" }
@@ -775,9 +775,10 @@ components:
       description: "The unfinished records of one key"
       x-java: KeyList.KeyDetail
       type: object
-      required: [key, keyEncoding, partition, instance, records, estimated, sent, failingSince, busy, perSecond, first, message, actions, target]
+      required: [key, nullKey, keyEncoding, partition, instance, records, estimated, sent, failingSince, busy, perSecond, first, message, actions, target]
       properties:
-        key: { type: [string, 'null'], x-right: payloads, description: "The key; null if it cannot be read" }
+        key: { type: [string, 'null'], x-right: payloads, description: "The key; null if it cannot be read, and for the null key" }
+        nullKey: { type: boolean, x-right: read, description: "Whether these are the records without a key; false if the key is hidden" }
         keyEncoding: { type: [string, 'null'], x-right: read, description: "`base64`, or null for text" }
         partition: { type: string, x-right: read, description: "Name of the partition that has its first record" }
         instance: { type: string, x-right: read, description: "The instance that reads that partition" }
@@ -1191,7 +1192,7 @@ components:
       description: The kind of a finding
       x-java: Finding.Kind
       type: string
-      examples: [RETENTION, COMMITS_FAILING, WATERMARK_STUCK, TOPIC_MISSING, NO_PARTITIONS, BROKER, FETCH_TOO_WIDE, PATTERN_GROWING, CONSUMERS_RESTARTING, PAUSED, PERMISSION_MISSING, TOPIC_UNUSABLE, TOPIC_WEAK, STATE_UNKNOWN, STATE_UNREADABLE, TOPIC_DRAINED, INBOX_OUTLIVED, CRASH_SEARCH, HEAP_LIMIT, HANDLERS_STUCK, PARTIAL_OUTAGE, CUT_OFF, SOURCE_REMOVED, SLOW_RECORDS, RECORDS_FAILING, OUTBOX_BEHIND, CLOCK_SKEW, SOURCE_RESET, GROUP_STOPPED, HEADER_MISSING, TOO_FEW_PARTITIONS, POOL_EXHAUSTED, OUTBOX_STRANDED, COPIES_MISSING, JOB_STUCK, KEYS_FAILING, KEY_MISSING, KEYS_BLOCKING, MERGES_REPEATED, LETTERS_EXPIRING]
+      examples: [RETENTION, COMMITS_FAILING, WATERMARK_STUCK, TOPIC_MISSING, NO_PARTITIONS, BROKER, FETCH_TOO_WIDE, PATTERN_GROWING, CONSUMERS_RESTARTING, PAUSED, PERMISSION_MISSING, TOPIC_UNUSABLE, TOPIC_WEAK, STATE_UNKNOWN, STATE_UNREADABLE, TOPIC_DRAINED, INBOX_OUTLIVED, CRASH_SEARCH, HEAP_LIMIT, HANDLERS_STUCK, PARTIAL_OUTAGE, CUT_OFF, SOURCE_REMOVED, SLOW_RECORDS, RECORDS_FAILING, OUTBOX_BEHIND, CLOCK_SKEW, SOURCE_RESET, GROUP_STOPPED, HEADER_MISSING, TOO_FEW_PARTITIONS, POOL_EXHAUSTED, OUTBOX_STRANDED, COPIES_MISSING, JOB_STUCK, KEYS_FAILING, KEYS_BLOCKING, MERGES_REPEATED, LETTERS_EXPIRING]
     WaitReason:
       description: What a record waits for while it is neither running nor settled
       x-java: WaitReason

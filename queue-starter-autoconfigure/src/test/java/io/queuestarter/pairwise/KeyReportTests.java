@@ -59,6 +59,17 @@ class KeyReportTests {
 						+ "Offset 0 has held trips-0 for 9\\d s.");
 	}
 
+	@Test
+	void recordsWithoutAKeyAreReportedAsTheNullKey() {
+		start(ordered());
+		send(null, 3, 0).get(0).isPoison = true;
+		this.world.run(20_000);
+		KeyVerdict.Contents contents = mock(KeyVerdict.Contents.class);
+		given(contents.isNullKey(any())).willReturn(true);
+
+		assertThat(verdict(contents)).containsPattern("The null key of trips-0 has failed for .*, and 2 records wait");
+	}
+
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void busyKeyIsReportedWithItsRate(boolean isDeferred) {
@@ -193,6 +204,10 @@ class KeyReportTests {
 	private String verdict() {
 		KeyVerdict.Contents contents = mock(KeyVerdict.Contents.class);
 		given(contents.keyOf(any())).willReturn("acct");
+		return verdict(contents);
+	}
+
+	private String verdict(KeyVerdict.Contents contents) {
 		GroupSummary summary = other().summary();
 		return new KeyVerdict(other().reports.of(other().queue), contents)
 			.addTo(summary.verdict(), summary.load().backlog())

@@ -78,7 +78,7 @@ final class Ledgers {
 	}
 
 	private static boolean isOrdered(Trip trip) {
-		return trip.key != null && trip.due == 0 && !trip.isMerged && trip.command == null;
+		return trip.due == 0 && !trip.isMerged && trip.command == null;
 	}
 
 	static long repeats(World world) {

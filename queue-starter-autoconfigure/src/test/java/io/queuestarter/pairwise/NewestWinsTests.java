@@ -248,18 +248,6 @@ class NewestWinsTests {
 		assertThat(waiting).allMatch(Trip::isFinished);
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "key,false,true", "key,true,false", "partition,false,false", "unordered,false,false" })
-	void keyOrderWithoutKeysIsAFinding(String ordering, boolean hasOneKey, boolean isFinding) {
-		start(new Setup().with("ordering", ordering).withReports());
-
-		this.world.send(30, (trip, number) -> trip.key = (hasOneKey && number == 25) ? "row" : null);
-		this.world.run(5_000);
-
-		assertThat(findings()).hasSize(isFinding ? 1 : 0)
-			.allMatch((finding) -> finding.kind() == Finding.Kind.KEY_MISSING);
-	}
-
 	private static Setup ordered() {
 		return new Setup().with("ordering", "key");
 	}

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -329,7 +330,7 @@ final class Rules {
 	List<Object> orderKey(Trip trip) {
 		return switch (this.world.settings.properties().ordering()) {
 			case UNORDERED -> null;
-			case KEY -> (trip.key != null) ? List.of(trip.source(), trip.lane, trip.key) : null;
+			case KEY -> List.of(trip.source(), trip.lane, Optional.ofNullable(trip.key));
 			case PARTITION -> List.of(trip.source(), trip.lane);
 		};
 	}

@@ -1,6 +1,10 @@
 package io.queuestarter.upgrade;
 
+import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.LongBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -21,7 +26,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.DeferredKey;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Effort;
@@ -43,6 +54,8 @@ class DeferredKeysUpgradeTests {
 
 	private static final String PRESET = "kafka-queue.preset=2027b";
 
+	private static final String RELEASED_CODEC = "io.queuestarter.internal.engine.ledger.AckedSetCodec";
+
 	private final String topic = Broker.newTopic("deferred", 1);
 
 	private final List<ChildJvm> workers = new ArrayList<>();
@@ -53,6 +66,8 @@ class DeferredKeysUpgradeTests {
 	private LongBuffer booked;
 
 	private int entries;
+
+	private int entriesWithoutKey;
 
 	@BeforeEach
 	void map() throws IOException {
@@ -125,6 +140,56 @@ class DeferredKeysUpgradeTests {
 		repairAndRequireEachEntryOnce();
 	}
 
+	/** The release would take the deferred records without a key for finished. */
+	@Test
+	void latestReleaseReadsATableUnlessItHasTheNullKey() throws Exception {
+		List<URL> urls = new ArrayList<>();
+		for (String entry : Release.latestClassPath().split(File.pathSeparator)) {
+			urls.add(Path.of(entry).toUri().toURL());
+		}
+		try (URLClassLoader release = new URLClassLoader(urls.toArray(URL[]::new),
+				ClassLoader.getPlatformClassLoader())) {
+			Method decode = release.loadClass(RELEASED_CODEC).getMethod("decode", long.class, String.class);
+
+			assertThat((Optional<?>) decode.invoke(null, 10, commitWith(new byte[0]))).isPresent();
+			assertThat((Optional<?>) decode.invoke(null, 10, commitWith(null))).isEmpty();
+		}
+	}
+
+	@Test
+	@Variant(of = "latestReleaseReadsATableUnlessItHasTheNullKey")
+	void rollbackLosesNoDeferredRecordWithoutAKey() throws Exception {
+		Files.createFile(this.folder.resolve("repaired"));
+		Path locked = Files.createFile(this.folder.resolve("locked"));
+		try (KafkaProducer<String, String> producer = new KafkaProducer<>(
+				Map.of("bootstrap.servers", Broker.bootstrap()), new StringSerializer(), new StringSerializer())) {
+			IntStream.range(0, LedgerWorker.WITHOUT_KEY - 1).forEach((number) -> sendWithoutKey(producer));
+		}
+		send(10);
+		ChildJvm upgraded = start(CURRENT, PRESET);
+		awaitBooked(0);
+		upgraded.terminate();
+		upgraded.awaitEnd();
+		assertThat(Broker.committed(this.topic, this.topic, 0).metadata()).startsWith("qs6");
+		Files.delete(locked);
+
+		start(Release.latestClassPath(), PRESET);
+
+		requireEachEntryWithoutKeyOnce();
+		RigService.patiently().until(() -> calls() == 2L * LedgerWorker.ACCOUNTS * this.entries);
+		assertThat(this.workers).noneMatch((worker) -> worker.output().contains("WRONG "));
+	}
+
+	private static String commitWith(byte[] key) {
+		OffsetRanges.Builder settled = new OffsetRanges.Builder();
+		settled.add(10, 99);
+		return new AckedSetCodec()
+			.encode(10,
+					new AckedSet(settled.build(), 11, List.of(), List.of(new DeferredKey(Digests.ofKey(key), 10, 5))),
+					PartitionStamp.NONE, CrashMark.NONE)
+			.text();
+	}
+
 	private void replace(ChildJvm leaving, ChildJvm staying) {
 		for (ChildJvm worker : List.of(leaving, staying)) {
 			RigService.patiently().untilAsserted(() -> {
@@ -142,8 +207,15 @@ class DeferredKeysUpgradeTests {
 		Files.createFile(this.folder.resolve("repaired"));
 		awaitBooked(0);
 		assertThat(calls()).isEqualTo((long) LedgerWorker.ACCOUNTS * this.entries);
+		requireEachEntryWithoutKeyOnce();
 		assertThat(this.workers.stream().flatMap((worker) -> worker.output().lines()))
 			.noneMatch(Pattern.compile("WRONG |Commit metadata of|STATE_UNREADABLE").asPredicate());
+	}
+
+	private void requireEachEntryWithoutKeyOnce() {
+		RigService.patiently()
+			.until(() -> IntStream.range(0, this.entriesWithoutKey)
+				.allMatch((number) -> this.booked.get(2 * LedgerWorker.ACCOUNTS + number) == 1));
 	}
 
 	/** Waits until only the failing accounts have unfinished entries, all deferred. */
@@ -173,9 +245,14 @@ class DeferredKeysUpgradeTests {
 						.forEach((account) -> producer
 							.send(new ProducerRecord<>(this.topic, Integer.toString(account), value)));
 				}
+				sendWithoutKey(producer);
 				producer.commitTransaction();
 			}
 		}
+	}
+
+	private void sendWithoutKey(KafkaProducer<String, String> producer) {
+		producer.send(new ProducerRecord<>(this.topic, Integer.toString(this.entriesWithoutKey++)));
 	}
 
 	private void awaitBooked(int firstAccount) {

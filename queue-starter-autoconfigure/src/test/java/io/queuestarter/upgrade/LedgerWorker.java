@@ -29,23 +29,31 @@ public final class LedgerWorker {
 
 	static final int ACCOUNTS = 128;
 
+	/** The most entries without a key. They fail while the file "locked" exists. */
+	static final int WITHOUT_KEY = 30_000;
+
 	private final File repaired;
+
+	private final File locked;
 
 	private final LongBuffer booked;
 
 	LedgerWorker(Environment environment) throws IOException {
 		Path folder = Path.of(environment.getRequiredProperty("folder"));
 		this.repaired = folder.resolve("repaired").toFile();
+		this.locked = folder.resolve("locked").toFile();
 		this.booked = map(folder);
 	}
 
 	/**
 	 * For each account, the number of its last entry, and after those, the number of its
-	 * calls.
+	 * calls. The calls of each entry without a key follow.
 	 */
 	static LongBuffer map(Path folder) throws IOException {
 		try (RandomAccessFile file = new RandomAccessFile(folder.resolve("booked").toFile(), "rw")) {
-			return file.getChannel().map(FileChannel.MapMode.READ_WRITE, 0, 2L * ACCOUNTS * Long.BYTES).asLongBuffer();
+			return file.getChannel()
+				.map(FileChannel.MapMode.READ_WRITE, 0, (2L * ACCOUNTS + WITHOUT_KEY) * Long.BYTES)
+				.asLongBuffer();
 		}
 	}
 
@@ -59,6 +67,10 @@ public final class LedgerWorker {
 
 	@QueueListener(id = "ledger", topics = "${topic}", groupId = "${topic}", ordering = "key", dlq = "none")
 	void book(ConsumerRecord<String, String> entry) {
+		if (entry.key() == null) {
+			bookWithoutKey(2 * ACCOUNTS + Integer.parseInt(entry.value()));
+			return;
+		}
 		int account = Integer.parseInt(entry.key());
 		if (account < FAILING && !this.repaired.exists()) {
 			throw new UncheckedIOException(new ConnectException());
@@ -69,6 +81,13 @@ public final class LedgerWorker {
 		}
 		this.booked.put(account, number);
 		this.booked.put(ACCOUNTS + account, this.booked.get(ACCOUNTS + account) + 1);
+	}
+
+	private void bookWithoutKey(int index) {
+		if (this.locked.exists()) {
+			throw new IllegalStateException("Locked");
+		}
+		this.booked.put(index, this.booked.get(index) + 1);
 	}
 
 }

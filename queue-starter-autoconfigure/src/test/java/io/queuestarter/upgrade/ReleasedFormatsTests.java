@@ -79,6 +79,9 @@ class ReleasedFormatsTests {
 
 		assertThat(AckedSetText.read(commit.offset(), commit.metadata()).orElseThrow().set().deferred())
 			.containsExactly(new DeferredKey(Digests.ofKey(Broker.bytes("deferred")), 4, StoredKeys.DEFERRED));
+		assertThat(AckedSetCodec.decode(commit.offset(), commit.metadata())
+			.orElseThrow()
+			.covers(Digests.ofKey(null), Long.MAX_VALUE)).as("covers records without a key").isFalse();
 	}
 
 	@ParameterizedTest

@@ -3,7 +3,7 @@
 import { act, ask, say } from './actions.js';
 import { explain, get, send } from './api.js';
 import { h, quiet, select, table } from './dom.js';
-import { value as shownKey } from './parts.js';
+import { keyName } from './parts.js';
 import { may } from './rights.js';
 import { exactly, number, some, time } from './words.js';
 
@@ -166,7 +166,7 @@ async function actOnKey(id, target, [action, label, done, effect]) {
     return '';
   }
   const records = (plan.estimated ? 'an estimated ' : '') + some(plan.records, 'record');
-  const facts = { Key: shownKey(plan.key, plan.keyEncoding), Partition: plan.partition, ...(plan.lane !== 'default' && { Lane: plan.lane }), Offsets: `${plan.firstOffset} to ${plan.lastOffset}` };
+  const facts = { Key: keyName(plan), Partition: plan.partition, ...(plan.lane !== 'default' && { Lane: plan.lane }), Offsets: `${plan.firstOffset} to ${plan.lastOffset}` };
   const given = await ask([h('p', {}, h('strong', {}, `${label}: ${records}. `), effect, ' Later records of the key then run, after this gap. A running handler may still finish its work.'),
     h('dl', { className: 'facts', id: 'key-plan' }, Object.entries(facts).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', { className: 'long' }, fact))))], label);
   return given ? command([id], { action, planId: plan.planId, ...given }, `${done} ${records}`) : '';

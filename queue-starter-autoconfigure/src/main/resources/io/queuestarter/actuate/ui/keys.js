@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { cancelKey, recordControls } from './controls.js';
 import { h, link, quiet, show, table } from './dom.js';
-import { describe, head, messageOf, value } from './parts.js';
+import { describe, head, keyName, messageOf } from './parts.js';
 import { may } from './rights.js';
 import { number, some, time } from './words.js';
 
@@ -23,7 +23,7 @@ function stateOf({ failingSince, busy, perSecond, first, sent }) {
  */
 function row(id, key) {
   const { partition, instance, first, records, estimated } = key;
-  const name = typeof key.key === 'string' ? h('p', { className: 'name brief' }, value(key.key, key.keyEncoding)) : quiet('could not be read; see the page of ' + instance);
+  const name = typeof key.key === 'string' || key.nullKey ? h('p', { className: 'name brief' }, keyName(key)) : quiet('could not be read; see the page of ' + instance);
   return [[name, quiet(h('a', { href: link('queue', id, partition) }, partition), first.lane !== 'default' && ', lane ' + first.lane, ' on ' + instance)], stateOf(key),
     (estimated ? (first.deferred ? 'about ' : 'at least ') : '') + number(records),
     describe(first, 'key-' + partition, messageOf(id, first, key.message, instance)),

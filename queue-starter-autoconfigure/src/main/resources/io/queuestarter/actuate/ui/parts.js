@@ -108,6 +108,9 @@ export function value(text, encoding) {
   return text === '***' ? 'hidden' : [h('span', { className: 'exact' }, text), encoding && note(` (${encoding})`)];
 }
 
+/** @param {Key | KeyPlan} found a key that could be read */
+export const keyName = ({ key, keyEncoding }) => typeof key === 'string' ? value(key, keyEncoding) : h('span', { className: 'quiet' }, '(null key: the records without a key)');
+
 /** For inputs whose spaces count. The endpoints do not search for spaces alone. */
 export const NOT_BLANK = { pattern: '.*\\S.*', title: 'Spaces count, but type more than spaces' };
 

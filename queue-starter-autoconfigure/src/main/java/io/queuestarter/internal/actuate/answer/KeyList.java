@@ -61,7 +61,10 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 	/**
 	 * The unfinished records of one key.
 	 *
-	 * @param key the key, hidden and masked as usual; {@code null} if it cannot be read
+	 * @param key the key, hidden and masked as usual; {@code null} if it cannot be read,
+	 * and for the null key
+	 * @param nullKey whether these are the records without a key; {@code false} if the
+	 * key is hidden
 	 * @param keyEncoding {@code base64}, or {@code null} for text
 	 * @param partition name of the partition that has its first record
 	 * @param instance the instance that reads that partition
@@ -80,18 +83,18 @@ public record KeyList(List<KeyDetail> keys, int failing, long behindFailing, int
 	 * @param target its first record in the source partition, or {@code null} if it has
 	 * none there
 	 */
-	public record KeyDetail(@Nullable String key, @Nullable String keyEncoding, String partition, String instance,
-			long records, boolean estimated, Instant sent, @Nullable Instant failingSince, boolean busy,
-			double perSecond, RecordDetail first, @Nullable String message, List<String> actions,
+	public record KeyDetail(@Nullable String key, boolean nullKey, @Nullable String keyEncoding, String partition,
+			String instance, long records, boolean estimated, Instant sent, @Nullable Instant failingSince,
+			boolean busy, double perSecond, RecordDetail first, @Nullable String message, List<String> actions,
 			@Nullable String target) {
 
 		static KeyDetail of(Queue queue, Group.OwnedKey owned, GroupContents contents, Instant now) {
 			KeyStatus status = owned.status();
 			Excerpt key = contents.key(status);
 			Duration failingFor = owned.failingFor();
-			return new KeyDetail(key.withEllipsis(), key.encoding(), status.partition(),
-					contents.group().nameOf(owned.report()), status.records(), status.isEstimate(), status.sent(),
-					(failingFor != null) ? now.minus(failingFor).truncatedTo(ChronoUnit.SECONDS) : null,
+			return new KeyDetail(key.withEllipsis(), key.text() == null && contents.isNullKey(owned), key.encoding(),
+					status.partition(), contents.group().nameOf(owned.report()), status.records(), status.isEstimate(),
+					status.sent(), (failingFor != null) ? now.minus(failingFor).truncatedTo(ChronoUnit.SECONDS) : null,
 					status.isBusy(), status.perSecond(), status.first(),
 					contents.message(owned.report(), status.position()).withEllipsis(), RecordActions.of(queue, status),
 					status.sourcePosition());

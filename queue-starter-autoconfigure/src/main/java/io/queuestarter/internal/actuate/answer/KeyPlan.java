@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The records that an action on a key covers.
  *
  * @param partition name of the source partition
- * @param key the whole key, hidden and masked as usual
+ * @param key the whole key, hidden and masked as usual; {@code null} for the records
+ * without a key
  * @param keyEncoding {@code base64}, or {@code null} for text
  * @param lane lane of the records
  * @param firstOffset offset of the first record

@@ -118,7 +118,7 @@ public record PartitionRecords(String partition, long committed, long next, long
 
 		static UnfinishedRecord of(Queue queue, String partition, RecordDetail detail,
 				@Nullable ConsumerRecord<byte[], byte[]> record, Excerpt message, ContentView contents) {
-			List<String> actions = RecordActions.of(queue, partition, detail, record == null || record.key() != null);
+			List<String> actions = RecordActions.of(queue, partition, detail);
 			if (record == null) {
 				return new UnfinishedRecord(detail, null, null, null, message.withEllipsis(), actions);
 			}

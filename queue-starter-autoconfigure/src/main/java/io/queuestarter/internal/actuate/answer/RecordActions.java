@@ -36,9 +36,12 @@ public final class RecordActions {
 	/**
 	 * The names of the actions.
 	 * @param partition name of the partition that has the record
-	 * @param mayHaveKey {@code false} if the record is known to have no key
 	 */
-	static List<String> of(Queue queue, String partition, RecordDetail record, boolean mayHaveKey) {
+	static List<String> of(Queue queue, String partition, RecordDetail record) {
+		return of(queue, partition, record, !record.follower() && record.waitsFor() != WaitReason.SCHEDULE);
+	}
+
+	private static List<String> of(Queue queue, String partition, RecordDetail record, boolean offersKeyActions) {
 		if (record.waitsBehindDeferred()) {
 			return List.of();
 		}
@@ -54,7 +57,7 @@ public final class RecordActions {
 			actions.add(Command.Action.DEAD_LETTER.id());
 		}
 		actions.add(Command.Action.SKIP.id());
-		if (isServed && mayHaveKey && !record.follower() && record.waitsFor() != WaitReason.SCHEDULE) {
+		if (isServed && offersKeyActions) {
 			keyActions(queue, partition, hasDeadLetters).forEach(actions::add);
 		}
 		return actions;

@@ -113,11 +113,9 @@ public record KeyActions(QueueAudit audit, Reports reports, DeadLetterBrowser br
 		// Compaction may have deleted the first record, which the owner still has.
 		ConsumerRecord<byte[], byte[]> first = (named == null && atTarget != null)
 				? read(queue, partition, atTarget.lastOffset()) : named;
-		if (first == null || first.key() == null) {
+		if (first == null) {
 			return Problem
-				.of("queue/no-such-key", "No such key", 404,
-						(first != null) ? "Record " + target + " has no key."
-								: "The topic has no record " + target + ".",
+				.of("queue/no-such-key", "No such key", 404, "The topic has no record " + target + ".",
 						"If it is unfinished, use the action skip or dead-letter for that record alone.")
 				.response();
 		}

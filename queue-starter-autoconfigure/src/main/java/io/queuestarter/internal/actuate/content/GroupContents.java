@@ -88,15 +88,26 @@ public final class GroupContents implements KeyVerdict.Contents {
 	}
 
 	/**
-	 * If compaction has deleted the first record, the newest one has the key.
+	 * Reads a key from one of its records.
 	 * @param key what its owner has reported
 	 * @return the key as the user may see it
 	 */
 	public Excerpt key(KeyStatus key) {
-		ConsumerRecord<byte[], byte[]> record = record(key.partition(), key.first().offset());
-		record = (record != null) ? record : record(key.source(), key.lastOffset());
+		ConsumerRecord<byte[], byte[]> record = sampleOf(key);
 		return (record != null) ? ShownRecord.keyOf(record, this.contents)
 				: this.contents.shown() ? Excerpt.NOTHING : Excerpt.HIDDEN;
+	}
+
+	@Override
+	public boolean isNullKey(Group.OwnedKey key) {
+		ConsumerRecord<byte[], byte[]> record = sampleOf(key.status());
+		return record != null && record.key() == null;
+	}
+
+	/** If compaction has deleted the first record, the newest one has the key. */
+	private @Nullable ConsumerRecord<byte[], byte[]> sampleOf(KeyStatus key) {
+		ConsumerRecord<byte[], byte[]> record = record(key.partition(), key.first().offset());
+		return (record != null) ? record : record(key.source(), key.lastOffset());
 	}
 
 	/**

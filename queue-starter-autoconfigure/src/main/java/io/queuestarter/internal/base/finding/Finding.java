@@ -358,14 +358,6 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		KEYS_FAILING,
 
 		/**
-		 * The queue has {@code ordering: key}, and an instance has polled ten or more
-		 * records, none with a key. They run in any order.
-		 * <p>
-		 * Let the producers set a key, or choose another {@code ordering}.
-		 */
-		KEY_MISSING,
-
-		/**
 		 * Failing or busy keys have stopped their partition, because they cannot be
 		 * <a href="concepts/order.md#a-failing-or-busy-key">deferred</a>. Usually there
 		 * are more than 64.

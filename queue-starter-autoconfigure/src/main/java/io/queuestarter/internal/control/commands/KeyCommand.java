@@ -89,7 +89,7 @@ public record KeyCommand(boolean skips, TopicPartition partition, long firstOffs
 	 */
 	public @Nullable ConsumerRecord<byte[], byte[]> readSample(LetterScanner scanner, Duration timeout) {
 		ConsumerRecord<byte[], byte[]> record = scanner.record(this.partition, this.sampleOffset, timeout);
-		return (record != null && record.key() != null && record.timestamp() == this.sampleTimestamp) ? record : null;
+		return (record != null && record.timestamp() == this.sampleTimestamp) ? record : null;
 	}
 
 	/** The text for the log and for dead letters. */

@@ -216,7 +216,8 @@ public final class KeyCommands {
 		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.queue), this.queue.time()::nanoTime)) {
 			ConsumerRecord<byte[], byte[]> sample = command.readSample(scanner, READ_TIMEOUT);
 			if (sample != null) {
-				KeyDirective directive = new KeyDirective(command.partition(), ByteBuffer.wrap(sample.key()),
+				KeyDirective directive = new KeyDirective(command.partition(),
+						(sample.key() != null) ? ByteBuffer.wrap(sample.key()) : null,
 						this.queue.settings().lanes().rules().of(sample.headers()).lane(), command.firstOffset(),
 						command.lastOffset(), command.latestMillis(), command.skips(),
 						new OperatorAction(run.stored.since(), run.stored.by(), run.stored.reason(), null, null),
@@ -285,7 +286,7 @@ public final class KeyCommands {
 	 * @return whether none is left, in memory or deferred
 	 */
 	private boolean endRecords(Run run, KeyDirective directive, OpenRecords records) {
-		byte[] key = directive.key().array();
+		byte[] key = directive.keyBytes();
 		if (run.next.isEmpty()) {
 			DeferredBacklog deferred = records.deferredBacklog(Digests.ofKey(key));
 			boolean isInLog = deferred != null && deferred.from() <= directive.lastOffset();
@@ -314,7 +315,7 @@ public final class KeyCommands {
 
 	/** The due records that may have the key, also those before the first offset. */
 	private static List<Delivery> unfinished(OpenRecords records, KeyDirective directive) {
-		Object orderKey = Objects.requireNonNull(DeliveryOrder.keyOf(directive.partition(), directive.key().array()));
+		Object orderKey = DeliveryOrder.keyOf(directive.partition(), directive.keyBytes());
 		List<Delivery> found = new ArrayList<>();
 		records.forEach((delivery) -> {
 			if (directive.isInReach(delivery) && delivery.context().isServed() && !delivery.awaitsSchedule()

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.admission;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -19,16 +20,24 @@ import io.queuestarter.setting.QueueProperties;
  */
 public final class ExpectedHeader {
 
+	/**
+	 * Records that must lack it before it is reported, because a few may lack it by
+	 * chance.
+	 */
+	private static final int ENOUGH_RECORDS = 10;
+
 	private final String setting;
 
 	private final String name;
 
-	private final ExpectedPart part;
+	private final LongAdder misses = new LongAdder();
+
+	/** Volatile; set once. */
+	private volatile boolean isSeen;
 
 	private ExpectedHeader(String setting, String name) {
 		this.setting = setting;
 		this.name = name;
-		this.part = new ExpectedPart((record) -> LenientHeaders.last(record.headers(), name) != null);
 	}
 
 	/**
@@ -51,12 +60,20 @@ public final class ExpectedHeader {
 	}
 
 	public void observe(ConsumerRecord<?, ?> record) {
-		this.part.observe(record);
+		if (this.isSeen) {
+			return;
+		}
+		if (LenientHeaders.last(record.headers(), this.name) != null) {
+			this.isSeen = true;
+		}
+		else {
+			this.misses.increment();
+		}
 	}
 
 	/** The text of a finding, if enough records have come and none had the header. */
 	public Optional<String> problem() {
-		return !this.part.isMissing() ? Optional.empty()
+		return (this.isSeen || this.misses.sum() < ENOUGH_RECORDS) ? Optional.empty()
 				: Optional.of("no record has had the header '" + Text.printable(this.name)
 						+ "', so all records count as one tenant or service. Correct " + this.setting
 						+ ", or let the producers set that header");

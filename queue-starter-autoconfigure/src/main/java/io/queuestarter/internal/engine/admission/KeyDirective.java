@@ -1,9 +1,11 @@
 package io.queuestarter.internal.engine.admission;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -15,7 +17,7 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * offsets of a source partition. Copies in other topics are never covered, so a dead
  * letter can be merged at once.
  *
- * @param key the bytes of the key
+ * @param key the bytes of the key, or {@code null} for the records without one
  * @param lane the lane, because the same key has its own order in each
  * @param latestMillis the latest timestamp of a covered record, and the latest time for
  * which it may be scheduled. It spares new records that get the same offsets after a
@@ -24,14 +26,17 @@ import io.queuestarter.internal.engine.journal.OperatorAction;
  * @param action who has ordered it, and why
  * @param why the text for dead letters and cancelled attempts
  */
-public record KeyDirective(TopicPartition partition, ByteBuffer key, String lane, long firstOffset, long lastOffset,
-		long latestMillis, boolean skips, OperatorAction action, String why) {
+public record KeyDirective(TopicPartition partition, @Nullable ByteBuffer key, String lane, long firstOffset,
+		long lastOffset, long latestMillis, boolean skips, OperatorAction action, String why) {
 
 	/** Whether it applies to a record. Keys are compared byte by byte. */
 	boolean covers(Delivery delivery, ConsumerRecord<byte[], byte[]> record, TimeSource time) {
-		return isInReach(delivery) && delivery.offset() >= this.firstOffset && record.key() != null
-				&& this.key.equals(ByteBuffer.wrap(record.key())) && record.timestamp() <= this.latestMillis
-				&& Schedule.dueMillis(record, time) <= this.latestMillis;
+		return isInReach(delivery) && delivery.offset() >= this.firstOffset && Arrays.equals(keyBytes(), record.key())
+				&& record.timestamp() <= this.latestMillis && Schedule.dueMillis(record, time) <= this.latestMillis;
+	}
+
+	public byte @Nullable [] keyBytes() {
+		return (this.key != null) ? this.key.array() : null;
 	}
 
 	/** Whether a record is in its partition and lane, and not beyond its last offset. */

@@ -13,8 +13,8 @@ import io.queuestarter.internal.engine.dispatch.TaskOrder;
 /**
  * Defines which deliveries (polled records) of an ordered queue must run one after the
  * other: those with the same key, or those of the same source partition. Keys are
- * compared within a source partition, and records without a key are not ordered by key.
- * <em>Immutable.</em>
+ * compared within a source partition, whose records without a key are one key, too: the
+ * <em>null key</em>. <em>Immutable.</em>
  */
 public final class DeliveryOrder implements TaskOrder<Delivery> {
 
@@ -89,11 +89,9 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 		return Digests.ofKey(((RecordKey) Objects.requireNonNull(delivery.orderKey())).key);
 	}
 
-	/**
-	 * Creates the key by which a record is ordered, or returns null if it has no key.
-	 */
-	public static @Nullable Object keyOf(TopicPartition source, byte @Nullable [] key) {
-		return (key != null) ? new RecordKey(source, Digests.ifLong(key)) : null;
+	/** Creates the key by which a record is ordered. An empty key is not the null key. */
+	public static Object keyOf(TopicPartition source, byte @Nullable [] key) {
+		return new RecordKey(source, (key != null) ? Digests.ifLong(key) : null);
 	}
 
 	/**
@@ -104,11 +102,11 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 		private final TopicPartition partition;
 
-		private final byte[] key;
+		private final byte @Nullable [] key;
 
 		private final int hash;
 
-		RecordKey(TopicPartition partition, byte[] key) {
+		RecordKey(TopicPartition partition, byte @Nullable [] key) {
 			this.partition = partition;
 			this.key = key;
 			this.hash = 31 * partition.hashCode() + Arrays.hashCode(key);

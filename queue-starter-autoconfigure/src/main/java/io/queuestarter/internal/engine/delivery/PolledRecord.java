@@ -216,7 +216,8 @@ public abstract class PolledRecord {
 
 	/**
 	 * The key by which records are ordered. Call it before the content is dropped.
-	 * @return the key within its source partition, or {@code null} if the record has none
+	 * @return the key within its source partition, or {@code null} if the content has
+	 * gone before the first call
 	 */
 	public @Nullable Object orderKey() {
 		ConsumerRecord<byte[], byte[]> current = record();
@@ -226,7 +227,7 @@ public abstract class PolledRecord {
 		return this.orderKey;
 	}
 
-	/** Whether {@link #orderKey()} was asked for, and has found a key. */
+	/** Whether {@link #orderKey()} was asked for in time. */
 	final boolean hasOrderKey() {
 		return this.orderKey != null;
 	}

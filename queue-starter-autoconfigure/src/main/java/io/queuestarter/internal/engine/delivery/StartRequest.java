@@ -63,7 +63,7 @@ public final class StartRequest {
 
 	/** Whether the record runs in order with others of its key or partition. */
 	public boolean isOrdered() {
-		return this.order != null && this.order.keyOf(this.delivery) != null;
+		return this.order != null;
 	}
 
 	/** Queues a parked record again. Any thread may use it. */

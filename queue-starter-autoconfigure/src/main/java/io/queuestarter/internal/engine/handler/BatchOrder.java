@@ -47,7 +47,7 @@ public final class BatchOrder {
 			if (failedKeys.contains(key)) {
 				followers.add(attempt);
 			}
-			else if (key != null && (hasFailed.test(index) || attempt.isCutOff())) {
+			else if (hasFailed.test(index) || attempt.isCutOff()) {
 				failedKeys.add(key);
 			}
 		}

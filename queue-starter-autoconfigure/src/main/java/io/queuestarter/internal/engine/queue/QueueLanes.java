@@ -13,7 +13,6 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
@@ -22,7 +21,6 @@ import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.AdmissionSettings;
 import io.queuestarter.internal.engine.admission.ExpectedHeader;
-import io.queuestarter.internal.engine.admission.ExpectedPart;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.consumer.intake.HeapShare;
@@ -84,9 +82,6 @@ public final class QueueLanes {
 	/** The expected headers of each lane, by the index of the lane. */
 	private final List<List<ExpectedHeader>> headersOfLanes = new ArrayList<>();
 
-	/** Watches the keys of all records, or is null unless the ordering is by key. */
-	private final @Nullable ExpectedPart keys;
-
 	/**
 	 * Creates an engine for each served lane.
 	 * @param neighbours recognizes the copies of other consumer groups, which are skipped
@@ -103,8 +98,6 @@ public final class QueueLanes {
 		this.heapShare = runtime.shares().add(settings);
 		this.bytes = new ByteBudget(settings.limits().bytes(), this.heapShare::buffer, capacityListener);
 		this.copyWriter = copyWriter;
-		this.keys = (settings.properties().ordering() == Ordering.KEY)
-				? new ExpectedPart((record) -> record.key() != null) : null;
 		for (Map.Entry<String, QueueSettings> lane : settings.lanes().settings(settings).entrySet()) {
 			this.headersOfLanes.add(ExpectedHeader.allOf(lane.getValue().properties(), this.headers));
 			Routes own = routes(lane.getValue(), sideTopics);
@@ -160,28 +153,19 @@ public final class QueueLanes {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
 				this.settings.properties().zone().own() != null,
-				(this.headers.isEmpty() && this.keys == null) ? this.admission::admits : this::checkAndAdmit,
-				unblocker::dropIfBehindDropped);
+				this.headers.isEmpty() ? this.admission::admits : this::checkAndAdmit, unblocker::dropIfBehindDropped);
 	}
 
 	/**
-	 * Notes whether a record has the expected headers and key, and returns whether it may
-	 * run now. A missing one does not affect the answer.
+	 * Notes whether a record has the expected headers, and returns whether it may run
+	 * now. A missing one does not affect the answer.
 	 */
 	private boolean checkAndAdmit(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
 		if (record != null && delivery.context().isServed()) {
 			this.headersOfLanes.get(delivery.context().index()).forEach((header) -> header.observe(record));
-			if (this.keys != null) {
-				this.keys.observe(record);
-			}
 		}
 		return this.admission.admits(delivery);
-	}
-
-	/** Whether the ordering is by key, but no record has had one. */
-	public boolean lacksKeys() {
-		return this.keys != null && this.keys.isMissing();
 	}
 
 	/** Describes each tenant or circuit header that no record has had. */

@@ -84,7 +84,6 @@ public final class Doctor {
 	public void checkClockAndHeaders(Queue queue) {
 		ClockCheck.report(queue);
 		CrashCheck.reportHeapLimit(queue);
-		OrderCheck.reportMissingKeys(queue);
 		queue.findings()
 			.report("headers",
 					queue.lanes()

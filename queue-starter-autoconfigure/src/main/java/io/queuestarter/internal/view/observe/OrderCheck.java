@@ -13,13 +13,6 @@ final class OrderCheck {
 	private OrderCheck() {
 	}
 
-	static void reportMissingKeys(Queue queue) {
-		queue.findings()
-			.report("keys", queue.lanes().lacksKeys() ? List.of(Finding.of(Kind.KEY_MISSING, null, queue.time().now(),
-					"ordering is key, but no record has had a key, so all run in any order. Let the producers set a key, or set ordering to partition or unordered"))
-					: List.of());
-	}
-
 	/** Without a record that waits, there is nothing to decide. */
 	static List<Finding> failingKeys(Queue queue) {
 		return queue.figures()

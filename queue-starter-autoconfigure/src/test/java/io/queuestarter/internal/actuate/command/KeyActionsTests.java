@@ -43,12 +43,11 @@ class KeyActionsTests {
 			Http.Answer keys = RigService.patiently()
 				.until(() -> this.api.get(http, "queues/ledger/keys"), (answer) -> answer.at("/failing").equals("1"));
 			assertThat(keys.at("/keys/0/key")).startsWith("acct-777");
+			assertThat(keys.at("/keys/0/nullKey")).isEqualTo("false");
 			assertThat(keys.at("/keys/0/message")).isEqualTo("Locked; caused by: row 12");
 
 			assertThat(act(http, "dead-letter-key", "target", this.topic + "-0@1").at("/type"))
 				.isEqualTo("queue/not-first-of-key");
-			assertThat(act(http, "dead-letter-key", "target", this.topic + "-0@3").at("/detail"))
-				.endsWith("has no key.");
 			assertThat(act(http, "dead-letter-key", "target", this.topic + "-0@99").status()).isEqualTo(404);
 			assertThat(act(http, "dead-letter-key", "target", "acct-7").status()).isEqualTo(400);
 			assertThat(act(http, "cancel-key", "target", this.topic + "-0@0-4").status()).isEqualTo(400);
@@ -101,12 +100,15 @@ class KeyActionsTests {
 	}
 
 	@Test
-	void keyWhoseFirstRecordHasLeftTheTopicCanBeSkippedDuringAPause() {
-		byte[] key = Broker.bytes("acct-7");
-		send(key, "bad", key, "1", key, "2");
+	void nullKeyWhoseFirstRecordHasLeftTheTopicCanBeSkippedDuringAPause() {
+		send(null, "bad", null, "1", null, "2");
 		try (QueueApp app = app().start()) {
 			Http http = Http.actuator(app);
 			RigService.patiently().until(() -> http.get("queues/ledger/keys").at("/keys/0/records").equals("3"));
+			assertThat(this.api.get(http, "queues/ledger/keys").at("/keys/0/nullKey")).isEqualTo("true");
+			RigService.patiently().until(() -> http.get("queues/ledger/keys").at("/failing").equals("1"));
+			assertThat(http.get("queues/ledger/" + this.topic + "-0").json().at("/records/0/actions").toString())
+				.contains("skip-key");
 			Broker.await(Broker.admin()
 				.deleteRecords(Map.of(new TopicPartition(this.topic, 0), RecordsToDelete.beforeOffset(1)))
 				.all());

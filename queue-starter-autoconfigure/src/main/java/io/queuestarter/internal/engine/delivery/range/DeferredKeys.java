@@ -93,7 +93,7 @@ public final class DeferredKeys {
 	 * Whether deferring its key covers a record. That must depend on the record alone.
 	 */
 	public static boolean isDeferrable(ConsumerRecord<byte[], byte[]> record) {
-		return record.key() != null && LenientHeaders.last(record.headers(), QueueSchedule.HEADER) == null;
+		return LenientHeaders.last(record.headers(), QueueSchedule.HEADER) == null;
 	}
 
 	/** The backlog that must still get this record, or null. */

@@ -144,7 +144,8 @@ public final class ReportText {
 			Type[] parts = generic.getActualTypeArguments();
 			Stream<String> paths = IntStream.range(0, Integer.parseInt(this.properties.getProperty(path, "0")))
 				.limit(this.properties.size())
-				.mapToObj((index) -> path + "." + index);
+				.mapToObj((index) -> path + "." + index)
+				.filter((each) -> !ReportedConstants.isRetired(this.properties, each));
 			return (generic.getRawType() == List.class) ? paths.map((each) -> get(each, parts[0])).toList()
 					: paths.collect(Collectors.toMap((each) -> get(each + ".key", parts[0]),
 							(each) -> get(each + ".value", parts[1]), ReportText::sum, LinkedHashMap::new));

@@ -30,7 +30,18 @@ final class ReportedConstants {
 	 */
 	private static final String EXACT = ".exact";
 
+	/**
+	 * The findings that a release reports, and whose cause this version does not have.
+	 */
+	static final List<String> RETIRED_FINDINGS = List.of("KEY_MISSING");
+
 	private ReportedConstants() {
+	}
+
+	/** Whether an element of a list is a retired finding, which is left out. */
+	static boolean isRetired(Properties report, String path) {
+		return RETIRED_FINDINGS
+			.contains(report.getProperty(path + ".kind" + EXACT, report.getProperty(path + ".kind", "")));
 	}
 
 	static Object read(Properties report, String path, Class<?> type) {

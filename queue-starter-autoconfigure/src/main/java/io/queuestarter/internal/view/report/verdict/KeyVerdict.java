@@ -99,7 +99,10 @@ public record KeyVerdict(Group group, Contents contents) {
 	}
 
 	private Optional<String> named(Group.OwnedKey key) {
-		return Optional.ofNullable(this.contents.keyOf(key)).map((text) -> "Key '" + text + "'");
+		return Optional.ofNullable(this.contents.keyOf(key))
+			.map((text) -> "Key '" + text + "'")
+			.or(() -> this.contents.isNullKey(key) ? Optional.of("The null key of " + key.status().source())
+					: Optional.empty());
 	}
 
 	private static String behind(KeyStatus key) {
@@ -114,11 +117,15 @@ public record KeyVerdict(Group group, Contents contents) {
 	}
 
 	/**
-	 * Reads what the user may see. Each method returns null if that is hidden or unknown.
+	 * Reads what the user may see. Each method returns null or false if that is hidden or
+	 * unknown.
 	 */
 	public interface Contents {
 
 		@Nullable String keyOf(Group.OwnedKey key);
+
+		/** Whether it stands for the records without a key. */
+		boolean isNullKey(Group.OwnedKey key);
 
 		@Nullable String keyOf(Group.Owned partition, long offset);
 

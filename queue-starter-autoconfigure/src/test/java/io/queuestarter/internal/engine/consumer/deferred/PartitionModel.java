@@ -10,6 +10,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -122,7 +123,8 @@ final class PartitionModel {
 	}
 
 	private void defer() {
-		long digest = Digests.ofKey(("key-" + this.random.nextInt(KEYS)).getBytes(StandardCharsets.UTF_8));
+		int number = this.random.nextInt(KEYS + 1);
+		long digest = Digests.ofKey((number < KEYS) ? ("key-" + number).getBytes(StandardCharsets.UTF_8) : null);
 		int before = this.owner.keys().all().size();
 		if (this.owner.partition().reader().ledger().restoredRangesAhead() == 0) {
 			this.owner.keys().defer(Set.of(digest));
@@ -199,14 +201,14 @@ final class PartitionModel {
 				return;
 			}
 			boolean isListed = offset < candidate.offset()
-					|| (set.settled().contains(offset) && (entry.key == null || !set.covers(entry.digest, offset)));
+					|| (set.settled().contains(offset) && !set.covers(entry.digest, offset));
 			if (isListed && (entry.runs == 0 || open.contains(entry.key))) {
 				throw new AssertionError(set + " at " + candidate.offset() + " wrongly calls " + entry + " finished");
 			}
 			if (!isListed && set.covers(entry.digest, Long.MAX_VALUE) && !set.covers(entry.digest, offset)) {
 				throw new AssertionError(set + " has " + entry + " before the backlog of its key");
 			}
-			if (!isListed && entry.key != null) {
+			if (!isListed) {
 				open.add(entry.key);
 			}
 		}
@@ -242,16 +244,13 @@ final class PartitionModel {
 
 	private void finished(Entry entry) {
 		entry.runs++;
-		if (entry.key == null) {
-			return;
-		}
 		Entry before = this.latest.put(entry.key, entry);
 		long from = (before != null) ? before.record.offset() + 1 : 0;
 		if (this.epoch == 0 && from < entry.record.offset()
 				&& this.log.subMap(from, entry.record.offset())
 					.values()
 					.stream()
-					.anyMatch((other) -> entry.key.equals(other.key))) {
+					.anyMatch((other) -> Objects.equals(entry.key, other.key))) {
 			throw new AssertionError(entry + " has overtaken a record of its key");
 		}
 	}
@@ -275,7 +274,7 @@ final class PartitionModel {
 		Entry(ConsumerRecord<byte[], byte[]> record, String key) {
 			this.record = record;
 			this.key = key;
-			this.digest = (key != null) ? Digests.ofKey(record.key()) : 0;
+			this.digest = Digests.ofKey(record.key());
 		}
 
 		@Override

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -158,9 +159,31 @@ class ReportTextTests {
 	}
 
 	@ParameterizedTest
+	@ValueSource(strings = { "kind=KEY_MISSING", "kind=BROKER\nfindings.0.kind.exact=KEY_MISSING" })
+	void retiredFindingOfAReleaseIsLeftOut(String kind) {
+		Status status = ReportText.read("""
+				instance=7@billing
+				state=RUNNING
+				limitReason=MAX_IN_FLIGHT
+				deadLettersAge=PT0S
+				findings=2
+				findings.0.%s
+				findings.0.since=1970-01-01T00:00:00Z
+				findings.0.text=no record has had a key
+				findings.1.kind=PAUSED
+				findings.1.since=1970-01-01T00:00:00Z
+				findings.1.text=paused
+				""".formatted(kind).getBytes(StandardCharsets.UTF_8), Status.class);
+
+		assertThat(status.findings()).extracting(Finding::kind).containsExactly(Finding.Kind.PAUSED);
+	}
+
+	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#reportConstants")
 	void eachConstantThatAReleaseHasStoredIsKnown(List<String> released) {
-		assertThat(ReportSamples.constantNames()).containsAll(released);
+		assertThat(Stream.concat(ReportSamples.constantNames().stream(),
+				ReportedConstants.RETIRED_FINDINGS.stream().map("Kind "::concat)))
+			.containsAll(released);
 	}
 
 	/** A release skips a whole report if it has an unknown state of a queue or job. */
