@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,7 +36,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("broker")
 class LateCallTests {
 
-	private static final List<String> QUEUES = List.of("converter", "filter", "connection", "adopted");
+	private static final List<String> QUEUES = List.of("converter", "filter", "connection", "adopted", "duplicates",
+			"adopted-once");
 
 	private static final Map<String, List<String>> CALLS = new ConcurrentHashMap<>();
 
@@ -54,25 +54,20 @@ class LateCallTests {
 			.with("topic", topic)
 			.with("kafka-queue.adopt", "adopted,adopted-once")
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest");
-		Stream.concat(QUEUES.stream(), Stream.of("duplicates", "adopted-once"))
-			.forEach((queue) -> builder.with("kafka-queue.listeners." + queue + ".ordering", "key")
-				.with("kafka-queue.listeners." + queue + ".timeout", "2s")
-				.with("kafka-queue.listeners." + queue + ".dispatch.max-in-flight", 4)
-				.with("kafka-queue.listeners." + queue + ".dispatch.grace", "100ms"));
+		QUEUES.forEach((queue) -> builder.with("kafka-queue.listeners." + queue + ".ordering", "key")
+			.with("kafka-queue.listeners." + queue + ".timeout", "2s")
+			.with("kafka-queue.listeners." + queue + ".dispatch.max-in-flight", 4)
+			.with("kafka-queue.listeners." + queue + ".dispatch.grace", "100ms"));
 
-		try (QueueApp app = builder.with("kafka-queue.listeners.duplicates.retry.max-attempts", 100).start()) {
-			QueueApp.eventually().until(() -> QUEUES.stream().allMatch((queue) -> callsOf(queue).contains("2")));
-			QueueApp.eventually().until(() -> app.queue("duplicates").outcomes().timedOutCount() > 1);
-			QueueApp.eventually().until(() -> callsOf("adopted-once").contains("2"));
+		try (QueueApp app = builder.start()) {
+			HOLD.awaitArrived(6);
+			QueueApp.eventually()
+				.until(() -> QUEUES.stream().allMatch((queue) -> app.queue(queue).figures().leaked() == 1));
+			assertThat(CALLS).isEmpty();
 			HOLD.release();
 
-			QueueApp.eventually().until(() -> callsOf("duplicates").contains("2"));
-			QueueApp.eventually()
-				.until(() -> CALLS.keySet().stream().allMatch((queue) -> app.queue(queue).figures().leaked() == 0));
+			QueueApp.eventually().until(() -> QUEUES.stream().allMatch((queue) -> callsOf(queue).contains("2")));
 			assertThat(HAVE_HUNG).hasSize(6);
-			// Its filter has dropped the retry, so only the late call keeps version 1
-			// from being lost.
-			assertThat(CALLS.remove("adopted-once")).containsExactly("2", "1");
 			assertThat(CALLS).allSatisfy((queue, calls) -> assertThat(calls).as(queue).containsExactly("1", "2"));
 		}
 	}

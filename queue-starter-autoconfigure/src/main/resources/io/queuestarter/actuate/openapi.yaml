@@ -1197,7 +1197,7 @@ components:
       description: What a record waits for while it is neither running nor settled
       x-java: WaitReason
       type: string
-      examples: [SLOT, KEY, RATE, TENANT, RETRY, RETRY_AFTER, OUTAGE, PAUSE, SCHEDULE, ZONE, FETCH, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, RESULT, HANDOVER, CONNECTION, INBOX, UNREADABLE, UNKNOWN]
+      examples: [SLOT, KEY, CALL, RATE, TENANT, RETRY, RETRY_AFTER, OUTAGE, PAUSE, SCHEDULE, ZONE, FETCH, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, RESULT, HANDOVER, CONNECTION, INBOX, UNREADABLE, UNKNOWN]
     QueueState:
       description: State of a queue on this instance
       x-java: QueueState

@@ -190,6 +190,15 @@ export const recordControls = (id, target, actions, keyTarget = target) => may(i
 
 /**
  * @param {string} id
+ * @param {string} target the record of a stuck call
+ */
+export const freeKey = (id, target) => may(id).control && h('button', { id: 'free-' + target, className: 'danger', onclick: () => act(async () => {
+  const given = await ask(`Skip ${target}, and free its key? Unless it is a dead letter already, the record is lost. Its call may still overwrite later records.`, 'Skip');
+  return given ? command([id], { action: 'skip', target, ...given }, `Skipped ${target}`) : '';
+}) }, 'Skip');
+
+/**
+ * @param {string} id
  * @param {string} target the offsets of an action on a key
  */
 export const cancelKey = (id, target) => may(id).control && h('button', { id: 'cancel-key-' + target, onclick: () => act(async () => {

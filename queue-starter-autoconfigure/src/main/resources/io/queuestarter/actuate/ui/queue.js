@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { charts } from './charts.js';
-import { giveUp, limits, pause, recordControls } from './controls.js';
+import { freeKey, giveUp, limits, pause, recordControls } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
 import { inTrouble, keysOf, troubledKeys } from './keys.js';
 import { content, describe, head, messageOf, missing, stack, verdict } from './parts.js';
@@ -60,12 +60,16 @@ function problems({ summary, all }) {
     quiet([problem.since && 'Since ' + time(problem.since), problem.instances.length < summary.all.instances && 'On ' + problem.instances.join(', ')].filter(Boolean).join('. ')))));
 }
 
-/** @param {QueueDetail} detail */
-function stuckCalls({ all }) {
+/**
+ * @param {string} id
+ * @param {QueueDetail} detail
+ */
+function stuckCalls(id, { all, settings }) {
+  const isOrdered = /^(key|partition)$/i.test(settings.ordering?.value ?? '');
   const calls = all.instances.filter(({ silent }) => !silent).flatMap(({ name, stuckCalls: stuck }) => stuck.oldest.map((call, index) =>
-    [h('span', { className: 'name' }, call.position), name, duration(call.running), stack(call.stack, `stuck-${name}-${index}`)]));
-  return calls.length > 0 && [h('h2', {}, 'Stuck calls'), quiet('These calls were cancelled, but still run. Give them a timeout; restarting their instance ends them.'),
-    table('Stuck calls', ['Record', 'Instance', '#Running', 'Stack'], calls)];
+    [h('span', { className: 'name' }, call.position), name, duration(call.running), stack(call.stack, `stuck-${name}-${index}`), ...isOrdered ? [freeKey(id, call.position)] : []]));
+  return calls.length > 0 && [h('h2', {}, 'Stuck calls'), quiet(`These calls were cancelled, but still run${isOrdered ? ', and their keys wait for them' : ''}. Give them a timeout; restarting their instance ends them.`),
+    table('Stuck calls', ['Record', 'Instance', '#Running', 'Stack', ...isOrdered ? ['Control'] : []], calls)];
 }
 
 /** @param {{ stuck: string }} progress */
@@ -175,7 +179,7 @@ export function queue(id) {
     }
     show(top, h('div', { className: 'lead' }, verdict(id, all, true), pause(id, detail.pauses, '')),
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
-      missing(all.problem), problems(detail), stuckCalls(detail),
+      missing(all.problem), problems(detail), stuckCalls(id, detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
       detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), troubled, figures(detail, history, keys), freshFirst(all.load.freshFirst));
     plots.draw(history.samples, history.starts);

@@ -64,6 +64,7 @@ const WAITS = { SLOT: 'waits for a slot', KEY: 'waits for an earlier record', RA
   UNKNOWN: 'waits for a reason that only a later version knows',
   TENANT: 'waits for the limit of its tenant', SUSPECT: 'waits to run alone after a crash',
   HANDOVER: 'still runs on the former owner of its partition',
+  CALL: 'waits for an earlier call that has not returned',
   CONNECTION: 'waits in its handler for a database connection',
   INBOX: 'is too old, and waits for the inbox',
   RESULT: 'waits for the result of its listener' };

@@ -152,7 +152,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		if (results.contains(OneTimeCommands.STILL_WAITS)) {
 			QueueControl.of(queue).commands().end(command.target());
 			return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
-					"The record does not run now, because it waits for an earlier record of its key or partition, or for the end of a pause or outage.")));
+					"The record does not run now, because it waits for an earlier record or call of its key or partition, or for the end of a pause or outage.")));
 		}
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.
@@ -344,6 +344,9 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		if (command.action() == Action.DEAD_LETTER && !queue.topics().writesDeadLetters()) {
 			return noDeadLetters(queue, "Use action 'skip' to drop the record.");
 		}
+		if (command.action() == Action.SKIP && hasStuckCall(queue, command, partition)) {
+			return null;
+		}
 		for (OpenRecords records : queue.records()) {
 			if (records.partition().equals(partition)) {
 				if (records.mayWaitBehindDeferred(command.offset())) {
@@ -381,6 +384,19 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
 		return (commit != null && command.offset() < commit.offset())
 				? noSuchRecord(command, "It is finished or has left this partition." + MOVED_HINT) : null;
+	}
+
+	/** Whether a call for the record holds its key, even if the record has ended. */
+	private boolean hasStuckCall(Queue queue, Command command, TopicPartition partition) {
+		return queue.settings().properties().isOrdered() && (queue.engines()
+			.stream()
+			.anyMatch((engine) -> engine.stuckHandlers().endedRecordAt(partition, command.offset()).isPresent())
+				|| this.groupCommands.reports()
+					.of(queue)
+					.fresh()
+					.stream()
+					.flatMap((report) -> report.status().stuckCalls().oldest().stream())
+					.anyMatch((call) -> call.position().equals(command.target())));
 	}
 
 	static Problem noDeadLetters(Queue queue, String hint) {

@@ -204,11 +204,12 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		HEAP_LIMIT,
 
 		/**
-		 * So many handlers <a href="concepts/failures.md#stuck-handlers">ignore their
-		 * interrupt</a> that some keep their slots.
+		 * Handlers <a href="concepts/failures.md#stuck-handlers">ignore their
+		 * interrupt</a>, and so keep their keys, or so many do that some keep their
+		 * slots.
 		 * <p>
-		 * The page shows their stacks. Give these calls a timeout. Restarting the
-		 * application frees the slots.
+		 * The page shows their stacks. Give these calls a timeout. The action
+		 * {@code skip} frees a key, and restarting the application frees keys and slots.
 		 */
 		HANDLERS_STUCK,
 

@@ -15,8 +15,10 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.journal.OperatorAction;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
 
@@ -119,6 +121,10 @@ public final class OneTimeCommands {
 		boolean isPolled = this.queue.partitions()
 			.stream()
 			.anyMatch((view) -> view.partition().equals(partition) && view.isPolled(command.offset()));
+		if (command.action() == Command.Action.SKIP && partition != null
+				&& freeKeyOfEnded(partition, command.offset())) {
+			return 1;
+		}
 		if (ledgers.stream().anyMatch((records) -> records.mayWaitBehindDeferred(command.offset()))) {
 			return null;
 		}
@@ -135,8 +141,30 @@ public final class OneTimeCommands {
 		if (!actOn(command, found.get(0))) {
 			return null;
 		}
-		boolean waits = (reason != null && reason.outlastsRetry()) || found.get(0).waitsFor() == WaitReason.PAUSE;
+		boolean waits = (reason != null && (reason.outlastsRetry() || isKeyHeld(found.get(0))))
+				|| found.get(0).waitsFor() == WaitReason.PAUSE;
 		return (command.action() == Command.Action.RETRY && waits) ? STILL_WAITS : 1;
+	}
+
+	private boolean isKeyHeld(Delivery delivery) {
+		return delivery.context().isServed()
+				&& this.queue.engines().get(delivery.context().index()).stuckHandlers().holdsKeyOf(delivery);
+	}
+
+	/**
+	 * Frees the key of a stuck handler whose record has ended, for example as a dead
+	 * letter.
+	 * @return whether that is all; a released record must still be skipped by its owner
+	 */
+	private boolean freeKeyOfEnded(TopicPartition partition, long offset) {
+		for (LaneEngine engine : this.queue.engines()) {
+			Delivery ended = engine.stuckHandlers().endedRecordAt(partition, offset).orElse(null);
+			if (ended != null) {
+				engine.stuckHandlers().freeKeyOf(ended);
+				return ended.state() != DeliveryState.RELEASED;
+			}
+		}
+		return false;
 	}
 
 	/**

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.StartCondition;
@@ -42,6 +43,9 @@ public final class StartCheck implements StartCondition {
 
 	private final @Nullable KeyDirectives keyDirectives;
 
+	/** Set before the lane starts. */
+	private @Nullable RecordHolder stuckHandlers;
+
 	/** Creates the check of a lane without {@code max-age} and directives for keys. */
 	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
 			@Nullable DeliveryOrder order, FreezeDetector freezeDetector) {
@@ -70,6 +74,11 @@ public final class StartCheck implements StartCondition {
 		this.maxAge = maxAge;
 	}
 
+	/** Sets what parks a record while a stuck handler holds its key. */
+	public void awaitStuckHandlers(RecordHolder holder) {
+		this.stuckHandlers = holder;
+	}
+
 	@Override
 	public @Nullable Circuit admit(Delivery delivery) {
 		this.freezeDetector.hold();
@@ -95,9 +104,18 @@ public final class StartCheck implements StartCondition {
 		}
 		return request.delivery().range().ranges().admitOrPark(request)
 				&& (this.keyDirectives == null || this.keyDirectives.admitOrPark(request))
-				&& (this.maxAge == null || this.maxAge.admitOrPark(request))
+				&& (this.maxAge == null || this.maxAge.admitOrPark(request)) && isKeyFree(request)
 				&& this.parkedRecords.callerLimits().admitOrPark(request)
 				&& this.parkedRecords.inOutage().admitOrPark(request);
+	}
+
+	/** A stuck handler may never return, so an outage pause needs another trial. */
+	private boolean isKeyFree(StartRequest request) {
+		boolean isFree = this.stuckHandlers == null || this.stuckHandlers.admitOrPark(request);
+		if (!isFree) {
+			this.parkedRecords.inOutage().replaceTrial(request.delivery());
+		}
+		return isFree;
 	}
 
 	/**

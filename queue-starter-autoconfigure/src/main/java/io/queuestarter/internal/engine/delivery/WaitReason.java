@@ -16,6 +16,12 @@ public enum WaitReason {
 	 */
 	KEY("an earlier record of its key or partition"),
 
+	/**
+	 * The queue is ordered, and an earlier call for the key or partition has not
+	 * returned, although its attempt has ended.
+	 */
+	CALL("the end of an earlier call of its key or partition"),
+
 	/** The limit per second is used up. */
 	RATE("the rate limit"),
 
@@ -94,6 +100,7 @@ public enum WaitReason {
 		return switch (obstacle) {
 			case PAUSE -> PAUSE;
 			case KEY -> KEY;
+			case CALL -> CALL;
 			case TENANT -> TENANT;
 			case RATE -> RATE;
 			case SLOT -> SLOT;
@@ -102,7 +109,7 @@ public enum WaitReason {
 
 	/** Whether an operator's retry would leave a record waiting for the same reason. */
 	public boolean outlastsRetry() {
-		return this == KEY || this == PAUSE || this == OUTAGE;
+		return this == KEY || this == CALL || this == PAUSE || this == OUTAGE;
 	}
 
 	/**

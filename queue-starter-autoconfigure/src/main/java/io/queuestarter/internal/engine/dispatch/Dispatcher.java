@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.dispatch;
 
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
@@ -30,6 +31,8 @@ public final class Dispatcher<T> {
 	private static final int RETRY_SHARE = 8;
 
 	final SlotAllocator<T> allocator;
+
+	private final @Nullable TaskOrder<T> order;
 
 	private final SlotQuota retryQuota;
 
@@ -64,6 +67,7 @@ public final class Dispatcher<T> {
 		}
 		this.allocator = new SlotAllocator<>(maxInFlight, lowMark, workers, runner, lowMarkListener, order, batching,
 				tenancy);
+		this.order = order;
 		this.retryQuota = new SlotQuota(Math.max(1, maxInFlight / RETRY_SHARE));
 	}
 
@@ -160,6 +164,25 @@ public final class Dispatcher<T> {
 	 */
 	public void release(int slot) {
 		this.allocator.release(slot);
+	}
+
+	/**
+	 * Lets the next task of a key get a slot, although an earlier run still has one. The
+	 * caller then decides when that task starts.
+	 * @param slot the slot of the earlier run
+	 * @param isStillOccupied whether that run still has it; called under the lock
+	 */
+	public void releaseKey(int slot, BooleanSupplier isStillOccupied) {
+		this.allocator.change(() -> {
+			if (isStillOccupied.getAsBoolean()) {
+				this.allocator.releaseKey(slot);
+			}
+		});
+	}
+
+	/** The key of a task, or null if it is not ordered. */
+	public @Nullable Object keyOf(T task) {
+		return (this.order != null) ? this.order.keyOf(task) : null;
 	}
 
 	/**

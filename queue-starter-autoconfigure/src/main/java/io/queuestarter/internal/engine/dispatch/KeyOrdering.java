@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs tasks with the same key one after the other. The first task <em>owns</em> the key
- * until it is finished, including its retries, and its slots are free. Later tasks are
- * <em>followers</em>: they wait here in order of arrival, and enter their task queue when
- * they become the owner.
+ * until it is finished, including its retries, and its slots are free. Even its own retry
+ * waits for that. Later tasks are <em>followers</em>: they wait here in order of arrival,
+ * and enter their task queue when they become the owner.
  * <p>
  * With batches, followers may join the owner's batch as <em>companions</em>. For example,
  * tasks 1, 2 and 3 of a key run in one batch while task 4 waits. If the batch fails, 1, 2
@@ -67,14 +67,16 @@ final class KeyOrdering<T> {
 			this.keyStates.put(key, new KeyState<>(task, queue));
 			return true;
 		}
-		// A retried task still owns its key. It waits only while companions from its
-		// failed batch have slots.
-		if (keyState.task == task && keyState.companionSlots == 0) {
+		// A retried task still owns its key. It waits only until its last call, and those
+		// of its companions, have returned.
+		if (keyState.task == task && keyState.slots == 0) {
 			keyState.lastQueue = queue;
 			return true;
 		}
 		Companion<T> companion = keyState.companion(task);
 		if (keyState.task == task) {
+			// An operator may submit it a second time.
+			endWaitForRetry(keyState.queue, task);
 			keyState.queue = queue;
 		}
 		else if (companion != null) {
@@ -220,9 +222,9 @@ final class KeyOrdering<T> {
 	 */
 	private @Nullable Follower<T> passKeyOn(KeyState<T> keyState) {
 		boolean isFinished = this.order.isFinished(keyState.task);
-		// A finished owner keeps the key until all slots are free. An unfinished owner
-		// is queued only if it was submitted again and no companion still runs.
-		if (isFinished ? keyState.slots > 0 : keyState.queue == null || keyState.companionSlots > 0) {
+		// Nothing starts until all slots are free. An unfinished owner is queued only if
+		// it was submitted again.
+		if (keyState.slots > 0 || (!isFinished && keyState.queue == null)) {
 			return null;
 		}
 		Companion<T> companion = isFinished ? keyState.nextCompanion() : null;
@@ -329,6 +331,12 @@ final class KeyOrdering<T> {
 		return keyState != null && keyState.task != task;
 	}
 
+	/** Whether a task must run again, and waits until the slots of its key are free. */
+	boolean awaitsLastCall(T task) {
+		KeyState<T> keyState = stateOf(task);
+		return keyState != null && keyState.task == task && keyState.queue != null;
+	}
+
 	int waiting() {
 		return this.waiting;
 	}
@@ -362,13 +370,12 @@ final class KeyOrdering<T> {
 		/** The task that owns the key. */
 		private T task;
 
-		/** Queue for the owner's next run, while companions still have slots. */
+		/**
+		 * Queue for the owner's next run, while it or its companions still have slots.
+		 */
 		private @Nullable TaskQueue<T> queue;
 
-		/**
-		 * Number of occupied slots. A timed-out attempt may still occupy one besides the
-		 * retry.
-		 */
+		/** Number of occupied slots. */
 		private int slots;
 
 		/** Slots occupied by companions. */
@@ -399,10 +406,7 @@ final class KeyOrdering<T> {
 			return present;
 		}
 
-		/**
-		 * Whether the owner and all companions have exactly one slot each. That is not so
-		 * while the owner has a second slot from a timed-out attempt.
-		 */
+		/** Whether the owner and all companions have exactly one slot each. */
 		boolean isAboutToRun() {
 			int waiting = (this.companions != null) ? this.companions.size() - this.companionSlots : 0;
 			return waiting == 0 && this.slots - this.companionSlots == 1;

@@ -12,6 +12,9 @@ public enum Obstacle {
 	/** An earlier task with its key is not finished. */
 	KEY,
 
+	/** Its last call has not returned. */
+	CALL,
+
 	/** Its tenant has reached its limit of slots. */
 	TENANT,
 

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.dispatch;
 
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -50,6 +51,9 @@ final class SlotAllocator<T> {
 
 	/** Guarded by the lock; null if tasks are not ordered. */
 	private final @Nullable KeyOrdering<T> keyOrdering;
+
+	/** Guarded by the lock; the occupied slots that do not hold the key of their task. */
+	private final BitSet slotsWithoutKey = new BitSet();
 
 	/** Null if every task runs alone. */
 	private final @Nullable BatchWorkers<T> batches;
@@ -188,6 +192,15 @@ final class SlotAllocator<T> {
 		}
 	}
 
+	/** Lets the key of an occupied slot pass on, as if the slot were free. */
+	void releaseKey(int slot) {
+		if (this.keyOrdering != null && !this.slotsWithoutKey.get(slot)) {
+			this.slotsWithoutKey.set(slot);
+			this.keyOrdering.freed(this.slots.task(slot));
+			signalFollowers();
+		}
+	}
+
 	/** What a task waits for, given that its task queue is not paused. */
 	Obstacle obstacle(T task) {
 		if (this.paused) {
@@ -195,6 +208,9 @@ final class SlotAllocator<T> {
 		}
 		if (this.keyOrdering != null && this.keyOrdering.isFollower(task)) {
 			return Obstacle.KEY;
+		}
+		if (this.keyOrdering != null && this.keyOrdering.awaitsLastCall(task)) {
+			return Obstacle.CALL;
 		}
 		if (this.tenants != null && this.tenants.isAtLimit(this.tenants.tenantOf(task))) {
 			return Obstacle.TENANT;
@@ -381,7 +397,10 @@ final class SlotAllocator<T> {
 		if (this.tenants != null) {
 			this.tenants.occupied(task, -1);
 		}
-		if (this.keyOrdering != null) {
+		if (this.slotsWithoutKey.get(slot)) {
+			this.slotsWithoutKey.clear(slot);
+		}
+		else if (this.keyOrdering != null) {
 			this.keyOrdering.freed(task);
 		}
 	}

@@ -197,6 +197,7 @@ public final class LaneEngine {
 				copyWriter.journal(), time);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
 				runtime.freezeDetector(), maxAge, this.keyDirectives);
+		this.startCheck.awaitStuckHandlers(this.stuckHandlers);
 		this.waitTimes = new WaitTimes(age);
 		this.poolUser = new LanePoolUser(settings.id(), () -> callsOf(this.limits),
 				() -> callsOf(limitsBeforeLowering()),
@@ -348,7 +349,7 @@ public final class LaneEngine {
 		this.contentDecoders = decoders;
 	}
 
-	StuckHandlers stuckHandlers() {
+	public StuckHandlers stuckHandlers() {
 		return this.stuckHandlers;
 	}
 

@@ -82,10 +82,10 @@ final class BacklogWatch {
 		return backlogs;
 	}
 
-	/** Whether a record has failed, or waits for the end of an outage. */
+	/** Whether a record has failed, or waits for the end of an outage or a stuck call. */
 	static boolean isFailing(Delivery first) {
-		return first.hasFailed() || (first.state() == DeliveryState.WAITING
-				&& (first.waitedFor(WaitReason.OUTAGE) || first.waitedFor(WaitReason.RETRY_AFTER)));
+		return first.hasFailed() || (first.state() == DeliveryState.WAITING && (first.waitedFor(WaitReason.OUTAGE)
+				|| first.waitedFor(WaitReason.CALL) || first.waitedFor(WaitReason.RETRY_AFTER)));
 	}
 
 	/**

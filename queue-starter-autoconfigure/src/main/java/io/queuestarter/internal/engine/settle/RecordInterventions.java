@@ -190,13 +190,20 @@ public final class RecordInterventions {
 	}
 
 	/**
-	 * Settles a record without processing it.
+	 * Settles a record without processing it. If it is the first of its key, that key
+	 * does not wait for stuck handlers any longer.
 	 * @param why who wants this, and the reason
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean skip(Delivery delivery, String why) {
-		return intervene(delivery, false, ANY, new QueueException(why, null),
+		TaskQueue<Delivery> queue = delivery.queue();
+		boolean isFirst = queue != null && !queue.isFollower(delivery);
+		boolean isSkipped = intervene(delivery, false, ANY, new QueueException(why, null),
 				() -> delivery.settle(DeliveryState.DECIDING));
+		if (isSkipped && isFirst) {
+			this.stuckHandlers.freeKeyOf(delivery);
+		}
+		return isSkipped;
 	}
 
 	/**

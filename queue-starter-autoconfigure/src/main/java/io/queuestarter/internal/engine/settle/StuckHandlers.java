@@ -4,20 +4,35 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.RecordHolder;
+import io.queuestarter.internal.engine.delivery.StartRequest;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
@@ -25,22 +40,31 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
  * Tracks stuck handlers: those that ignore the interrupt of their cancelled attempt, and
  * those that settled their record but do not return. The latter are cancelled at their
  * deadline, and their record stays settled. After a grace period the slot of a cancelled
- * handler is released, up to a maximum number of extra threads. <em>Thread-safe.</em>
+ * handler is released, up to a maximum number of extra threads.
+ * <p>
+ * In an ordered queue, a cancelled handler <em>holds its key</em> until it returns, or
+ * until an operator frees that key. The key's next attempt is parked meanwhile.
+ * <em>Thread-safe.</em>
  */
 /*
  * A settled record no longer references its attempt, so running handlers are tracked by
  * slot, in 'handlers'. No running handler is lost when its entry there is overwritten: a
  * slot gets a new handler only after the previous handler has returned, or has been added
  * to 'cancelled'.
+ *
+ * A key is held first by the handler's slot, in the dispatcher, and then by its entry in
+ * 'cancelled'. The dispatcher releases the key only after that entry exists, so there is
+ * no gap. The key's next record then gets its turn like any other: commands and max-age
+ * can end it, and an outage pause does not wait for it as its trial.
  */
-public final class StuckHandlers {
+public final class StuckHandlers implements RecordHolder {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE_LOGGER);
 
 	/** A handler that obeys its interrupt returns within this time. */
 	private static final long REACTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	private final Dispatcher<?> dispatcher;
+	private final Dispatcher<Delivery> dispatcher;
 
 	private final long graceNanos;
 
@@ -57,6 +81,10 @@ public final class StuckHandlers {
 	private volatile List<AtomicReference<@Nullable Attempt>> handlers = List.of();
 
 	private final ConcurrentLinkedQueue<Cancelled> cancelled = new ConcurrentLinkedQueue<>();
+
+	/** The records that wait for a held key, and what dispatches each. */
+	@GuardedBy("this")
+	private final Map<Delivery, Consumer<Delivery>> parked = new LinkedHashMap<>();
 
 	/**
 	 * Number of <em>leaked</em> threads: stuck handlers that still run although their
@@ -78,7 +106,7 @@ public final class StuckHandlers {
 	 * @param grace time for a cancelled handler to return
 	 * @param maxLeaked maximum number of threads beyond the dispatcher's slots
 	 */
-	public StuckHandlers(Dispatcher<?> dispatcher, Duration grace, int maxLeaked, TimeSource time) {
+	public StuckHandlers(Dispatcher<Delivery> dispatcher, Duration grace, int maxLeaked, TimeSource time) {
 		this.time = time;
 		this.dispatcher = dispatcher;
 		this.graceNanos = grace.toNanos();
@@ -117,12 +145,82 @@ public final class StuckHandlers {
 
 	/** An attempt was cancelled while its handler ran. May be called more than once. */
 	void add(Attempt attempt, long nowNanos) {
-		this.cancelled.add(new Cancelled(attempt, nowNanos));
+		this.cancelled.add(new Cancelled(attempt, this.dispatcher.keyOf(attempt.delivery()), nowNanos));
+	}
+
+	/** Parks a record whose key is held. */
+	@Override
+	public boolean admitOrPark(StartRequest request) {
+		Delivery delivery = request.delivery();
+		if (!holdsKeyOf(delivery)) {
+			return true;
+		}
+		synchronized (this) {
+			if (delivery.park(DeliveryState.QUEUED, WaitReason.CALL, Delivery.NOT_KNOWN)) {
+				this.parked.put(delivery, request.dispatch());
+			}
+		}
+		return false;
+	}
+
+	/** Whether a cancelled handler holds the key of a record. */
+	public boolean holdsKeyOf(Delivery delivery) {
+		return !this.cancelled.isEmpty() && holders(delivery).anyMatch(Cancelled::holdsKey);
+	}
+
+	/** The cancelled handlers with the key of a record. */
+	private Stream<Cancelled> holders(Delivery delivery) {
+		Object key = this.dispatcher.keyOf(delivery);
+		return (key != null) ? this.cancelled.stream().filter((handler) -> key.equals(handler.key)) : Stream.empty();
 	}
 
 	/**
-	 * Cancels settled handlers that passed their deadline, and releases slots. Must not
-	 * be called concurrently.
+	 * Frees the key of a record for an operator. Handlers that were cancelled just now
+	 * still get their grace period.
+	 */
+	public void freeKeyOf(Delivery delivery) {
+		holders(delivery).forEach((handler) -> handler.isSkipped = true);
+	}
+
+	/**
+	 * Finds a record that has ended, although its handler still holds its key.
+	 * @param offset its offset in that partition, which is the one that it was read from
+	 * or its source
+	 */
+	public Optional<Delivery> endedRecordAt(TopicPartition partition, long offset) {
+		return this.cancelled.stream()
+			.filter(Cancelled::holdsKey)
+			.map((handler) -> handler.attempt.delivery())
+			.filter((delivery) -> delivery.isEnded() && ((delivery.range().partition().equals(partition)
+					&& delivery.offset() == offset)
+					|| (delivery.source().equals(partition) && DeliveryOrder.sourceOffsetOf(delivery) == offset)))
+			.findAny();
+	}
+
+	/** Returns the wake-ups of the parked records whose key is free. */
+	private synchronized List<Runnable> takeFreed() {
+		if (this.parked.isEmpty()) {
+			return List.of();
+		}
+		Set<Object> held = this.cancelled.stream()
+			.filter(Cancelled::holdsKey)
+			.map((handler) -> handler.key)
+			.collect(Collectors.toSet());
+		this.parked.keySet()
+			.removeIf((delivery) -> delivery.state() != DeliveryState.WAITING || !delivery.waitedFor(WaitReason.CALL));
+		List<Runnable> freed = new ArrayList<>();
+		for (Delivery delivery : List.copyOf(this.parked.keySet())) {
+			if (!held.contains(this.dispatcher.keyOf(delivery))) {
+				Consumer<Delivery> dispatch = Objects.requireNonNull(this.parked.remove(delivery));
+				freed.add(() -> dispatch.accept(delivery));
+			}
+		}
+		return freed;
+	}
+
+	/**
+	 * Cancels settled handlers that passed their deadline, releases slots, and dispatches
+	 * the records whose key is free. Must not be called concurrently.
 	 * @param onStuck gets each attempt whose handler turns out to ignore its cancellation
 	 */
 	void cancelAndRelease(long nowNanos, Consumer<Attempt> onStuck) {
@@ -143,6 +241,7 @@ public final class StuckHandlers {
 				onStuck.accept(handler.attempt);
 			}
 		}
+		takeFreed().forEach(Runnable::run);
 		this.blockage = blockageAt(nowNanos);
 	}
 
@@ -175,14 +274,21 @@ public final class StuckHandlers {
 			}
 			return true;
 		}
-		if (!handler.leaked && nowNanos - handler.sinceNanos >= this.graceNanos && this.leaked.get() < this.maxLeaked
-				&& attempt.claimSlot()) {
+		if (handler.key != null && !handler.hasKeyOfSlot) {
+			handler.hasKeyOfSlot = true;
+			this.dispatcher.releaseKey(attempt.slot(), () -> !attempt.isSlotClaimed());
+		}
+		if (handler.graceEnd == null && nowNanos - handler.sinceNanos >= this.graceNanos) {
+			handler.graceEnd = this.time.now();
+		}
+		if (!handler.leaked && handler.graceEnd != null && this.leaked.get() < this.maxLeaked && attempt.claimSlot()) {
 			handler.leaked = true;
 			int lost = this.leaked.incrementAndGet();
 			this.dispatcher.release(attempt.slot());
 			this.leakLogLimit.warn(LOGGER,
-					"Handler of {} ignored cancellation; its slot was released ({} of {} allowed)", attempt, lost,
-					this.maxLeaked);
+					"Handler of {} ignored cancellation; its slot was released ({} of {} allowed){}", attempt, lost,
+					this.maxLeaked,
+					handler.holdsKey() ? ". Its key waits until it returns, or until the action skip" : "");
 		}
 		return false;
 	}
@@ -199,6 +305,39 @@ public final class StuckHandlers {
 			}
 		}
 		return calls;
+	}
+
+	/**
+	 * The attempts whose handler runs and holds a key, whether or not they are cancelled.
+	 */
+	public List<Attempt> callsWithKeys() {
+		if (!this.dispatcher.isOrdered()) {
+			return List.of();
+		}
+		// The slots first, because a handler moves from there to the cancelled ones.
+		Set<Attempt> calls = new LinkedHashSet<>();
+		this.handlers.forEach((slot) -> Stream.ofNullable(slot.get()).forEach(calls::add));
+		for (Cancelled handler : this.cancelled) {
+			if (handler.holdsKey()) {
+				calls.add(handler.attempt);
+			}
+			else {
+				calls.remove(handler.attempt);
+			}
+		}
+		return List.copyOf(calls);
+	}
+
+	/** The keys that handlers hold beyond their grace period, the oldest first. */
+	public List<HeldKey> heldKeys() {
+		Map<Object, HeldKey> keys = new LinkedHashMap<>();
+		for (Cancelled handler : this.cancelled) {
+			Instant since = handler.graceEnd;
+			if (since != null && handler.holdsKey()) {
+				keys.putIfAbsent(handler.key, new HeldKey(handler.attempt, since));
+			}
+		}
+		return List.copyOf(keys.values());
 	}
 
 	/** Stuck handlers whose slots were released. */
@@ -227,14 +366,36 @@ public final class StuckHandlers {
 	}
 
 	/**
+	 * A key that waits for a stuck handler.
+	 *
+	 * @param call the attempt of that handler
+	 * @param since the end of its grace period
+	 */
+	public record HeldKey(Attempt call, Instant since) {
+
+	}
+
+	/**
 	 * A cancelled handler that may still run. Changed only by the thread that calls
-	 * {@code cancelAndRelease}.
+	 * {@code cancelAndRelease}, unless a field says otherwise.
 	 */
 	private static final class Cancelled {
 
 		private final Attempt attempt;
 
+		/** Null in an unordered queue. */
+		private final @Nullable Object key;
+
 		private final long sinceNanos;
+
+		/** Whether this entry has taken the key over from the slot. */
+		private boolean hasKeyOfSlot;
+
+		/** Volatile; null during the grace period. */
+		private volatile @Nullable Instant graceEnd;
+
+		/** Volatile; set by the thread that carries out an operator's command. */
+		private volatile boolean isSkipped;
 
 		/** Whether this entry released the slot. */
 		private boolean leaked;
@@ -242,9 +403,14 @@ public final class StuckHandlers {
 		/** Volatile; whether the handler has had time to return. */
 		private volatile boolean isStuck;
 
-		Cancelled(Attempt attempt, long sinceNanos) {
+		Cancelled(Attempt attempt, @Nullable Object key, long sinceNanos) {
 			this.attempt = attempt;
+			this.key = key;
 			this.sinceNanos = sinceNanos;
+		}
+
+		boolean holdsKey() {
+			return this.key != null && !this.attempt.hasLeft() && !(this.isSkipped && this.graceEnd != null);
 		}
 
 	}

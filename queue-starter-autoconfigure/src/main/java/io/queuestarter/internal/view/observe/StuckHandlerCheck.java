@@ -1,18 +1,21 @@
 package io.queuestarter.internal.view.observe;
 
-import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.StuckHandlers.Blockage;
+import io.queuestarter.internal.engine.settle.StuckHandlers.HeldKey;
 
 /**
- * Reports a finding if stuck handlers block slots. A handler is stuck if it ignores the
- * interrupt of its cancelled attempt. The queue normally releases its slot anyway, but
- * only up to a maximum number of extra threads. Further stuck handlers keep their slots.
+ * Reports a finding if stuck handlers block slots or keys. A handler is stuck if it
+ * ignores the interrupt of its cancelled attempt. The queue normally releases its slot
+ * anyway, but only up to a maximum number of extra threads. Further stuck handlers keep
+ * their slots. In an ordered queue, each keeps its key.
  */
 final class StuckHandlerCheck {
 
@@ -21,15 +24,28 @@ final class StuckHandlerCheck {
 
 	static List<Finding> findings(Queue queue) {
 		List<Blockage> lanes = queue.figures().blockages();
-		if (lanes.isEmpty()) {
-			return List.of();
+		List<HeldKey> keys = queue.engines()
+			.stream()
+			.flatMap((engine) -> engine.stuckHandlers().heldKeys().stream())
+			.sorted(Comparator.comparing(HeldKey::since))
+			.toList();
+		List<String> texts = new ArrayList<>();
+		if (!lanes.isEmpty()) {
+			int slots = lanes.stream().mapToInt(Blockage::slots).sum();
+			texts.add("handlers that ignore their interrupt keep " + slots + ((slots == 1) ? " slot" : " slots")
+					+ ". The page shows their stacks; give these calls a timeout. Restarting the application frees the slots.");
 		}
-		int slots = lanes.stream().mapToInt(Blockage::slots).sum();
-		Instant since = lanes.stream().map(Blockage::since).min(Comparator.naturalOrder()).orElseThrow();
-		return List
-			.of(new Finding(Kind.HANDLERS_STUCK, null, null, null, since, "handlers that ignore their interrupt keep "
-					+ slots + ((slots == 1) ? " slot" : " slots")
-					+ ". The page shows their stacks; give these calls a timeout. Restarting the application frees the slots."));
+		if (!keys.isEmpty()) {
+			String oldest = keys.get(0).call().delivery().toString();
+			texts.add(((keys.size() == 1) ? "1 key waits for a call that ignores its interrupt, that for "
+					: keys.size() + " keys wait for calls that ignore their interrupt, the oldest for ") + oldest
+					+ ". Give such calls a timeout. The action skip for that record frees its key, but the call may then overwrite later records.");
+		}
+		return Stream.concat(lanes.stream().map(Blockage::since), keys.stream().map(HeldKey::since))
+			.min(Comparator.naturalOrder())
+			.map((since) -> new Finding(Kind.HANDLERS_STUCK, null, null, null, since, String.join(" ", texts)))
+			.stream()
+			.toList();
 	}
 
 }

@@ -133,24 +133,39 @@ class DispatcherOrderTests {
 	}
 
 	@Test
-	void attemptThatWasCutOffKeepsTheTurnUntilItsSlotIsFree() {
+	void retryWaitsOnceUntilTheSlotOfItsLastAttemptIsFree() {
 		KeyedTask first = submit("a", 0);
-		KeyedTask second = submit("a", 1);
+		submit("a", 1);
 		work();
 		int cutOff = slotOf(first);
 		this.queue.submit(first);
+		this.queue.submit(first);
 		work();
-		first.over = true;
-		this.running.entrySet()
-			.stream()
-			.filter((entry) -> entry.getKey() != cutOff)
-			.map(Map.Entry::getKey)
-			.toList()
-			.forEach(this::release);
-		work();
-		assertThat(this.started).containsExactly(first, first);
+		assertThat(this.started).containsExactly(first);
+		assertThat(this.queue.obstacle(first)).isEqualTo(Obstacle.CALL);
 
 		release(cutOff);
+		work();
+
+		assertThat(this.started).containsExactly(first, first);
+		assertThat(this.dispatcher.waitingForKey()).isOne();
+	}
+
+	@Test
+	void slotThatHasReleasedItsKeyDoesNotReleaseItAgain() {
+		KeyedTask first = submit("a", 0);
+		KeyedTask second = submit("a", 1);
+		work();
+		int stuck = slotOf(first);
+		this.dispatcher.releaseKey(stuck, () -> true);
+		this.queue.submit(first);
+		work();
+		first.over = true;
+
+		release(stuck);
+		work();
+		assertThat(this.started).containsExactly(first, first);
+		release(slotOf(first));
 		work();
 
 		assertThat(this.started).containsExactly(first, first, second);

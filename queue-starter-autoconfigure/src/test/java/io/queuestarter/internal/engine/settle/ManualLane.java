@@ -117,6 +117,7 @@ final class ManualLane implements CopyWriter {
 		sideTopics.markExisting("orders", 1);
 		this.routes = new Routes(sideTopics, has(Option.NO_DEAD_LETTERS) ? null : "{topic}-dlq");
 		this.stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
+		this.startCheck.awaitStuckHandlers(this.stuckHandlers);
 		this.outcomes = new Outcomes(List.of(), this.journal);
 		this.settler = new Settler("orders",
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),

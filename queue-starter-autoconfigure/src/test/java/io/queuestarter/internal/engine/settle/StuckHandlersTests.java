@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.settle.ManualLane.Option;
 
@@ -23,8 +24,9 @@ class StuckHandlersTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "timed out", "released", "skipped" })
-	void slotAndKeyAreKeptForTheGracePeriod(String cause) {
+	void slotIsKeptForTheGracePeriodAndTheKeyUntilTheCallReturnsOrIsSkipped(String cause) {
 		Delivery delivery = this.lane.submit("key", "a");
+		Attempt attempt = delivery.attempt();
 		Delivery next = this.lane.submit("key", "a");
 		switch (cause) {
 			case "timed out" -> {
@@ -39,9 +41,25 @@ class StuckHandlersTests {
 		assertThat(next.isBegun()).isFalse();
 		this.lane.pass(Duration.ofNanos(1));
 
-		assertThat(next.isBegun()).isTrue();
+		assertThat(next.isBegun()).isEqualTo(cause.equals("skipped"));
 		assertThat(this.lane.stuckHandlers.leaked()).isOne();
 		assertThat(this.lane.stuckHandlers.blockage()).isNull();
+		attempt.leaveBatch();
+		this.lane.pass(Duration.ZERO);
+		assertThat(next.isBegun()).isTrue();
+	}
+
+	@Test
+	void retryWaitsForTheCallThatHasAskedForIt() {
+		Attempt attempt = this.lane.start("key", "a");
+
+		attempt.retryAfter(Duration.ZERO);
+		this.lane.pass(Duration.ofSeconds(10));
+		assertThat(attempt.delivery().waitsFor()).isEqualTo(WaitReason.CALL);
+		attempt.leaveBatch();
+		this.lane.dispatcher.release(attempt.slot());
+
+		assertThat(ManualLane.running(attempt.delivery()).attempt()).isEqualTo(2);
 	}
 
 	@Test

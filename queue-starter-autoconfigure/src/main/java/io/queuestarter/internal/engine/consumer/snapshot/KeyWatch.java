@@ -198,7 +198,7 @@ public final class KeyWatch {
 		}
 
 		boolean waits(long now) {
-			return this.hasFailed || this.deferred != null
+			return this.hasFailed || this.deferred != null || this.first.waitsFor() == WaitReason.CALL
 					|| (size() > 1 && now - this.first.admittedNanos() >= MIN_WAIT_NANOS);
 		}
 

@@ -92,7 +92,8 @@ public final class Sampler {
 				// Asking for the reason takes a lock.
 				WaitReason reason = (delivery.timestamp() > 0 && delivery.timestamp() < oldest.get())
 						? delivery.waitsFor() : null;
-				if (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE || reason == WaitReason.KEY) {
+				if (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE || reason == WaitReason.KEY
+						|| reason == WaitReason.CALL) {
 					oldest.accumulate(dueMillis(delivery));
 				}
 			}));
