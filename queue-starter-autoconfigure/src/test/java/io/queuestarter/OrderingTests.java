@@ -1,19 +1,24 @@
 package io.queuestarter;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
@@ -21,6 +26,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -146,19 +152,19 @@ class OrderingTests {
 		Broker.send(topic, "a", "behind");
 
 		try (QueueApp app = app("key", topic).with("kafka-queue.listeners.ordered.shutdown.drain-timeout", "100ms")
-			.with("kafka-queue.listeners.ordered.dispatch.grace", "5m")
+			.with("kafka-queue.listeners.ordered.dispatch.grace", "100ms")
 			.start()) {
 			Handler handler = app.bean(Handler.class);
 			handler.hold.awaitArrived(1);
 			MessageListenerContainer container = Objects
 				.requireNonNull(app.bean(KafkaListenerEndpointRegistry.class).getListenerContainer("ordered"));
-			container.stop();
-			QueueApp.eventually().until(() -> !container.isChildRunning());
+			container.stop(() -> {
+			});
+			QueueApp.eventually().until(() -> app.queue("ordered").figures().leaked() == 1);
 			Broker.send(topic, "b", "other");
 			container.start();
 
 			QueueApp.eventually().until(() -> handler.handled.contains("other"));
-			assertThat(app.queue("ordered").figures().waitingForTurn()).isEqualTo(2);
 			assertThat(handler.calls).containsExactly("stubborn", "other");
 			handler.hold.release();
 
@@ -166,6 +172,54 @@ class OrderingTests {
 			assertThat(handler.calls).containsExactly("stubborn", "other", "stubborn", "behind");
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 3);
 		}
+	}
+
+	/** The wait outlasts the session, which only heartbeats keep alive. */
+	@ParameterizedTest
+	@Variant(of = "secondDeliveryOfAKeyWaitsForTheHandlerOfTheFirstAlsoIfItIgnoresTheInterrupt")
+	@ValueSource(strings = { "cooperative", "eager", "static", "consumer protocol", "shutdown" })
+	void partitionMovesOnlyWhenItsCallHasReturned(String kind) {
+		String topic = Broker.newTopic("ordered-move", 2);
+		boolean isShutdown = kind.equals("shutdown");
+		try (QueueApp first = member(topic, kind, "first").start()) {
+			Handler old = first.bean(Handler.class);
+			QueueApp.eventually().until(() -> first.queue("ordered").partitions().size() >= 2);
+			for (String value : List.of("blocks", "behind")) {
+				Broker.send(new ProducerRecord<>(topic, 0, Broker.bytes("a"), Broker.bytes(value)));
+				Broker.send(new ProducerRecord<>(topic, 1, Broker.bytes("a"), Broker.bytes(value)));
+			}
+			old.hold.awaitArrived(2);
+			CompletableFuture<Void> closing = isShutdown ? CompletableFuture.runAsync(first::close)
+					: CompletableFuture.completedFuture(null);
+
+			try (QueueApp second = member(topic, kind, "second").start()) {
+				Handler next = second.bean(Handler.class);
+				next.hold.release();
+				QueueApp.eventually()
+					.until(() -> isShutdown || !first.queue("ordered").figures().stuckCalls().isEmpty());
+				QueueApp.eventually().during(Duration.ofSeconds(8)).until(next.calls::isEmpty);
+				assertThat(isShutdown || first.queue("ordered").figures().pollProblem() == null).isTrue();
+				old.hold.release();
+
+				QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 4);
+				assertThat(next.calls).startsWith("blocks").endsWith("behind");
+			}
+			closing.join();
+		}
+	}
+
+	private static QueueApp.Builder member(String topic, String kind, String name) {
+		String kafka = "spring.kafka.consumer.properties.";
+		QueueApp.Builder app = app("key", topic).with("kafka-queue.listeners.ordered.shutdown.drain-timeout", "100ms")
+			.with("kafka-queue.listeners.ordered.timeout", "2m")
+			.with("kafka-queue.listeners.ordered.takeover-time", "6s")
+			.with("kafka-queue.listeners.ordered.startup.ready-timeout", "0s")
+			.with(kafka + "group.protocol", kind.equals("consumer protocol") ? "consumer" : "classic");
+		return switch (kind) {
+			case "eager" -> app.with(kafka + "partition.assignment.strategy", RangeAssignor.class.getName());
+			case "static" -> app.with(kafka + "group.instance.id", name);
+			default -> app;
+		};
 	}
 
 	private static QueueApp.Builder app(String ordering, String... topics) {
@@ -202,7 +256,7 @@ class OrderingTests {
 				if (value.startsWith("held")) {
 					this.hold.await();
 				}
-				if (value.equals("stubborn") && this.hold.arrived() == 0) {
+				if (value.equals("blocks") || (value.equals("stubborn") && this.hold.arrived() == 0)) {
 					this.hold.awaitStubbornly();
 				}
 				boolean first = this.attempts.computeIfAbsent(value, (key) -> new AtomicInteger())

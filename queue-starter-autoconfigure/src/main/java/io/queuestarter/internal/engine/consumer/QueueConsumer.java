@@ -34,6 +34,7 @@ import io.queuestarter.internal.engine.consumer.intake.PriorityTracker;
 import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
 import io.queuestarter.internal.engine.consumer.membership.RecoveryWatch;
 import io.queuestarter.internal.engine.consumer.membership.SessionWatch;
+import io.queuestarter.internal.engine.consumer.rebalance.LateCalls;
 import io.queuestarter.internal.engine.consumer.rebalance.PartitionRevoker;
 import io.queuestarter.internal.engine.consumer.rebalance.PartitionStarter;
 import io.queuestarter.internal.engine.consumer.rebalance.PausedPartitions;
@@ -195,7 +196,8 @@ public final class QueueConsumer {
 		this.starter = new PartitionStarter(queue, consumer, time, intake, this.recreatedTopics, this.crashSearch,
 				this.sideCatchUp, reset);
 		LastCommit lastCommit = new LastCommit(queue.id(), consumer, time, this.committer.schedule()::isInFlight);
-		this.revoker = new PartitionRevoker(queue, lastCommit, time, signal, this.recreatedTopics, this.crashSearch);
+		this.revoker = new PartitionRevoker(queue, lastCommit, time, signal, this.recreatedTopics, this.crashSearch,
+				new LateCalls(queue, time, signal, this::workWithoutPolls));
 		this.pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, this.starter,
 				this.sidePartitions);
 		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.recreatedTopics);
@@ -390,6 +392,15 @@ public final class QueueConsumer {
 		commitIfDue(now);
 		// Last, so that operators see the results of all phases.
 		takeSnapshots(hasJumped);
+	}
+
+	/**
+	 * Runs while the consumer waits for late calls, which can outlast its session. The
+	 * workers still run the polled records of its other partitions.
+	 */
+	private void workWithoutPolls() {
+		checkSession();
+		takeSnapshots(false);
 	}
 
 	/**

@@ -46,6 +46,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.crash.Evictions;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.dispatch.limit.Heap;
@@ -454,6 +455,19 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public boolean isOrdered() {
 		return this.settings.properties().isOrdered();
+	}
+
+	@Override
+	public List<Attempt> callsWithKeys() {
+		return this.lanes.engines()
+			.stream()
+			.flatMap((engine) -> engine.stuckHandlers().callsWithKeys().stream())
+			.toList();
+	}
+
+	@Override
+	public int run() {
+		return this.lanes.run();
 	}
 
 	@Override

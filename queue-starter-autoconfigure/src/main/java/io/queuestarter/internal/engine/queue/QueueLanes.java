@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
@@ -56,6 +57,8 @@ import io.queuestarter.setting.QueueProperties;
 public final class QueueLanes {
 
 	private final QueueSettings settings;
+
+	private final AtomicInteger run = new AtomicInteger();
 
 	private final List<LaneEngine> engines = new ArrayList<>();
 
@@ -207,6 +210,7 @@ public final class QueueLanes {
 	}
 
 	void start() {
+		this.run.incrementAndGet();
 		this.admission.reset();
 		this.engines.forEach(LaneEngine::start);
 	}
@@ -215,7 +219,13 @@ public final class QueueLanes {
 		this.engines.forEach(LaneEngine::stop);
 	}
 
+	/** A number that rises with each start, and when the lanes are closed. */
+	int run() {
+		return this.run.get();
+	}
+
 	void close() {
+		this.run.incrementAndGet();
 		this.engines.forEach(LaneEngine::stopPeriodicChecks);
 		this.copyWriter.close();
 		this.engines.forEach(LaneEngine::close);

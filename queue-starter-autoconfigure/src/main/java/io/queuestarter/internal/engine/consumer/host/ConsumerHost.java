@@ -18,6 +18,7 @@ import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -91,6 +92,16 @@ public interface ConsumerHost {
 	/** Whether records wait for earlier ones of their key or partition. */
 	default boolean isOrdered() {
 		return false;
+	}
+
+	/** The attempts of an ordered queue whose handler has not returned. */
+	default List<Attempt> callsWithKeys() {
+		return List.of();
+	}
+
+	/** A number that rises whenever the queue is started or closed. */
+	default int run() {
+		return 0;
 	}
 
 	/** A number that rises whenever a pause by an operator ends. */

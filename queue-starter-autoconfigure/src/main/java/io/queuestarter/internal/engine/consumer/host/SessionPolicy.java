@@ -23,6 +23,11 @@ public interface SessionPolicy {
 		return longestSilence();
 	}
 
+	/** How long the group waits for a consumer that does not poll. */
+	default Duration maxPollInterval() {
+		return Duration.ofMinutes(5);
+	}
+
 	/**
 	 * Whether the session is shorter than those properties say, so that a pause of the
 	 * process can end it.

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +46,8 @@ import io.queuestarter.internal.engine.ledger.HandoverMark;
  * The whole group waits during a drain. So calls that take over 100 ms get a
  * <em>handover</em> if possible: the partition moves, and this instance <em>keeps</em>
  * the calls running. It announces them in the report topic, and a mark in the last commit
- * makes the next owner wait for their results. <em>Consumer thread only.</em>
+ * makes the next owner wait for their results. An ordered queue waits for its
+ * {@link LateCalls} instead. <em>Consumer thread only.</em>
  */
 public final class PartitionRevoker {
 
@@ -72,20 +74,23 @@ public final class PartitionRevoker {
 
 	private final LastCommit lastCommit;
 
-	/** Revoked or lost, and not assigned since. */
+	private final LateCalls lateCalls;
+
+	/** Revoked, lost or left, and not assigned since. */
 	private final Set<TopicPartition> noLongerOwned = new HashSet<>();
 
 	/** The drain with which the consumer has begun to leave its group, or null. */
 	private @Nullable Drain leaving;
 
 	public PartitionRevoker(ConsumerHost queue, LastCommit lastCommit, TimeSource time, ConsumerSignal signal,
-			RecreatedTopicDetector recreatedTopics, CrashSearch crashSearch) {
+			RecreatedTopicDetector recreatedTopics, CrashSearch crashSearch, LateCalls lateCalls) {
 		this.queue = queue;
 		this.time = time;
 		this.signal = signal;
 		this.recreatedTopics = recreatedTopics;
 		this.crashSearch = crashSearch;
 		this.lastCommit = lastCommit;
+		this.lateCalls = lateCalls;
 	}
 
 	void assigned(Collection<TopicPartition> partitions) {
@@ -108,6 +113,18 @@ public final class PartitionRevoker {
 		// This is called twice, because the container unsubscribes and then closes. The
 		// timeout of the first drain still applies.
 		this.leaving = (this.leaving != null && partitions.isEmpty()) ? this.leaving : drain;
+		giveUp(partitions.stream().map(OwnedPartition::id).toList(), drain);
+	}
+
+	/**
+	 * Waits for the late calls of partitions, but only once: Kafka also revokes the
+	 * partitions of a consumer that leaves.
+	 */
+	private void giveUp(Collection<TopicPartition> partitions, Drain drain) {
+		Set<TopicPartition> owned = new LinkedHashSet<>(partitions);
+		owned.removeAll(this.noLongerOwned);
+		this.noLongerOwned.addAll(owned);
+		this.lateCalls.await(owned, drain.elapsedNanos());
 	}
 
 	/**
@@ -126,9 +143,9 @@ public final class PartitionRevoker {
 	 * @param all the revoked partitions, including those that were never started
 	 */
 	void revoked(List<OwnedPartition> partitions, Collection<TopicPartition> all, Runnable afterCalls) {
-		drainAndCommit(partitions, false, afterCalls);
+		Drain drain = drainAndCommit(partitions, false, afterCalls);
 		this.lastCommit.revoked(all);
-		this.noLongerOwned.addAll(all);
+		giveUp(all, drain);
 	}
 
 	/** Drops partitions that another member may already own. */

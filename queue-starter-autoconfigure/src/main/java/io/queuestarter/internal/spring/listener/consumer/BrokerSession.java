@@ -47,6 +47,8 @@ final class BrokerSession implements SessionPolicy {
 
 	private final boolean needsLongSession;
 
+	private final Duration maxPollInterval;
+
 	private final Supplier<CompletableFuture<Map<String, String>>> configuration;
 
 	private final LongSupplier nanoTime;
@@ -65,6 +67,7 @@ final class BrokerSession implements SessionPolicy {
 	BrokerSession(QueueSettings queue, ConsumerSettings settings,
 			Supplier<CompletableFuture<Map<String, String>>> configuration, LongSupplier nanoTime) {
 		this.queue = queue;
+		this.maxPollInterval = settings.maxPollInterval();
 		this.defaults = settings.sessionTimes();
 		this.needsLongSession = ClassicSession.needsLongSession(queue, settings);
 		this.configuration = configuration;
@@ -88,6 +91,11 @@ final class BrokerSession implements SessionPolicy {
 	@Override
 	public Duration patience() {
 		return this.defaults.longestSilence();
+	}
+
+	@Override
+	public Duration maxPollInterval() {
+		return this.maxPollInterval;
 	}
 
 	@Override

@@ -42,6 +42,8 @@ final class ClassicSession implements SessionPolicy {
 
 	private final AtomicBoolean isRefused;
 
+	private final Duration maxPollInterval;
+
 	/**
 	 * Chooses the times.
 	 * @param consumers number of consumers of all queues in the process
@@ -50,6 +52,7 @@ final class ClassicSession implements SessionPolicy {
 	 */
 	ClassicSession(QueueSettings queue, ConsumerSettings settings, int consumers, AtomicBoolean isRefused) {
 		this.queue = queue;
+		this.maxPollInterval = settings.maxPollInterval();
 		this.isRefused = isRefused;
 		this.given = settings.sessionTimes();
 		Duration takeover = queue.properties().takeoverTime();
@@ -134,6 +137,11 @@ final class ClassicSession implements SessionPolicy {
 	@Override
 	public Duration patience() {
 		return this.given.longestSilence();
+	}
+
+	@Override
+	public Duration maxPollInterval() {
+		return this.maxPollInterval;
 	}
 
 	@Override

@@ -43,6 +43,10 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 				Duration.ofMillis(millis(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG)));
 	}
 
+	Duration maxPollInterval() {
+		return Duration.ofMillis(millis(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG));
+	}
+
 	/**
 	 * Uses Kafka's default if the value is missing or not a number. Kafka's client
 	 * resolves or refuses such a value itself.
