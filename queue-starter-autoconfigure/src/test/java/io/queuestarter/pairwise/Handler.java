@@ -82,6 +82,10 @@ final class Handler {
 			refuse(runs, call, BUSY);
 			return;
 		}
+		if (!this.world.slowToReturn.isEmpty() && block(runs)) {
+			answer(runs, call);
+			return;
+		}
 		SmallService service = runs.get(0).trip().service;
 		if (service != null) {
 			callService(service, runs, call);
@@ -113,6 +117,24 @@ final class Handler {
 		if (!hangs) {
 			this.instance.timer.schedule(() -> answer(runs, call), millis, TimeUnit.MILLISECONDS);
 		}
+	}
+
+	/**
+	 * Blocks like a read from a socket, and returns whether a record has asked for it.
+	 */
+	private boolean block(List<Run> runs) {
+		long millis = runs.stream()
+			.filter((run) -> this.world.slowToReturn.remove(run.trip()))
+			.mapToLong((run) -> run.trip().blockMillis)
+			.max()
+			.orElse(0);
+		if (millis > 0) {
+			runs.forEach((run) -> this.world.history.add(run.trip(), "blocks for %d ms", millis));
+			runs.forEach((run) -> run.trip().hasFailed |= millis >= run.attempt().remaining().toMillis());
+			watchTimeout(runs, millis);
+			SlowDecoding.block(this.world, millis);
+		}
+		return millis > 0;
 	}
 
 	private void takeMemory(Trip trip) {
@@ -306,9 +328,14 @@ final class Handler {
 	 */
 	record Run(Trip trip, ConsumerRecord<Object, Object> record, Attempt attempt, Instance instance, long started) {
 
-		/** A deserializer that ignores its interrupt keeps its slot for some time. */
+		/** A call that ignores its interrupt keeps its slot for some time. */
 		boolean hasFreedItsSlot() {
 			return isOver() && (this.attempt.hasLeft() || this.attempt.isSlotClaimed() || this.instance.isGone);
+		}
+
+		/** Only a crash ends a call that ignores its interrupt. */
+		boolean hasReturned() {
+			return (isOver() && this.attempt.hasLeft()) || this.instance.member.isDead;
 		}
 
 		boolean isOver() {

@@ -121,7 +121,7 @@ final class IdleSlots {
 		Map<List<Object>, Long> slots = running.stream()
 			.collect(Collectors.groupingBy((run) -> List.of(run.instance().member, run.trip().lane, run.trip().tenant),
 					Collectors.counting()));
-		List<Trip> runnable = runnable(slots, running);
+		List<Trip> runnable = runnable(slots);
 		String noProgress = runnable.isEmpty() ? null : "fault";
 		String noFullUse = noProgress;
 		Set<List<Object>> seen = new HashSet<>();
@@ -204,16 +204,15 @@ final class IdleSlots {
 	}
 
 	/** New records and due retries that no setting or command holds back. */
-	private List<Trip> runnable(Map<List<Object>, Long> slots, List<Handler.Run> running) {
+	private List<Trip> runnable(Map<List<Object>, Long> slots) {
 		List<Trip> open = this.world.trips.stream().filter((trip) -> !trip.isFinished()).toList();
 		Set<List<Object>> blocked = new HashSet<>();
 		open.stream()
 			.filter((trip) -> !trip.starts.isEmpty() || this.world.down.contains(trip.tenant) || isTooOld(trip))
 			.forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
 		secondCopies().forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
-		// reference/limits.md, "Order": a call that ignores its cancellation keeps its
-		// key with its slot.
-		running.stream().filter(Handler.Run::isOver).forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
+		// concepts/failures.md, "Stuck handlers".
+		this.rules.calls.late().forEach((run) -> blocked.add(this.rules.orderKey(run.trip())));
 		blocked.remove(null);
 		List<Trip> runnable = new ArrayList<>();
 		for (Trip trip : open) {

@@ -340,6 +340,10 @@ final class Instance {
 			Instance.this.member.isDraining |= ++Instance.this.waits > 2;
 			if (Instance.this.member.isDraining) {
 				Instance.this.world.work();
+				// concepts/rebalances.md, "Calls in an ordered queue".
+				if (Instance.this.world.rules.calls.late().anyMatch((run) -> run.instance() == Instance.this)) {
+					Instance.this.world.rules.regrouped();
+				}
 			}
 			if (Instance.this.isStopping && !Instance.this.member.isMember()) {
 				// The group goes on while this instance ends the calls that it has kept.

@@ -56,6 +56,8 @@ final class Rules {
 
 	final NewestWins newestWins;
 
+	final RunningCalls calls = new RunningCalls(this);
+
 	final Coverage coverage = new Coverage();
 
 	private final ControlRules control;
@@ -195,6 +197,7 @@ final class Rules {
 
 	void started(List<Handler.Run> call) {
 		this.running.removeIf(Handler.Run::hasFreedItsSlot);
+		this.calls.started(call);
 		Set<Trip> before = new HashSet<>();
 		for (Handler.Run run : call) {
 			Trip trip = run.trip();
@@ -337,14 +340,10 @@ final class Rules {
 
 	/**
 	 * A merged record runs between any two: concepts/order.md, "When a record fails". So
-	 * does one that was moved before the queue had its order. A handler outlives the
-	 * session of its instance: maintainers/engine.md, "What happens when".
+	 * does one that was moved before the queue had its order.
 	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
-		this.running.forEach((other) -> require(
-				!key.equals(orderKey(other.trip())) || !other.instance().member.isMember() || other.isOver(),
-				"Order: %s runs beside %s", trip, other.trip()));
 		if (!this.coverage.applies(Coverage.Rule.ORDER,
 				trip.isMerged ? "merged" : trip.hadOtherOrder ? "sent before the order was set" : null)) {
 			return;
@@ -433,7 +432,7 @@ final class Rules {
 				case PAUSE ->
 					this.world.operator.hasPaused(trip) || this.world.millis() < this.disturbed + RECOVERY_MILLIS;
 				case SCHEDULE -> trip.due > 0;
-				case KEY -> orderKey(trip) != null;
+				case KEY, CALL -> orderKey(trip) != null;
 				case RATE -> lane(trip).properties().dispatch().rate().records() != null
 						|| this.world.operator.limit(LiveSetting.RATE) != null || this.world.millis() < this.disturbed;
 				case TENANT -> lane(trip).properties().dispatch().tenantMaxInFlight() != null

@@ -137,7 +137,32 @@ final class Scenario {
 						world.send(count, (trip, number) -> trip.tenant = (number % 3 > 0) ? tenant : "b");
 					}));
 		}
+		if (happens(this.firstFeatures.contains(Feature.ORDERING) ? 60 : 10)) {
+			drawBlockingCalls();
+		}
 		this.steps.sort(Comparator.comparingLong(Step::millis));
+	}
+
+	/** Further records of their keys follow, and the group may change meanwhile. */
+	private void drawBlockingCalls() {
+		int keys = oneOf(1, 3);
+		long millis = oneOf(2_500, 6_000, 12_000);
+		long start = this.random.nextLong(MILLIS);
+		this.steps.add(new Step(start, "%d calls will ignore their interrupt for %d ms".formatted(keys, millis),
+				(world) -> world.send(4 * keys, (trip, number) -> {
+					trip.key = "k" + number % keys;
+					trip.partition = number % keys % world.kafka.partitions(World.TOPIC).size();
+					trip.blockMillis = (number < keys) ? millis : 0;
+				})));
+		Function<World, Instance> choice = anyInstance();
+		if (happens(60)) {
+			this.steps.add(new Step(start + oneOf(500, 4_000, 9_000), "an instance joins, or is replaced", (world) -> {
+				if (world.instances.size() > 1) {
+					world.leave(choice.apply(world));
+				}
+				world.join();
+			}));
+		}
 	}
 
 	/**

@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -39,9 +40,9 @@ final class SlowDecoding extends ByteArrayDeserializer {
 		return decoder;
 	}
 
-	/** Runs a worker until it ends, or has to wait for this deserializer. */
+	/** Runs a worker until it ends, or has to wait for this deserializer or its call. */
 	void run(Runnable worker) {
-		if (this.world.slowToDecode.isEmpty()) {
+		if (this.world.slowToDecode.isEmpty() && this.world.slowToReturn.isEmpty()) {
 			worker.run();
 			return;
 		}
@@ -65,12 +66,17 @@ final class SlowDecoding extends ByteArrayDeserializer {
 						this.instance, this.world.millis()))
 				.toList();
 			this.instance.handler.isDelayed(runs, trip.decodeMillis);
-			this.world.callsEnd = Math.max(this.world.callsEnd, this.world.millis() + trip.decodeMillis);
-			// The world's timer, because the thread must also end if its instance has.
-			this.world.later(trip.decodeMillis, worker::proceed);
-			worker.giveWay();
+			block(this.world, trip.decodeMillis);
 		}
 		return data;
+	}
+
+	/** Lets the calling worker wait, whether or not it is interrupted. */
+	static void block(World world, long millis) {
+		Worker worker = (Worker) Thread.currentThread();
+		world.callsEnd = Math.max(world.callsEnd, world.millis() + millis);
+		world.blockedWorkers.schedule(worker::proceed, millis, TimeUnit.MILLISECONDS);
+		worker.giveWay();
 	}
 
 	@SuppressWarnings({ "unchecked", "rawtypes" })

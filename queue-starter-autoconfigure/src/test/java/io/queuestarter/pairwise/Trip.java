@@ -88,6 +88,9 @@ final class Trip {
 	/** Time that its first decoding takes. */
 	long decodeMillis;
 
+	/** Time for which its first call blocks, and ignores its interrupt. */
+	long blockMillis;
+
 	/**
 	 * Whether a later record of its key has counted as processed in a batch in which it
 	 * failed.

@@ -88,6 +88,12 @@ final class World implements TimeSource {
 	/** Records whose slow decoding has not begun. */
 	final Set<Trip> slowToDecode = new HashSet<>();
 
+	/** Records whose blocking call has not begun. */
+	final Set<Trip> slowToReturn = new HashSet<>();
+
+	/** Wakes the workers that block, also if their instance has ended. */
+	final ManualTimer blockedWorkers = new ManualTimer(this.clock);
+
 	/**
 	 * Whether a batch goes on after a failure, and throws a {@code QueueBatchException}.
 	 */
@@ -248,6 +254,9 @@ final class World implements TimeSource {
 		this.trips.add(trip);
 		if (trip.decodeMillis > 0) {
 			this.slowToDecode.add(trip);
+		}
+		if (trip.blockMillis > 0) {
+			this.slowToReturn.add(trip);
 		}
 		this.history.add(trip, "is sent with key %s, lane %s, tenant %s, zone %s, due at %d ms; a call takes %d ms",
 				trip.key, trip.lane, trip.tenant, trip.zone, trip.due, trip.millis);
@@ -455,6 +464,8 @@ final class World implements TimeSource {
 	void work() {
 		this.clock.advance(Duration.ofMillis(this.step));
 		this.kafka.answer();
+		this.blockedWorkers.runDue();
+		this.rules.calls.update();
 		List.copyOf(this.instances).forEach(Instance::work);
 	}
 
