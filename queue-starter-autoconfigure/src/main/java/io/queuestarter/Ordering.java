@@ -4,11 +4,13 @@ package io.queuestarter;
  * Which records of a queue run in parallel.
  * <p>
  * With {@link #KEY} and {@link #PARTITION}, a record starts once the record before it is
- * settled. Retries therefore keep the order.
+ * settled. Retries therefore keep the order. No attempt starts while an earlier call of
+ * its key still runs, even if that call has timed out and ignores its interrupt. An
+ * operator's {@code skip} ends that wait.
  * <p>
- * After a revocation, unsettled records run again in order. If the partition returns to
- * the same instance, they first wait for handlers that still run. They do not wait for a
- * stuck handler whose slot was released ({@code dispatch.grace}).
+ * In a rebalance or shutdown, an instance keeps a partition until its calls have
+ * returned, for as long as the group and the shutdown allow. Unsettled records then run
+ * again in order.
  * <p>
  * Merged records run in the order of the dead-letter topic.
  *
