@@ -183,6 +183,10 @@ final class Accounts {
 					"Healthy: %s is dead-lettered as too old, but is not", trip);
 			return;
 		}
+		if (reason.equals("retention")) {
+			Deletions.requireThreat(this.world, trip);
+			return;
+		}
 		// start/failures.md, rule 3: an outage of an hour, while other records succeed.
 		boolean isGivenUp = this.rules.attempts.isPastGiveUp(trip);
 		// concepts/failures.md, "Records that kill the process": it looks like one in

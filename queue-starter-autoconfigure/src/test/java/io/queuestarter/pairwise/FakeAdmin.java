@@ -25,15 +25,18 @@ import org.apache.kafka.clients.admin.DeleteConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
 import org.apache.kafka.clients.admin.DescribeConfigsResult;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsResult;
+import org.apache.kafka.clients.admin.DescribeLogDirsResult;
 import org.apache.kafka.clients.admin.DescribeTopicsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupsResult;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
 import org.apache.kafka.clients.admin.ListTopicsResult;
+import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.MemberAssignment;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.admin.TopicListing;
 import org.apache.kafka.clients.admin.internals.CoordinatorKey;
@@ -51,6 +54,7 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.internals.KafkaFutureImpl;
 import org.apache.kafka.common.protocol.Errors;
 import org.springframework.beans.BeanUtils;
+import org.springframework.test.util.ReflectionTestUtils;
 
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
@@ -68,8 +72,8 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 
 	private static final int MOST_METADATA = 4096;
 
-	private static final Map<String, String> DEFAULTS = Map.of("cleanup.policy", "delete", "retention.ms", "604800000",
-			"retention.bytes", "-1");
+	static final Map<String, String> DEFAULTS = Map.of("cleanup.policy", "delete", "retention.ms", "604800000",
+			"retention.bytes", "-1", "delete.retention.ms", "86400000");
 
 	@Override
 	public Object invoke(Object proxy, Method method, Object[] args) {
@@ -86,6 +90,7 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 			case "createTopics" -> result(CreateTopicsResult.class, ((Collection<NewTopic>) first).stream()
 				.collect(Collectors.toMap(NewTopic::name, (topic) -> answer(() -> create(topic)))));
 			case "listOffsets" -> offsets((Map<TopicPartition, OffsetSpec>) first);
+			case "describeLogDirs" -> result(DescribeLogDirsResult.class, Map.of(BROKER.id(), answer(this::sizes)));
 			case "listConsumerGroups" ->
 				result(ListConsumerGroupsResult.class, KafkaFuture.completedFuture(listGroups()));
 			case "describeConsumerGroups" ->
@@ -147,12 +152,40 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 		return new ListOffsetsResult(each(specs.keySet(), (partition) -> {
 			require(this.kafka.exists(partition), Errors.UNKNOWN_TOPIC_OR_PARTITION);
 			require(!this.kafka.leaderless.contains(partition), Errors.REQUEST_TIMED_OUT);
+			if (specs.get(partition) instanceof OffsetSpec.TimestampSpec spec) {
+				long from = (long) ReflectionTestUtils.getField(spec, "timestamp");
+				return this.kafka.log(partition)
+					.stream()
+					.filter((record) -> record.timestamp() >= from)
+					.map((record) -> new ListOffsetsResult.ListOffsetsResultInfo(record.offset(), record.timestamp(),
+							Optional.empty()))
+					.findFirst()
+					.orElse(new ListOffsetsResult.ListOffsetsResultInfo(-1, -1, Optional.empty()));
+			}
 			long offset = (specs.get(partition) instanceof OffsetSpec.EarliestSpec) ? 0
 					: this.kafka.log(partition).size();
 			long timestamp = (specs.get(partition) instanceof OffsetSpec.MaxTimestampSpec)
 					? this.kafka.log(partition).stream().mapToLong(ConsumerRecord::timestamp).max().orElse(-1) : -1;
 			return new ListOffsetsResult.ListOffsetsResultInfo(offset, timestamp, Optional.empty());
 		}));
+	}
+
+	/** A topic with a {@code compression.type} takes a tenth of the space. */
+	private Map<String, LogDirDescription> sizes() {
+		require(this.kafka.revealsSizes, Errors.CLUSTER_AUTHORIZATION_FAILED);
+		Map<TopicPartition, ReplicaInfo> replicas = new HashMap<>();
+		for (String topic : this.kafka.ids.keySet()) {
+			int ratio = this.kafka.configs.getOrDefault(topic, Map.of()).containsKey("compression.type") ? 10 : 1;
+			this.kafka.partitions(topic)
+				.forEach((partition) -> replicas.put(partition, new ReplicaInfo(
+						this.kafka.log(partition).stream().mapToLong(FakeAdmin::sizeOf).sum() / ratio, 0, false)));
+		}
+		return Map.of("logs", new LogDirDescription(null, replicas));
+	}
+
+	/** The bytes of a record in a batch of its own, without its headers. */
+	static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
+		return 68L + Math.max(0, record.serializedKeySize()) + Math.max(0, record.serializedValueSize());
 	}
 
 	/** Kafka lists errors among the groups. */

@@ -55,6 +55,9 @@ final class FakeKafka {
 	/** The answer to each request for the settings of a topic. */
 	Errors configError = Errors.NONE;
 
+	/** Whether the sizes of partitions may be read. */
+	boolean revealsSizes = true;
+
 	final List<FakeConsumer> members = new ArrayList<>();
 
 	/** The member that is to own a partition. */

@@ -121,6 +121,9 @@ class KafkaContractTests {
 		Map<TopicPartition, Long> ends = Map.of(this.first, 2L, this.second, 0L);
 		assertThat(cluster.topics().offsets(both, OffsetSpec.earliest())).isEqualTo(starts);
 		assertThat(cluster.topics().offsets(both, OffsetSpec.latest())).isEqualTo(ends);
+		assertThat(cluster.topics().offsets(both, OffsetSpec.forTimestamp(1_001)))
+			.isEqualTo(Map.of(this.first, 1L, this.second, -1L));
+		assertThat(cluster.topics().size(this.first)).hasValue(137);
 		try (Consumer<byte[], byte[]> reader = cluster.newConsumer(Map.of())) {
 			reader.assign(both);
 			assertThat(reader.beginningOffsets(both, LIMIT)).isEqualTo(starts);

@@ -235,7 +235,7 @@ final class World implements TimeSource {
 		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(trip.topic, trip.partition,
 				(trip.age != 0) ? Long.valueOf(now().toEpochMilli() - trip.age) : null,
 				(trip.key != null) ? bytes(trip.key) : null,
-				ByteBuffer.allocate(trip.bytes).putInt(this.trips.size()).array());
+				(trip.bytes > 0) ? ByteBuffer.allocate(trip.bytes).putInt(this.trips.size()).array() : null);
 		record.headers().add("tenant", bytes(trip.tenant));
 		if (!trip.lane.equals("default")) {
 			record.headers().add("lane", bytes(trip.lane));
@@ -295,7 +295,11 @@ final class World implements TimeSource {
 		return text.getBytes(StandardCharsets.UTF_8);
 	}
 
+	/** A trip of no bytes is a tombstone. A world can have one. */
 	Trip tripOf(byte[] value) {
+		if (value == null) {
+			return this.trips.stream().filter((trip) -> trip.bytes == 0).findAny().orElseThrow();
+		}
 		return this.trips.get(ByteBuffer.wrap(value).getInt());
 	}
 

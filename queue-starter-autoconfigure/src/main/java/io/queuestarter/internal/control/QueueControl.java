@@ -13,6 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.retention.RetentionWatch;
 import io.queuestarter.internal.control.topics.OldCopies;
 import io.queuestarter.internal.control.topics.RepeatedMerges;
 import io.queuestarter.internal.control.topics.SidePlacement;
@@ -50,6 +51,8 @@ public final class QueueControl implements QueueEvents {
 
 	private final RepeatedMerges repeatedMerges;
 
+	private final RetentionWatch retention;
+
 	private final RecurringTask readCommands;
 
 	private final RecurringTask surveyTopics;
@@ -61,6 +64,7 @@ public final class QueueControl implements QueueEvents {
 		this.catalog = catalog;
 		this.idle = new IdleTracker(queue);
 		this.repeatedMerges = new RepeatedMerges(queue);
+		this.retention = new RetentionWatch(queue);
 		this.commands = new Commands(queue, this.idle::isLongIdle);
 		this.readCommands = new RecurringTask(this::refreshCommands, queue::isClosed);
 
@@ -202,6 +206,10 @@ public final class QueueControl implements QueueEvents {
 
 	public Commands commands() {
 		return this.commands;
+	}
+
+	public RetentionWatch retention() {
+		return this.retention;
 	}
 
 	public IdleTracker idle() {

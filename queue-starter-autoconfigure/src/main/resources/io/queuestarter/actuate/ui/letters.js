@@ -16,7 +16,7 @@ const OTHERS = '(others)';
 const NARROW = '(max-width: 64rem)';
 
 const REASONS = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',
-  'foreign_lane', 'crash', 'too_old'];
+  'foreign_lane', 'crash', 'too_old', 'retention'];
 
 /**
  * Shows the causes of a queue's dead letters and adds them to a choice. Asks again until all are counted.

@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
@@ -21,13 +23,16 @@ import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.DeleteRecordsOptions;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
+import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaFuture;
@@ -175,6 +180,33 @@ public final class TopicAdmin {
 				}
 			});
 		return configs;
+	}
+
+	/**
+	 * Reads the bytes that a partition takes on its leader's disk. The result is empty if
+	 * the cluster does not reveal them, which needs {@code DESCRIBE} on the cluster.
+	 */
+	public OptionalLong size(TopicPartition partition) {
+		try {
+			return state(partition.topic()).partitionInfos()
+				.stream()
+				.filter((info) -> info.partition() == partition.partition() && info.leader() != null)
+				.flatMap((info) -> directories(info.leader().id()).values().stream())
+				.flatMap((directory) -> Stream.ofNullable(directory.replicaInfos().get(partition)))
+				.mapToLong(ReplicaInfo::size)
+				.max();
+		}
+		catch (ClusterException ex) {
+			LOGGER.debug("The size of '{}' stays unknown", partition, ex);
+			return OptionalLong.empty();
+		}
+	}
+
+	private Map<String, LogDirDescription> directories(int broker) {
+		DescribeLogDirsOptions options = new DescribeLogDirsOptions().timeoutMs(this.requests.timeoutMillis());
+		return this.requests.unlessDenied("sizes", "cluster", Set::of,
+				() -> this.requests.sendAndAwait("read the sizes of partitions", (admin) -> Objects
+					.requireNonNull(admin.describeLogDirs(List.of(broker), options).descriptions().get(broker))));
 	}
 
 	/** Reads the start or end offsets of partitions. */

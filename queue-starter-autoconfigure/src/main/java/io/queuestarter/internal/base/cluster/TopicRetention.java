@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * {@code null} if it does not
  * @param ofResolved the time in the mark, or {@code null} if the topic has no mark or has
  * a time limit
+ * @param ofTombstones the time for which a compacted topic keeps a tombstone, or
+ * {@code null} if it keeps them as long as other records
+ * @param isTiered whether old segments move to remote storage
  */
 /*
  * The mark is a topic setting, because that lasts exactly as long as the topic, and is
@@ -32,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * retention.bytes of an exabyte, which no partition reaches.
  */
 public record TopicRetention(boolean isCompacted, @Nullable Duration time, @Nullable Long bytes,
-		@Nullable Duration ofResolved) {
+		@Nullable Duration ofResolved, @Nullable Duration ofTombstones, boolean isTiered) {
 
 	/** The settings that let a topic keep its records for ever. */
 	public static final Map<String, String> UNLIMITED = Map.of(TopicConfig.RETENTION_MS_CONFIG, "-1",
@@ -50,12 +53,14 @@ public record TopicRetention(boolean isCompacted, @Nullable Duration time, @Null
 		boolean deletes = policy.contains(TopicConfig.CLEANUP_POLICY_DELETE);
 		long millis = number(config, TopicConfig.RETENTION_MS_CONFIG);
 		long bytes = number(config, TopicConfig.RETENTION_BYTES_CONFIG);
-		long mark = isMark(bytes - NO_LIMIT) ? bytes - NO_LIMIT
-				: number(config, TopicConfig.DELETE_RETENTION_MS_CONFIG);
-		return new TopicRetention(policy.contains(TopicConfig.CLEANUP_POLICY_COMPACT),
-				(deletes && isLimit(millis)) ? Duration.ofMillis(millis) : null,
+		boolean isCompacted = policy.contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+		long tombstoneMillis = number(config, TopicConfig.DELETE_RETENTION_MS_CONFIG);
+		long mark = isMark(bytes - NO_LIMIT) ? bytes - NO_LIMIT : tombstoneMillis;
+		return new TopicRetention(isCompacted, (deletes && isLimit(millis)) ? Duration.ofMillis(millis) : null,
 				(deletes && isLimit(bytes)) ? Long.valueOf(bytes) : null,
-				(deletes && !isLimit(millis) && isMark(mark)) ? Duration.ofMillis(mark - MARK) : null);
+				(deletes && !isLimit(millis) && isMark(mark)) ? Duration.ofMillis(mark - MARK) : null,
+				(isCompacted && isLimit(tombstoneMillis)) ? Duration.ofMillis(tombstoneMillis) : null,
+				Boolean.parseBoolean(value(config, TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG, "false")));
 	}
 
 	/** The setting that lets queues delete their resolved letters after a time. */

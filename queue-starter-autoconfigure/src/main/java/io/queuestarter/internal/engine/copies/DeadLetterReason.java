@@ -54,7 +54,10 @@ public enum DeadLetterReason {
 	CRASH,
 
 	/** It was due for longer than {@code max-age}. */
-	TOO_OLD;
+	TOO_OLD,
+
+	/** Its key was held until Kafka was about to delete a waiting record. */
+	RETENTION;
 
 	/**
 	 * Finds a reason by its {@link #tag() tag}, in any case, and with hyphens or

@@ -190,6 +190,15 @@ public final class RecordInterventions {
 	}
 
 	/**
+	 * Dead-letters a record of a held key, before Kafka deletes it or a later one.
+	 * @return {@code false} if the record is already settled, released or being written,
+	 * or if its content was dropped from memory
+	 */
+	public boolean deadLetterForRetention(Delivery delivery, Destination destination, String why) {
+		return write(delivery, destination, failure(delivery, DeadLetterReason.RETENTION, why));
+	}
+
+	/**
 	 * Settles a record without processing it. If it is the first of its key, that key
 	 * does not wait for stuck handlers any longer.
 	 * @param why who wants this, and the reason

@@ -66,6 +66,8 @@ public final class BackgroundTasks implements AutoCloseable {
 		});
 		this.scheduler.every("logins", Duration.ofSeconds(2), this.runtime.clusters()::followLogins);
 		this.pass.every(1, "pauses", (visited) -> visited.forEach((queue) -> QueueControl.of(queue).expireCommands()));
+		this.pass.every(1, "retention",
+				(visited) -> visited.forEach((queue) -> QueueControl.of(queue).retention().check()));
 		this.scheduler.start("pass", Duration.ZERO,
 				new RecurringTask(() -> this.pass.run(queues.all(), BackgroundTasks::needsEachPass), () -> false));
 		queues.onRemoval(renewal::remove);
@@ -75,6 +77,7 @@ public final class BackgroundTasks implements AutoCloseable {
 			this.scheduler.add("commands", control.readCommands());
 
 			this.scheduler.add("commands", control.commands().keyCommands().task());
+			this.scheduler.add("retention", control.retention().task());
 			this.scheduler.add("survey", control.surveyTopics());
 			this.scheduler.add("placement", control.placeSidePartitions());
 			this.scheduler.every("renewal", CommitRenewal.INTERVAL, renewal.add(queue), queue::isClosed);

@@ -41,13 +41,13 @@ class TopicSafetyTests {
 			.settings();
 
 		assertThat(settings).containsAllEntriesOf(TopicRetention.UNLIMITED);
-		assertThat(retention(settings)).isEqualTo(new TopicRetention(false, null, null, resolved));
+		assertThat(retention(settings)).isEqualTo(new TopicRetention(false, null, null, resolved, null, false));
 	}
 
 	@Test
 	void resolvedLettersStayIfTheRetentionOfTheSourceIsUnknown() {
 		assertThat(retention(new TopicSafety(Content.LETTERS, List.of(SOURCE), Map.of()).settings()))
-			.isEqualTo(new TopicRetention(false, null, null, null));
+			.isEqualTo(new TopicRetention(false, null, null, null, null, false));
 	}
 
 	@ParameterizedTest
@@ -64,7 +64,8 @@ class TopicSafetyTests {
 				(settings) -> Set.of("cleanup.policy", "retention.ms", "retention.bytes")
 					.containsAll(settings.keySet()));
 
-		assertThat(retention(accepted)).isEqualTo(new TopicRetention(false, null, null, Duration.ofDays(7)));
+		assertThat(retention(accepted))
+			.isEqualTo(new TopicRetention(false, null, null, Duration.ofDays(7), null, false));
 	}
 
 	@Test
@@ -72,7 +73,8 @@ class TopicSafetyTests {
 		Map<String, String> accepted = firstAccepted(safety(Content.LETTERS, "retention.ms=8640000000"),
 				(settings) -> !"-1".equals(settings.get("retention.ms")));
 
-		assertThat(retention(accepted)).isEqualTo(new TopicRetention(false, Duration.ofDays(100), null, null));
+		assertThat(retention(accepted))
+			.isEqualTo(new TopicRetention(false, Duration.ofDays(100), null, null, null, false));
 	}
 
 	@ParameterizedTest
@@ -81,7 +83,7 @@ class TopicSafetyTests {
 			"RETRIES, retention.ms=-1 delete.retention.ms=864000451, P10D" })
 	void waitingCopyIsKeptBeyondItsDueTime(Content content, String source, Duration time) {
 		assertThat(retention(safety(content, source).settings()))
-			.isEqualTo(new TopicRetention(false, time, null, null));
+			.isEqualTo(new TopicRetention(false, time, null, null, null, false));
 	}
 
 	@ParameterizedTest

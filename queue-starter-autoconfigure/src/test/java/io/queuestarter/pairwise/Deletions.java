@@ -1,0 +1,81 @@
+package io.queuestarter.pairwise;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The rules about retention. They assume the worst broker: one with a segment for each
+ * record, which deletes as soon as it may.
+ */
+final class Deletions {
+
+	private Deletions() {
+	}
+
+	/** No source record is unfinished once Kafka may delete it. */
+	static void requireNoLoss(World world) {
+		Map<TopicPartition, Long> ends = new HashMap<>();
+		for (Trip trip : world.trips) {
+			if (!trip.isFinished() && trip.lastCopy == null) {
+				world.rules
+					.require(
+							trip.offset >= ends.computeIfAbsent(trip.source(), (source) -> endOfShare(world, source, 1))
+									&& !isOldTombstone(world, trip, 1),
+							"Holding loses nothing: Kafka may delete %s", trip);
+			}
+		}
+	}
+
+	/**
+	 * A record ends for retention only if it, or a later one, has used half of a limit:
+	 * maintainers/retention.md.
+	 */
+	static void requireThreat(World world, Trip trip) {
+		boolean isUnknown = world.kafka.grants.containsKey(trip.topic);
+		long millis = Long.parseLong(setting(world, trip.topic, "retention.ms"));
+		world.rules.require(
+				(millis >= 0 && world.millis() - trip.sent + trip.age >= millis / 2)
+						|| trip.offset < endOfShare(world, trip.source(), 0.5)
+						|| (isUnknown && world.millis() - trip.sent + trip.age >= 3_600_000)
+						|| world.trips.stream().anyMatch((other) -> isOldTombstone(world, other, 0.5))
+						|| (trip.lastCopy != null && endOfShare(world, trip.source(), 0.5) > 0),
+				"Healthy: %s is dead-lettered for retention, but is far from its deletion", trip);
+		world.history.add(trip, "is dead-lettered for retention");
+	}
+
+	/** The offset before which records have used a share of a limit by age or size. */
+	private static long endOfShare(World world, TopicPartition partition, double share) {
+		if (!setting(world, partition.topic(), "cleanup.policy").contains("delete")) {
+			return 0;
+		}
+		List<ConsumerRecord<byte[], byte[]>> log = world.kafka.log(partition);
+		long millis = Long.parseLong(setting(world, partition.topic(), "retention.ms"));
+		long oldest = world.clock.now().toEpochMilli() - (long) (share * millis);
+		int byAge = 0;
+		while (millis >= 0 && byAge < log.size() && log.get(byAge).timestamp() < oldest) {
+			byAge++;
+		}
+		long bytes = Long.parseLong(setting(world, partition.topic(), "retention.bytes"));
+		int bySize = (bytes >= 0) ? log.size() : 0;
+		for (long behind = 0; bySize > 0 && behind < share * bytes; bySize--) {
+			behind += FakeAdmin.sizeOf(log.get(bySize - 1));
+		}
+		return Math.max(byAge, bySize);
+	}
+
+	private static boolean isOldTombstone(World world, Trip trip, double share) {
+		return trip.bytes == 0 && setting(world, trip.topic, "cleanup.policy").contains("compact") && world.millis()
+				- trip.sent >= share * Long.parseLong(setting(world, trip.topic, "delete.retention.ms"));
+	}
+
+	private static String setting(World world, String topic, String name) {
+		return Objects.requireNonNullElse(world.kafka.configs.getOrDefault(topic, Map.of()).get(name),
+				FakeAdmin.DEFAULTS.get(name));
+	}
+
+}
