@@ -68,6 +68,8 @@ class LateCallTests {
 
 			QueueApp.eventually().until(() -> QUEUES.stream().allMatch((queue) -> callsOf(queue).contains("2")));
 			assertThat(HAVE_HUNG).hasSize(6);
+			// Its filter is part of the call, so the late call runs before the retry.
+			assertThat(CALLS.remove("adopted-once")).containsExactly("1", "1", "2");
 			assertThat(CALLS).allSatisfy((queue, calls) -> assertThat(calls).as(queue).containsExactly("1", "2"));
 		}
 	}

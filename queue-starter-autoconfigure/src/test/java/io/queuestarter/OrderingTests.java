@@ -212,6 +212,7 @@ class OrderingTests {
 		String kafka = "spring.kafka.consumer.properties.";
 		QueueApp.Builder app = app("key", topic).with("kafka-queue.listeners.ordered.shutdown.drain-timeout", "100ms")
 			.with("kafka-queue.listeners.ordered.timeout", "2m")
+			.with("spring.lifecycle.timeout-per-shutdown-phase", "2m")
 			.with("kafka-queue.listeners.ordered.takeover-time", "6s")
 			.with("kafka-queue.listeners.ordered.startup.ready-timeout", "0s")
 			.with(kafka + "group.protocol", kind.equals("consumer protocol") ? "consumer" : "classic");

@@ -173,6 +173,7 @@ class StuckCallTests {
 
 	/** Twenty calls time out in the pause, so their records are among its trials. */
 	@Test
+	@Variant(of = "keyWaitsForItsCallWhileOtherKeysGetTheSlot")
 	void outagePauseEndsWhileRecordsWaitForTheirCalls() {
 		start(ordered(), 3 * MINUTE);
 		this.world.isWatched = false;
