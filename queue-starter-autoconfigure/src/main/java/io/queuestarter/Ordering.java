@@ -12,7 +12,8 @@ package io.queuestarter;
  * returned, for as long as the group and the shutdown allow. Unsettled records then run
  * again in order.
  * <p>
- * Merged records run in the order of the dead-letter topic.
+ * Merged dead letters run before the waiting records of their keys. A merge leaves out a
+ * letter if a later record of its key has finished.
  *
  * @since 0.1.0
  */

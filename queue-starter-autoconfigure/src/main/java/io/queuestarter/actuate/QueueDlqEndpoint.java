@@ -225,8 +225,10 @@ public class QueueDlqEndpoint {
 	 * {@code kafka-queue.dlq.max-merges}
 	 * @param tryFirst number of letters that a merge runs first; it pauses unless one of
 	 * them succeeds
-	 * @param beforeWaiting {@code true} to store the letters of an ordered queue even
-	 * while it is paused, and run them before the waiting records of their keys
+	 * @param beforeWaiting {@code false} to let the letters of an ordered queue wait for
+	 * the end of a pause, and for the waiting records of their keys
+	 * @param includeSuperseded {@code true} to run letters of an ordered queue although
+	 * they may overwrite later records of their keys
 	 * @return a plan, a job, or a problem
 	 */
 	@WriteOperation
@@ -237,13 +239,14 @@ public class QueueDlqEndpoint {
 			@Nullable String key, @Nullable String contains, @Nullable String topic, @Nullable String partition,
 			@Nullable String offsets, @Nullable String from, @Nullable String to, @Nullable String lane,
 			@Nullable SecurityContext securityContext, @Nullable String ignoreListener,
-			@Nullable String ignoreMaxMerges, @Nullable String tryFirst, @Nullable String beforeWaiting) {
+			@Nullable String ignoreMaxMerges, @Nullable String tryFirst, @Nullable String beforeWaiting,
+			@Nullable String includeSuperseded) {
 		Map<String, String> parameters = parameterMap("action", action, "dryRun", dryRun, "planId", planId, "target",
 				target, "rate", rate, "max", max, "value", value, "headers", headers, "reason", reason, "confirm",
 				confirm, "ignoreListener", ignoreListener, "ignoreMaxMerges", ignoreMaxMerges, "tryFirst", tryFirst,
-				"beforeWaiting", beforeWaiting, "exception", exception, "deadLetterReason", deadLetterReason, "header",
-				header, "key", key, "contains", contains, "topic", topic, "partition", partition, "offsets", offsets,
-				"from", from, "to", to, "lane", lane);
+				"beforeWaiting", beforeWaiting, "includeSuperseded", includeSuperseded, "exception", exception,
+				"deadLetterReason", deadLetterReason, "header", header, "key", key, "contains", contains, "topic",
+				topic, "partition", partition, "offsets", offsets, "from", from, "to", to, "lane", lane);
 		return withLetters(id, (queue) -> this.actions.act(queue, parameters, securityContext));
 	}
 

@@ -26,8 +26,6 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.control.QueueControl;
-import io.queuestarter.internal.control.jobs.model.JobAction;
-import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.topics.GroupPartition;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
@@ -80,7 +78,7 @@ class CompanyPairTests {
 			QueueControl.of(second.queue(Charges.ID)).commands().end(this.service.name() + "-1");
 			this.book.isRepaired = true;
 			send("live", 200, (record) -> record);
-			assertThat(Charges.runJob(first, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(10);
+			assertThat(Charges.mergeSuperseded(first)).isEqualTo(10);
 			RigService.patiently().until(() -> this.book.runs.size() == 210 + 200 * SCALE);
 
 			assertThat(this.book.overlaps).isEmpty();

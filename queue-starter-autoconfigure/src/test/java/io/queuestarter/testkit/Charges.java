@@ -15,6 +15,7 @@ import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobOptions;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
@@ -89,11 +90,21 @@ public class Charges {
 
 	/** Merges or purges all dead letters. Returns their number. */
 	public static long runJob(QueueApp app, JobAction action, JobTarget target) {
+		return runJob(app,
+				new JobRequest(action, LetterFilter.NONE, target, 0, Long.MAX_VALUE, null, null, "ops", "INC-7"));
+	}
+
+	/**
+	 * Merges all letters, even those whose keys have gone on, and returns their number.
+	 */
+	public static long mergeSuperseded(QueueApp app) {
+		return runJob(app, new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER, 0, Long.MAX_VALUE,
+				null, null, "ops", "INC-7", new JobOptions(false, false, 0, false, true)));
+	}
+
+	private static long runJob(QueueApp app, JobRequest request) {
 		DeadLetterJobs jobs = app.bean(DeadLetterJobs.class);
-		String id = jobs
-			.start(app.queue(ID),
-					new JobRequest(action, LetterFilter.NONE, target, 0, Long.MAX_VALUE, null, null, "ops", "INC-7"))
-			.id();
+		String id = jobs.start(app.queue(ID), request).id();
 		JobView job = RigService.patiently()
 			.until(() -> jobs.find(id).orElseThrow(), (view) -> view.status().isEnded());
 		assertThat(job.status()).as(job.lastError()).isEqualTo(JobStatus.COMPLETED);

@@ -13,12 +13,14 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.jobs.order.OwnerCheck;
 import io.queuestarter.internal.control.retention.RetentionWatch;
 import io.queuestarter.internal.control.topics.OldCopies;
 import io.queuestarter.internal.control.topics.RepeatedMerges;
 import io.queuestarter.internal.control.topics.SidePlacement;
 import io.queuestarter.internal.control.topics.TopicCatalog;
 import io.queuestarter.internal.control.topics.TopicMonitor;
+import io.queuestarter.internal.engine.admission.LetterTurn;
 import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -53,6 +55,8 @@ public final class QueueControl implements QueueEvents {
 
 	private final RetentionWatch retention;
 
+	private final OwnerCheck ownerCheck;
+
 	private final RecurringTask readCommands;
 
 	private final RecurringTask surveyTopics;
@@ -65,6 +69,7 @@ public final class QueueControl implements QueueEvents {
 		this.idle = new IdleTracker(queue);
 		this.repeatedMerges = new RepeatedMerges(queue);
 		this.retention = new RetentionWatch(queue);
+		this.ownerCheck = new OwnerCheck(queue);
 		this.commands = new Commands(queue, this.idle::isLongIdle);
 		this.readCommands = new RecurringTask(this::refreshCommands, queue::isClosed);
 
@@ -131,6 +136,11 @@ public final class QueueControl implements QueueEvents {
 	@Override
 	public Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
 		return this.repeatedMerges.skip(reset);
+	}
+
+	@Override
+	public void checkLetters(List<LetterTurn> turns) {
+		this.ownerCheck.add(turns);
 	}
 
 	@Override
@@ -218,6 +228,10 @@ public final class QueueControl implements QueueEvents {
 
 	public RecurringTask readCommands() {
 		return this.readCommands;
+	}
+
+	public RecurringTask checkMergedLetters() {
+		return this.ownerCheck.task();
 	}
 
 	public RecurringTask surveyTopics() {

@@ -122,9 +122,10 @@ public final class ActionParameters {
 		return condition.equals("reason") ? "deadLetterReason" : condition;
 	}
 
-	JobOptions options() {
+	JobOptions options(boolean goesFirst) {
 		return new JobOptions(flag(JobOptions.IGNORE_LISTENER, false), flag(JobOptions.IGNORE_MAX_MERGES, false),
-				(int) number(JobOptions.TRY_FIRST, 0, 0, 1_000_000), flag(JobOptions.BEFORE_WAITING, false));
+				(int) number(JobOptions.TRY_FIRST, 0, 0, 1_000_000), flag(JobOptions.BEFORE_WAITING, goesFirst),
+				flag(JobOptions.INCLUDE_SUPERSEDED, false));
 	}
 
 	LetterFilter filter(Queue queue, ContentSearch content) {

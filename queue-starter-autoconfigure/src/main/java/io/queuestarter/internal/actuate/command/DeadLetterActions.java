@@ -12,8 +12,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +39,7 @@ import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.control.jobs.plan.Plan;
 import io.queuestarter.internal.control.jobs.plan.Planner;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.search.JournalMergeResults;
 
@@ -171,7 +170,7 @@ public final class DeadLetterActions {
 		}
 		Instant expires = queue.time().brokerNow().plus(PlanId.VALIDITY);
 		PlanId id = new PlanId(queue.id(), expires, parameters, Objects.requireNonNull(plan.request().ends()));
-		return new WebEndpointResponse<>(Planned.of(warningOf(queue, request), plan, id.text(), expires,
+		return new WebEndpointResponse<>(Planned.of(MistakenComment.warning(request), plan, id.text(), expires,
 				needsConfirmation(request) ? confirmation(queue, request) : null,
 				JournalMergeResults.areKnown(queue, request.target(), this.reports)));
 	}
@@ -179,7 +178,7 @@ public final class DeadLetterActions {
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
 		parameters.refuse("omit it for action give-up", "planId", "target", "rate", "max", "value", "headers",
 				"confirm", JobOptions.IGNORE_LISTENER, JobOptions.IGNORE_MAX_MERGES, JobOptions.TRY_FIRST,
-				JobOptions.BEFORE_WAITING);
+				JobOptions.BEFORE_WAITING, JobOptions.INCLUDE_SUPERSEDED);
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
 		GivenUp result = dryRun ? GivenUp.count(queue, this.reports) : QueueCommands.auditedIfUnconfirmed(
@@ -202,11 +201,15 @@ public final class DeadLetterActions {
 			@Nullable SecurityContext user) {
 		LetterFilter filter = parameters.filter(queue,
 				this.access.contents(queue, user, Integer.MAX_VALUE).newSearch());
-		JobOptions options = parameters.options();
+		String target = parameters.text("target", "handler");
+		JobOptions options = parameters.options(
+				action != JobAction.PURGE && target.equals("handler") && queue.settings().properties().isOrdered());
+		boolean asksToGoFirst = parameters.flag(JobOptions.BEFORE_WAITING, false);
 		// Letters that go before waiting records must all be stored before the pause
 		// ends.
-		int rate = (int) parameters.number("rate",
-				(action == JobAction.MERGE && !options.beforeWaiting()) ? this.mergeRate : 0, 0, 1_000_000);
+		boolean stores = asksToGoFirst || (options.beforeWaiting() && queue.state() == QueueState.PAUSED);
+		int rate = (int) parameters.number("rate", (action == JobAction.MERGE && !stores) ? this.mergeRate : 0, 0,
+				1_000_000);
 		long max = parameters.number("max", Long.MAX_VALUE, 1, Long.MAX_VALUE);
 		Edit edit = null;
 		if (action == JobAction.REPLAY) {
@@ -218,26 +221,18 @@ public final class DeadLetterActions {
 			parameters.refuse("omit it unless the action is replay", "value", "headers");
 		}
 		if (action == JobAction.PURGE) {
-			parameters.refuse("omit it for action purge", "target", JobOptions.IGNORE_MAX_MERGES, JobOptions.TRY_FIRST);
+			parameters.refuse("omit it for action purge", "target", JobOptions.IGNORE_MAX_MERGES, JobOptions.TRY_FIRST,
+					JobOptions.INCLUDE_SUPERSEDED);
 		}
 		else {
 			parameters.refuse("omit it unless the action is purge", JobOptions.IGNORE_LISTENER);
 		}
-		JobRequest request = new JobRequest(action, filter, target(queue, action, parameters.text("target", "handler")),
-				rate, max, edit, null, nameOf(user), parameters.reason(), options);
-		OrderedMerge.checkOption(queue, request);
+		JobRequest request = new JobRequest(action, filter, target(queue, action, target), rate, max, edit, null,
+				nameOf(user), parameters.reason(), options);
+		if (asksToGoFirst) {
+			OrderedMerge.checkOption(queue, request);
+		}
 		return request;
-	}
-
-	/**
-	 * Why a request may not mean what it does, or null. The harm to the order comes
-	 * first.
-	 */
-	private static @Nullable String warningOf(Queue queue, JobRequest request) {
-		String text = Stream.of(OrderedMerge.warning(queue, request), MistakenComment.warning(request))
-			.filter(Objects::nonNull)
-			.collect(Collectors.joining(" "));
-		return text.isEmpty() ? null : text;
 	}
 
 	private JobTarget target(Queue queue, JobAction action, String text) {
@@ -265,7 +260,7 @@ public final class DeadLetterActions {
 			return null;
 		}
 		String expected = confirmation(queue, request);
-		String warning = warningOf(queue, request);
+		String warning = MistakenComment.warning(request);
 		String detail = (request.action() == JobAction.PURGE) ? "A purge is final."
 				: "Without a filter, the action applies to all dead letters.";
 		return expected.equals(confirm) ? null
@@ -290,7 +285,7 @@ public final class DeadLetterActions {
 	private WebEndpointResponse<?> executePlan(Queue queue, JobAction action, String planId,
 			ActionParameters parameters, @Nullable SecurityContext user) {
 		parameters.refuse("omit it with planId: the plan defines it", "target", "max", "value", "headers",
-				JobOptions.IGNORE_MAX_MERGES);
+				JobOptions.IGNORE_MAX_MERGES, JobOptions.INCLUDE_SUPERSEDED);
 		parameters.refuseFilters("omit it with planId: the plan defines it");
 		PlanId plan = PlanId.parse(planId);
 		if (plan == null || !plan.queue().equals(queue.id()) || plan.expires().isBefore(queue.time().brokerNow())
@@ -338,7 +333,7 @@ public final class DeadLetterActions {
 			if (warning != null) {
 				LOGGER.warn("Job '{}' of queue '{}': {}", job.id(), queue.id(), warning);
 			}
-			return accepted(warningOf(queue, request), job);
+			return accepted(warning, job);
 		}
 		catch (JobRunningException ex) {
 			return Problem.jobRunning(ex).response();

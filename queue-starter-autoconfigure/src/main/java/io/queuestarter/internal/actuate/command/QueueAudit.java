@@ -55,6 +55,9 @@ public final class QueueAudit implements JobListener {
 		if (request.options().beforeWaiting()) {
 			data.put(JobOptions.BEFORE_WAITING, true);
 		}
+		if (request.options().includesSuperseded()) {
+			data.put(JobOptions.INCLUDE_SUPERSEDED, true);
+		}
 		publish("QUEUE_JOB_STARTED", job.by(), data);
 	}
 

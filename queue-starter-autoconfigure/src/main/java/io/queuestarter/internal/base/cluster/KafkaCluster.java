@@ -2,6 +2,7 @@ package io.queuestarter.internal.base.cluster;
 
 import java.time.Duration;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -10,6 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.BrokerClock;
@@ -44,9 +46,9 @@ public final class KafkaCluster {
 
 	private final AtomicInteger generation = new AtomicInteger();
 
-	/** The reader that the last recurring check has left for the next. */
+	/** The readers that the last recurring checks have left for the next. */
 	@GuardedBy("this")
-	private @Nullable LogReader idleReader;
+	private final Map<IsolationLevel, LogReader> idleReaders = new EnumMap<>(IsolationLevel.class);
 
 	@GuardedBy("this")
 	private boolean isClosed;
@@ -119,23 +121,17 @@ public final class KafkaCluster {
 	}
 
 	/** Takes the reader that was {@link #keepReader kept}, if there is one. */
-	public synchronized @Nullable LogReader takeReader() {
-		LogReader reader = this.idleReader;
-		this.idleReader = null;
-		return reader;
+	public synchronized @Nullable LogReader takeReader(IsolationLevel isolation) {
+		return this.idleReaders.remove(isolation);
 	}
 
 	/**
-	 * Keeps one reader for the next recurring check, because each new consumer logs a
-	 * hundred lines.
+	 * Keeps one reader of each isolation level for the next recurring check, because each
+	 * new consumer logs a hundred lines.
 	 * @return whether it was kept; otherwise the caller must disconnect it
 	 */
-	public synchronized boolean keepReader(LogReader reader) {
-		if (this.isClosed || this.idleReader != null) {
-			return false;
-		}
-		this.idleReader = reader;
-		return true;
+	public synchronized boolean keepReader(IsolationLevel isolation, LogReader reader) {
+		return !this.isClosed && this.idleReaders.putIfAbsent(isolation, reader) == null;
 	}
 
 	/** Returns the factory of threads on which clients of this cluster can run. */
@@ -202,9 +198,11 @@ public final class KafkaCluster {
 		synchronized (this) {
 			this.isClosed = true;
 		}
-		LogReader reader = takeReader();
-		if (reader != null) {
-			reader.disconnect(Duration.ZERO);
+		for (IsolationLevel isolation : IsolationLevel.values()) {
+			LogReader reader = takeReader(isolation);
+			if (reader != null) {
+				reader.disconnect(Duration.ZERO);
+			}
 		}
 		this.users.forEach(KafkaUser::close);
 		this.producers.close();

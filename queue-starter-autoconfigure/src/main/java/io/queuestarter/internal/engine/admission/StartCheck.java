@@ -43,13 +43,15 @@ public final class StartCheck implements StartCondition {
 
 	private final @Nullable KeyDirectives keyDirectives;
 
+	private final @Nullable LetterTurns letterTurns;
+
 	/** Set before the lane starts. */
 	private @Nullable RecordHolder stuckHandlers;
 
 	/** Creates the check of a lane without {@code max-age} and directives for keys. */
 	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
 			@Nullable DeliveryOrder order, FreezeDetector freezeDetector) {
-		this(dispatcher, circuits, parkedRecords, order, freezeDetector, null, null);
+		this(dispatcher, circuits, parkedRecords, order, freezeDetector, null, null, null);
 	}
 
 	/**
@@ -60,10 +62,13 @@ public final class StartCheck implements StartCondition {
 	 * @param maxAge ends records that are too old, or {@code null} without
 	 * {@code max-age}
 	 * @param keyDirectives ends the records of a key for an operator, or {@code null}
+	 * @param letterTurns has merged letters checked, or {@code null} in an unordered
+	 * queue
 	 */
 	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
 			@Nullable DeliveryOrder order, FreezeDetector freezeDetector, @Nullable MaxAgeRule maxAge,
-			@Nullable KeyDirectives keyDirectives) {
+			@Nullable KeyDirectives keyDirectives, @Nullable LetterTurns letterTurns) {
+		this.letterTurns = letterTurns;
 		this.keyDirectives = keyDirectives;
 		this.dispatcher = dispatcher;
 		this.circuits = circuits;
@@ -102,7 +107,7 @@ public final class StartCheck implements StartCondition {
 			fetch(request.delivery());
 			return false;
 		}
-		return request.delivery().range().ranges().admitOrPark(request)
+		return isCheckedIfLetter(request) && request.delivery().range().ranges().admitOrPark(request)
 				&& (this.keyDirectives == null || this.keyDirectives.admitOrPark(request))
 				&& (this.maxAge == null || this.maxAge.admitOrPark(request)) && isKeyFree(request)
 				&& this.parkedRecords.callerLimits().admitOrPark(request)
@@ -116,6 +121,12 @@ public final class StartCheck implements StartCondition {
 			this.parkedRecords.inOutage().replaceTrial(request.delivery());
 		}
 		return isFree;
+	}
+
+	/** The turn of a merged letter comes only when no call of its key runs. */
+	private boolean isCheckedIfLetter(StartRequest request) {
+		return this.letterTurns == null || !LetterTurns.needsCheck(request)
+				|| (isKeyFree(request) && this.letterTurns.admitOrPark(request));
 	}
 
 	/**

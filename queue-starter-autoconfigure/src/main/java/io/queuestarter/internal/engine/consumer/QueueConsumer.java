@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.consumer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -29,6 +30,7 @@ import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.intake.FetchFlowControl;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.PendingRecordEvictor;
 import io.queuestarter.internal.engine.consumer.intake.PriorityTracker;
 import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
@@ -451,6 +453,8 @@ public final class QueueConsumer {
 	private void admitPendingRecords(long now) {
 		this.crashSearch.advanceIfDue(now);
 		this.sideCatchUp.proceed(now);
+		this.queue.checkLetters(
+				(id) -> Optional.ofNullable(this.intake.partition(id)).map(OwnedPartition::ranges).orElse(null));
 		this.flowControl.measureReadAheadIfDue(this.positions, now);
 		admit();
 		this.keyReader.read(now);

@@ -52,6 +52,9 @@ public abstract class DeliveryHistory extends PolledRecord {
 	 */
 	private volatile long nextMoveNanos = NOT_KNOWN;
 
+	/** Volatile; set once. */
+	private volatile boolean isTurnChecked;
+
 	DeliveryHistory(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
 		super(range, record, context, size, admittedNanos);
@@ -59,6 +62,15 @@ public abstract class DeliveryHistory extends PolledRecord {
 
 	final @Nullable FailedAttempts failedAttemptsOrNull() {
 		return this.failures;
+	}
+
+	/** Whether it is a merged letter that was not superseded when its turn came. */
+	public boolean isTurnChecked() {
+		return this.isTurnChecked;
+	}
+
+	public void markTurnChecked() {
+		this.isTurnChecked = true;
 	}
 
 	final @Nullable WaitReason reason() {

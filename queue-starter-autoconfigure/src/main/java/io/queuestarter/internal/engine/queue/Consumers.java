@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
@@ -28,6 +29,8 @@ import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
+import io.queuestarter.internal.engine.admission.LetterTurn;
+import io.queuestarter.internal.engine.admission.LetterTurns;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.PollBudget;
@@ -49,6 +52,7 @@ import io.queuestarter.internal.engine.crash.Evictions;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.dispatch.limit.Heap;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
@@ -455,6 +459,23 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public boolean isOrdered() {
 		return this.settings.properties().isOrdered();
+	}
+
+	/** Any consumer takes the letters of a partition that another instance owns. */
+	@Override
+	public void checkLetters(Function<TopicPartition, @Nullable PartitionRanges> owned) {
+		for (LaneEngine engine : this.lanes.engines()) {
+			LetterTurns turns = engine.letterTurns();
+			List<LetterTurn> due = (turns != null)
+					? turns.take(
+							(source) -> owned.apply(source) != null
+									|| partitions().stream().noneMatch((view) -> view.partition().equals(source)),
+							owned)
+					: List.of();
+			if (!due.isEmpty()) {
+				this.events.get().checkLetters(due);
+			}
+		}
 	}
 
 	@Override

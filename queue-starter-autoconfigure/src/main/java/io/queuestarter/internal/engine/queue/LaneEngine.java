@@ -17,6 +17,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.admission.InboxQuestions;
 import io.queuestarter.internal.engine.admission.KeyDirectives;
 import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.admission.LetterTurns;
 import io.queuestarter.internal.engine.admission.MaxAgeRule;
 import io.queuestarter.internal.engine.admission.ProcessedRecords;
 import io.queuestarter.internal.engine.admission.StartCheck;
@@ -112,6 +113,8 @@ public final class LaneEngine {
 
 	private final KeyDirectives keyDirectives;
 
+	private final @Nullable LetterTurns letterTurns;
+
 	private final WaitTimes waitTimes;
 
 	private final ConcurrencyLimit concurrencyLimit;
@@ -195,8 +198,9 @@ public final class LaneEngine {
 				TenantSurplus.of(settings.properties(), this.dispatcher, runtime.time()), maxAge);
 		this.keyDirectives = new KeyDirectives(this.settler.interventions(), routes, this.parkedRecords,
 				copyWriter.journal(), time);
+		this.letterTurns = (order != null) ? new LetterTurns(order, this.parts) : null;
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, order,
-				runtime.freezeDetector(), maxAge, this.keyDirectives);
+				runtime.freezeDetector(), maxAge, this.keyDirectives, this.letterTurns);
 		this.startCheck.awaitStuckHandlers(this.stuckHandlers);
 		this.waitTimes = new WaitTimes(age);
 		this.poolUser = new LanePoolUser(settings.id(), () -> callsOf(this.limits),
@@ -573,6 +577,11 @@ public final class LaneEngine {
 
 	ParkedRecords parkedRecords() {
 		return this.parkedRecords;
+	}
+
+	/** The merged letters that wait for their check, or null in an unordered queue. */
+	@Nullable LetterTurns letterTurns() {
+		return this.letterTurns;
 	}
 
 	Settler settler() {

@@ -8,6 +8,7 @@ import java.util.Set;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.engine.admission.LetterTurn;
 import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.consumer.host.SkippedCopies;
 
@@ -52,6 +53,13 @@ public interface QueueEvents {
 	 */
 	default Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(ResetPartitions reset) {
 		return Map.of();
+	}
+
+	/**
+	 * The turn of merged letters has come. The control layer checks whether they are
+	 * superseded, and tells their holder.
+	 */
+	default void checkLetters(List<LetterTurn> turns) {
 	}
 
 	/**

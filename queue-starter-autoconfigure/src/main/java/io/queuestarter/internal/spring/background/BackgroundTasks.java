@@ -78,6 +78,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
 			this.scheduler.add("commands", control.commands().keyCommands().task());
 			this.scheduler.add("retention", control.retention().task());
+			this.scheduler.add("merged-letters", control.checkMergedLetters());
 			this.scheduler.add("survey", control.surveyTopics());
 			this.scheduler.add("placement", control.placeSidePartitions());
 			this.scheduler.every("renewal", CommitRenewal.INTERVAL, renewal.add(queue), queue::isClosed);

@@ -214,6 +214,8 @@ class DeadLetterActionsTests {
 			action=merge tryFirst=true                       | tryFirst
 			action=merge beforeWaiting=true                  | beforeWaiting
 			action=purge beforeWaiting=true                  | beforeWaiting
+			action=merge includeSuperseded=yes               | includeSuperseded
+			action=purge includeSuperseded=true              | includeSuperseded
 			action=purge tryFirst=10                         | tryFirst
 			action=merge ignoreMaxMerges=5                   | ignoreMaxMerges
 			action=purge ignoreMaxMerges=true                | ignoreMaxMerges

@@ -1,11 +1,13 @@
 package io.queuestarter.internal.actuate.command;
 
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -20,15 +22,16 @@ import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
+import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A bad release rejects version 1 of each row. The operator pauses, merges the letters in
- * three ways, resumes, and later rebuilds the table.
+ * A bad release rejects the first versions of rows, and an operator merges the letters.
  */
 @Tag("broker")
 class OrderedMergeTests {
@@ -38,7 +41,8 @@ class OrderedMergeTests {
 	private final String topic = Broker.newTopic("rows", 1);
 
 	@Test
-	void newestVersionWinsUnlessTheOperatorIsWarned() {
+	@Variant(of = "supersededLettersStayUntilTheOperatorIncludesThem")
+	void lettersThatAreStoredInAPauseRunFirst() {
 		try (QueueApp app = Checkout.exposed(QueueApp.of(Table.class)).with("topic", this.topic).start()) {
 			Table table = app.bean(Table.class);
 			Http http = Http.actuator(app);
@@ -48,14 +52,14 @@ class OrderedMergeTests {
 			assertThat(http.post("queues/table", Map.of("action", "pause", "reason", "INC-7")).status()).isEqualTo(200);
 			send("2");
 
-			assertThat(plan(http, "target", "handler").body()).startsWith("{\"warning\":\"This queue is ordered")
-				.contains("beforeWaiting");
-			assertThat(plan(http, "target", "source").at("/warning")).contains("compacted topic");
-			assertThat(http.post("queuedlq/table", Map.of("action", "purge")).at("/warning")).isEmpty();
-			assertThat(http.runJob("table", Map.of("action", "merge", "offsets", "0@0-9", "beforeWaiting", "true")))
+			assertThat(plan(http, "target", "handler").at("/plan/toMove")).isEqualTo("12");
+			assertThat(plan(http, "target", "source").at("/plan/skipped/superseded")).isEqualTo("12");
+			assertThat(plan(http, "target", this.topic).at("/plan/skipped/superseded")).isEqualTo("12");
+			assertThat(http.runJob("table", Map.of("action", "merge", "offsets", "0@0-9", "tryFirst", "2")))
 				.isEqualTo(10);
 			http.runJob("table", Map.of("action", "replay", "offsets", "0@10", "value", "1b", "beforeWaiting", "true"));
-			http.runJob("table", Map.of("action", "merge", "offsets", "0@11", "target", "source"));
+			http.runJob("table",
+					Map.of("action", "merge", "offsets", "0@11", "target", "source", "includeSuperseded", "true"));
 			assertThat(table.versions).isEmpty();
 			http.post("queues/table", Map.of("action", "resume", "reason", "INC-7"));
 			awaitEnd();
@@ -73,6 +77,52 @@ class OrderedMergeTests {
 				.filteredOn((finding) -> finding.kind() == Finding.Kind.MERGES_REPEATED)
 				.singleElement()
 				.matches((finding) -> finding.text().startsWith("1 merged"));
+		}
+	}
+
+	@Test
+	void supersededLettersStayUntilTheOperatorIncludesThem() {
+		try (QueueApp app = Checkout.exposed(QueueApp.of(Table.class)).with("topic", this.topic).start()) {
+			Table table = app.bean(Table.class);
+			Http http = Http.actuator(app);
+			Stream.of("newer 1", "running 1", "twice 1", "twice 2", "purged 1", "purged 2")
+				.forEach((change) -> Broker.send(this.topic, change.split(" ")[0], change.split(" ")[1]));
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 6);
+			// This letter fails again, and then lies behind the second one of its key.
+			http.runJob("table", Map.of("action", "merge", "offsets", "0@2"));
+			table.isRepaired = true;
+			Broker.send(this.topic, "newer", "2");
+			Broker.send(this.topic, "running", "slow");
+			table.slow.awaitArrived(1);
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 7);
+			http.runJob("table", Map.of("action", "purge", "offsets", "0@5", "confirm", this.topic + "-dlq"));
+
+			Http.Answer plan = plan(http, "max", "10");
+			assertThat(List.of(plan.at("/plan/toMove"), plan.at("/plan/skipped/superseded"))).containsExactly("4", "1");
+			String job = RigService.patiently()
+				.until(() -> http.post("queuedlq/table",
+						Map.of("action", "merge", "planId", plan.at("/planId"), "dryRun", "false")),
+						(answer) -> answer.status() == 202)
+				.at("/job/id");
+			RigService.patiently().until(() -> Broker.records(this.topic + "-table-retry").size() == 5);
+			assertThat(Broker.records(this.topic + "-table-retry"))
+				.filteredOn((copy) -> Arrays.equals(copy.key(), Broker.bytes("twice")))
+				.map(ConsumerRecord::value)
+				.containsExactly(Broker.bytes("1"), Broker.bytes("1"), Broker.bytes("2"));
+			table.slow.release();
+			Http.Answer ended = RigService.patiently()
+				.until(() -> http.get("queuejobs/" + job), (answer) -> !answer.at("/ended").isEmpty());
+
+			assertThat(List.of(ended.at("/moved"), ended.at("/skipped/superseded"))).as(ended.body())
+				.containsExactly("3", "2");
+			assertThat(table.versions).isEqualTo(Map.of("newer", List.of("2"), "running", List.of("slow"), "twice",
+					List.of("1", "2"), "purged", List.of("1")));
+			assertThat(plan(http, "offsets", "0@0-1").at("/plan/skipped/superseded")).isEqualTo("2");
+			Http.Answer all = plan(http, "includeSuperseded", "true");
+			assertThat(http.runJob("table",
+					Map.of("action", "merge", "planId", all.at("/planId"), "confirm", this.topic + "-dlq")))
+				.isEqualTo(2);
+			RigService.patiently().until(() -> table.versions.get("running").equals(List.of("slow", "1")));
 		}
 	}
 
@@ -109,11 +159,17 @@ class OrderedMergeTests {
 
 		final Map<String, List<String>> versions = new ConcurrentHashMap<>();
 
+		final Hold slow = new Hold();
+
 		volatile boolean isRepaired;
 
 		/** One slot, so that the letters have the order of their rows. */
-		@QueueListener(id = "table", topics = "${topic}", groupId = "${topic}", ordering = "key", maxInFlight = "1")
-		void store(ConsumerRecord<String, String> change) {
+		@QueueListener(id = "table", topics = "${topic}", groupId = "${topic}", ordering = "key", maxInFlight = "1",
+				timeout = "2m")
+		void store(ConsumerRecord<String, String> change) throws InterruptedException {
+			if (change.value().equals("slow")) {
+				this.slow.await();
+			}
 			if (!this.isRepaired) {
 				throw new QueueRejectException("Bad release");
 			}

@@ -27,7 +27,7 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  */
 public final class MergeNotes {
 
-	/** Header with {@code takes <job>} or {@code returns <job>}. */
+	/** Header with {@code takes <job>}, {@code returns <job>} or {@code keeps <job>}. */
 	public static final String HEADER = "kafka_queue-merge";
 
 	/**
@@ -39,6 +39,8 @@ public final class MergeNotes {
 	private static final String TAKES = "takes ";
 
 	private static final String RETURNS = "returns ";
+
+	private static final String KEEPS = "keeps ";
 
 	private final String group;
 
@@ -59,10 +61,19 @@ public final class MergeNotes {
 		return notes(group, TAKES + job, partition, letters);
 	}
 
-	/** Creates the notes for letters that a job has taken, but leaves unresolved. */
+	/** Creates the notes for letters that a job has taken, but must leave unresolved. */
 	public static List<ProducerRecord<byte[], byte[]>> returning(String group, String job, TopicPartition partition,
 			List<Long> letters) {
 		return notes(group, RETURNS + job, partition, letters);
+	}
+
+	/**
+	 * Creates the notes for letters that a job resolves although their owner may still
+	 * find them superseded.
+	 */
+	public static List<ProducerRecord<byte[], byte[]>> keeping(String group, String job, TopicPartition partition,
+			List<Long> letters) {
+		return notes(group, KEEPS + job, partition, letters);
 	}
 
 	private static List<ProducerRecord<byte[], byte[]>> notes(String group, String statement, TopicPartition partition,
@@ -97,8 +108,16 @@ public final class MergeNotes {
 			.stream()
 			.filter((statement) -> statement.startsWith(TAKES) && lists(statement, offset))
 			.map((statement) -> statement.substring(TAKES.length()))
-			.filter((job) -> !lists(RETURNS + job, offset))
+			.filter((job) -> !isReturned(job, offset))
 			.toList();
+	}
+
+	public boolean isReturned(String job, long offset) {
+		return lists(RETURNS + job, offset);
+	}
+
+	public boolean isKept(String job, long offset) {
+		return lists(KEEPS + job, offset);
 	}
 
 	private boolean lists(String statement, long offset) {

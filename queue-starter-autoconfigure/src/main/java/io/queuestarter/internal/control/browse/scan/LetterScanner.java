@@ -42,12 +42,15 @@ public final class LetterScanner implements AutoCloseable {
 
 	private final LongSupplier nanoTime;
 
-	/** Keeps the reader for the next scanner; null if this scanner is its only user. */
-	private final @Nullable KafkaCluster keeper;
+	/**
+	 * Its cluster keeps the reader for the next scanner; null if this scanner is its only
+	 * user.
+	 */
+	private final @Nullable ReadAccess keeper;
 
 	private boolean hasFailed;
 
-	private LetterScanner(LogReader reader, LongSupplier nanoTime, @Nullable KafkaCluster keeper) {
+	private LetterScanner(LogReader reader, LongSupplier nanoTime, @Nullable ReadAccess keeper) {
 		this.reader = reader;
 		this.nanoTime = nanoTime;
 		this.keeper = keeper;
@@ -63,9 +66,13 @@ public final class LetterScanner implements AutoCloseable {
 	 * the consumer of the last check, unless that has failed. The caller must close it.
 	 */
 	public static LetterScanner openRecurring(KafkaCluster cluster) {
-		LogReader kept = cluster.takeReader();
-		return new LetterScanner((kept != null) ? kept : newReader(ReadAccess.toOwnTopics(cluster)),
-				cluster.time()::nanoTime, cluster);
+		return openRecurring(ReadAccess.toOwnTopics(cluster));
+	}
+
+	/** Like the other {@code openRecurring}, for any topics. */
+	public static LetterScanner openRecurring(ReadAccess access) {
+		LogReader kept = access.cluster().takeReader(access.isolation());
+		return new LetterScanner((kept != null) ? kept : newReader(access), access.cluster().time()::nanoTime, access);
 	}
 
 	private static LogReader newReader(ReadAccess access) {
@@ -188,7 +195,8 @@ public final class LetterScanner implements AutoCloseable {
 
 	@Override
 	public void close() {
-		if (this.keeper == null || this.hasFailed || !this.keeper.keepReader(this.reader)) {
+		if (this.keeper == null || this.hasFailed
+				|| !this.keeper.cluster().keepReader(this.keeper.isolation(), this.reader)) {
 			this.reader.disconnect(CLOSE_TIMEOUT);
 		}
 	}

@@ -45,6 +45,9 @@ public final class LetterFilter {
 
 	private final List<Predicate<DeadLetter>> conditions;
 
+	/** Those of the conditions that need no decoding. */
+	private final List<Predicate<DeadLetter>> plainConditions;
+
 	private final @Nullable String topic;
 
 	private final @Nullable Integer partition;
@@ -59,6 +62,7 @@ public final class LetterFilter {
 		this.content = parser.content;
 		this.parsedValues = Collections.unmodifiableMap(new LinkedHashMap<>(parser.parsedValues));
 		this.conditions = Stream.concat(parser.conditions.stream(), parser.contentConditions.stream()).toList();
+		this.plainConditions = List.copyOf(parser.conditions);
 		this.topic = parser.topic;
 		this.partition = parser.partition;
 		this.offsets = parser.offsets;
@@ -118,6 +122,11 @@ public final class LetterFilter {
 			}
 		}
 		return true;
+	}
+
+	/** Whether a letter meets the conditions other than those on its key and payload. */
+	public boolean mayMatch(DeadLetter letter) {
+		return this.plainConditions.stream().allMatch((condition) -> condition.test(letter));
 	}
 
 	/**

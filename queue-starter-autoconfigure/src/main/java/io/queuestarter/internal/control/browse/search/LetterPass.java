@@ -3,6 +3,7 @@ package io.queuestarter.internal.control.browse.search;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -33,6 +34,8 @@ public final class LetterPass {
 	/** For each partition, a hash of its resolved offsets when the pass first saw it. */
 	private final Map<TopicPartition, Integer> resolvedHashes = new HashMap<>();
 
+	private final BooleanSupplier isFull;
+
 	private long scanned;
 
 	private long left;
@@ -42,8 +45,11 @@ public final class LetterPass {
 	 * @param filter limits the offsets
 	 * @param resolvedToo whether to begin at the start of each partition
 	 * @param visitor gets each record at these offsets once, and whether it is resolved
+	 * @param isFull whether the visitor can take no further record for now
 	 */
-	public LetterPass(LetterFilter filter, boolean resolvedToo, BiConsumer<DeadLetter, Boolean> visitor) {
+	public LetterPass(LetterFilter filter, boolean resolvedToo, BiConsumer<DeadLetter, Boolean> visitor,
+			BooleanSupplier isFull) {
+		this.isFull = isFull;
 		this.search = new LetterSearch(filter, resolvedToo, Integer.MAX_VALUE, null);
 		this.visitor = visitor;
 	}
@@ -61,11 +67,14 @@ public final class LetterPass {
 				return false;
 			}
 		}
+		if (this.isFull.getAsBoolean()) {
+			return true;
+		}
 		ScanPlan plan = ScanPlan.of(logs, this.search, (partition) -> this.positions.getOrDefault(partition, 0L),
 				scanner, deadline);
 		Scan scan = scanner.scan(plan.positions(), plan.ends(), Long.MAX_VALUE, deadline.remaining(), (letter) -> {
 			this.visitor.accept(letter, plan.isResolved(letter));
-			return ScanDecision.NEXT;
+			return this.isFull.getAsBoolean() ? ScanDecision.STOP : ScanDecision.NEXT;
 		});
 		plan.positions().putAll(scan.next());
 		this.positions.putAll(scan.next());

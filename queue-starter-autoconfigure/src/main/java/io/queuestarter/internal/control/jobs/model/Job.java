@@ -215,7 +215,8 @@ public final class Job {
 		noteProgress();
 	}
 
-	private void noteProgress() {
+	/** Notes that the job is not stalled. */
+	public synchronized void noteProgress() {
 		this.progressNanos = this.time.nanoTime();
 	}
 

@@ -11,8 +11,11 @@ package io.queuestarter.internal.control.jobs.model;
  * succeeds. 0 for no such check
  * @param beforeWaiting whether an ordered queue stores the letters even while it is
  * paused, and runs them before the waiting records of their keys
+ * @param includesSuperseded whether letters run although they could overwrite later
+ * records of their keys
  */
-public record JobOptions(boolean ignoresListener, boolean ignoresMaxMerges, int tryFirst, boolean beforeWaiting) {
+public record JobOptions(boolean ignoresListener, boolean ignoresMaxMerges, int tryFirst, boolean beforeWaiting,
+		boolean includesSuperseded) {
 
 	/** The name of {@link #ignoresListener()} in requests and audit events. */
 	public static final String IGNORE_LISTENER = "ignoreListener";
@@ -26,6 +29,9 @@ public record JobOptions(boolean ignoresListener, boolean ignoresMaxMerges, int 
 	/** The name of {@link #beforeWaiting()} in requests and audit events. */
 	public static final String BEFORE_WAITING = "beforeWaiting";
 
-	static final JobOptions NONE = new JobOptions(false, false, 0, false);
+	/** The name of {@link #includesSuperseded()} in requests and audit events. */
+	public static final String INCLUDE_SUPERSEDED = "includeSuperseded";
+
+	static final JobOptions NONE = new JobOptions(false, false, 0, false, false);
 
 }

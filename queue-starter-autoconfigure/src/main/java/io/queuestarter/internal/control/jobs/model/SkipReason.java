@@ -26,7 +26,10 @@ public enum SkipReason {
 	NO_VALUE,
 
 	/** A later version wrote it, in a format that this one cannot read. */
-	UNREADABLE;
+	UNREADABLE,
+
+	/** It could overwrite a later record of its key, in an ordered queue. */
+	SUPERSEDED;
 
 	/** The reason as shown in responses. */
 	public String tag() {

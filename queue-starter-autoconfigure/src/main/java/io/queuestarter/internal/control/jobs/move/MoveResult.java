@@ -26,6 +26,8 @@ public record MoveResult(End end, @Nullable Throwable error) {
 
 	static final MoveResult RELEASED = new MoveResult(End.RELEASED, null);
 
+	static final MoveResult SUPERSEDED = new MoveResult(End.SUPERSEDED, null);
+
 	static MoveResult failed(Throwable error) {
 		return new MoveResult(isOfLetter(error) ? End.UNFIT : End.FAILED, error);
 	}
@@ -49,6 +51,9 @@ public record MoveResult(End end, @Nullable Throwable error) {
 
 		/** The move was cancelled; the dead letter stays unresolved. */
 		RELEASED,
+
+		/** A later record of its key had finished at its turn; it stays unresolved. */
+		SUPERSEDED,
 
 		/**
 		 * The target topic does not accept this record; the dead letter stays unresolved.

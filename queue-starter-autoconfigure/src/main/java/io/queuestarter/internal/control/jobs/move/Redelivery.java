@@ -1,6 +1,7 @@
 package io.queuestarter.internal.control.jobs.move;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,7 +72,7 @@ public final class Redelivery implements AutoCloseable {
 	/** Dead letters that wait for others, so that they form a batch. */
 	private final Map<TaskQueue<Delivery>, List<Delivery>> gathered = new LinkedHashMap<>();
 
-	private final Map<TopicRole, Map<TopicPartition, PartitionRange>> ranges = new HashMap<>();
+	private final List<PartitionRange> ranges = new ArrayList<>();
 
 	/**
 	 * Begins to feed a queue.
@@ -85,11 +86,17 @@ public final class Redelivery implements AutoCloseable {
 		this.startedNanos = queue.time().nanoTime();
 	}
 
+	/** Whether letters are stored in the side topic, although none can run now. */
+	public boolean stores() {
+		return this.isBeforeWaiting && this.queue.state() == QueueState.PAUSED
+				&& this.queue.topics().sideTopics().areConfigured();
+	}
+
 	/** Why the handler cannot be called now, or null if it can. */
 	@Nullable String obstacle() {
 		QueueState state = this.queue.state();
 		boolean paused = this.queue.figures().isPausedByOutage();
-		boolean mayStore = this.isBeforeWaiting && state == QueueState.PAUSED;
+		boolean mayStore = stores();
 		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused && !mayStore) {
 			return "queue is " + state;
 		}
@@ -138,7 +145,7 @@ public final class Redelivery implements AutoCloseable {
 	}
 
 	private Stream<PartitionRange> ranges() {
-		return this.ranges.values().stream().flatMap((partitions) -> partitions.values().stream());
+		return this.ranges.stream();
 	}
 
 	private RecordContext contextOf(ConsumerRecord<byte[], byte[]> letter) {
@@ -148,14 +155,12 @@ public final class Redelivery implements AutoCloseable {
 	/**
 	 * Delivers a dead letter to the handler. It is processed, dead-lettered again, moved
 	 * to the owner of its source partition, or cancelled if the queue stops.
-	 * @param letter the dead letter; in ascending offset order per partition
+	 * @param letter the dead letter
 	 * @param source its source topic
 	 * @return the delivery, whose state shows the result
 	 */
 	Delivery deliver(ConsumerRecord<byte[], byte[]> letter, String source) {
-		PartitionRange range = this.ranges.computeIfAbsent(TopicRole.merge(source), (role) -> new HashMap<>())
-			.computeIfAbsent(new TopicPartition(letter.topic(), letter.partition()),
-					(partition) -> newRange(partition, source, letter.offset()));
+		PartitionRange range = rangeFor(letter, source);
 		range.ledger().advance();
 		RecordContext context = contextOf(letter);
 		if (!context.isServed()) {
@@ -166,6 +171,24 @@ public final class Redelivery implements AutoCloseable {
 			gather(delivery);
 		}
 		return delivery;
+	}
+
+	/**
+	 * A ledger takes only ascending offsets, so a letter out of turn may need another.
+	 */
+	private PartitionRange rangeFor(ConsumerRecord<byte[], byte[]> letter, String source) {
+		TopicPartition partition = new TopicPartition(letter.topic(), letter.partition());
+		PartitionRange range = ranges()
+			.filter((known) -> known.partition().equals(partition) && known.role().source().equals(source)
+					&& known.ledger().next() <= letter.offset())
+			.max(Comparator.comparingLong((known) -> known.ledger().next()))
+			.orElse(null);
+		if (range == null) {
+			this.ranges.removeIf((known) -> known.partition().equals(partition) && known.outstanding() == 0);
+			range = newRange(partition, source, letter.offset());
+			this.ranges.add(range);
+		}
+		return range;
 	}
 
 	private void gather(Delivery delivery) {

@@ -1,23 +1,32 @@
 package io.queuestarter.internal.control.jobs.plan;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.browse.count.CountedNames;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.search.LetterPass;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.control.jobs.model.SkipReason;
+import io.queuestarter.internal.control.jobs.order.KeyedLetter;
+import io.queuestarter.internal.control.jobs.order.LaterRecords;
 import io.queuestarter.internal.control.jobs.run.LetterSelector;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Counts what a job would do, for its {@link Plan} (dry run). The count can continue over
@@ -71,11 +80,28 @@ final class PlanCount {
 	 */
 	private long unseenByListener;
 
-	PlanCount(JobRequest request, LetterSelector selector, Predicate<DeadLetter> awaitsListener) {
+	private final Queue queue;
+
+	/** Null unless the job leaves out superseded letters. */
+	private @Nullable LaterRecords later;
+
+	/** The letters that are counted when their check is complete. */
+	private final List<Match> unchecked = new ArrayList<>();
+
+	private boolean isChecking;
+
+	private long scannedByChecks;
+
+	/** The offsets up to which all letters are counted. */
+	private Map<TopicPartition, Long> counted = Map.of();
+
+	PlanCount(Queue queue, JobRequest request, LetterSelector selector, Predicate<DeadLetter> awaitsListener) {
+		this.queue = queue;
+		this.later = LaterRecords.areChecked(queue, request) ? new LaterRecords(queue, request) : null;
 		this.awaitsListener = awaitsListener;
 		this.request = request;
 		this.selector = selector;
-		this.pass = new LetterPass(request.filter(), request.isPurgeOfAll(), this::add);
+		this.pass = new LetterPass(request.filter(), request.isPurgeOfAll(), this::add, this::isFull);
 	}
 
 	LetterPass pass() {
@@ -89,19 +115,62 @@ final class PlanCount {
 		if (isResolved || !this.selector.selects(letter)) {
 			return;
 		}
-		this.matched++;
 		SkipReason reason = this.selector.skipReason(letter);
 		if (reason != null || this.selector.refusal(letter) != null) {
+			this.matched++;
 			this.skipped.merge((reason != null) ? reason.tag() : "refused", 1L, Long::sum);
+			return;
+		}
+		Match match = new Match(letter.partition(), letter.offset(), this.exceptions.of(letter.kind()), target(letter),
+				isKept, this.selector.isOld(letter), (this.later != null) ? this.later.describe(letter) : null);
+		if (this.later == null) {
+			count(match);
+			return;
+		}
+		this.unchecked.add(match);
+		if (match.keyed() != null) {
+			this.later.add(match.keyed());
+		}
+	}
+
+	private void count(Match letter) {
+		this.matched++;
+		if (this.later != null && letter.keyed() != null && this.later.isSuperseded(letter.keyed())) {
+			this.skipped.merge(SkipReason.SUPERSEDED.tag(), 1L, Long::sum);
 		}
 		else if (this.toMove < this.request.max()) {
 			this.toMove++;
-			this.notDeleted += isKept ? 1 : 0;
-			this.old += this.selector.isOld(letter) ? 1 : 0;
+			this.notDeleted += letter.isKept() ? 1 : 0;
+			this.old += letter.isOld() ? 1 : 0;
 			this.reached.put(letter.partition(), letter.offset() + 1);
-			this.perException.merge(this.exceptions.of(letter.kind()), 1L, Long::sum);
-			this.perTarget.merge(target(letter), 1L, Long::sum);
+			this.perException.merge(letter.exception(), 1L, Long::sum);
+			this.perTarget.merge(letter.target(), 1L, Long::sum);
 		}
+	}
+
+	private boolean isFull() {
+		return this.isChecking || this.unchecked.size() >= LaterRecords.MAX_LETTERS;
+	}
+
+	/** Whether the letters that the pass has read must be checked now. */
+	boolean needsCheck() {
+		return !this.unchecked.isEmpty() && (isFull() || this.pass.left() == 0);
+	}
+
+	/**
+	 * Continues the search for later records, and counts the letters once it is complete.
+	 * @return whether it is complete
+	 */
+	boolean check(LetterScanner scanner, Deadline deadline) {
+		LaterRecords records = Objects.requireNonNull(this.later);
+		this.isChecking = !records.advance(scanner, deadline);
+		if (!this.isChecking) {
+			this.unchecked.forEach(this::count);
+			this.unchecked.clear();
+			this.scannedByChecks += records.scanned();
+			this.later = new LaterRecords(this.queue, this.request);
+		}
+		return !this.isChecking;
 	}
 
 	private String target(DeadLetter letter) {
@@ -118,15 +187,27 @@ final class PlanCount {
 	 * @param obstacles why records cannot be deleted, by partition
 	 */
 	Plan plan(Map<String, String> obstacles) {
-		PlanEnds ends = new PlanEnds(
-				(this.toMove == this.request.max()) ? OrderedCopy.of(this.reached) : this.pass.positions(),
+		this.counted = this.unchecked.isEmpty() ? this.pass.positions() : this.counted;
+		long scanned = this.pass.scanned();
+		long left = this.pass.left();
+		if (this.later != null && (left > 0 || !this.unchecked.isEmpty())) {
+			// An incomplete plan shows the progress of its checks, too.
+			scanned += this.scannedByChecks + this.later.scanned();
+			left += this.later.left();
+		}
+		PlanEnds ends = new PlanEnds((this.toMove == this.request.max()) ? OrderedCopy.of(this.reached) : this.counted,
 				this.pass.topics());
-		return new Plan(this.request.until(ends), this.matched, this.toMove, this.notDeleted, this.pass.scanned(),
-				this.pass.scanned() + this.pass.left(), this.pass.left() == 0, new TreeMap<>(this.perException),
+		return new Plan(this.request.until(ends), this.matched, this.toMove, this.notDeleted, scanned, scanned + left,
+				this.pass.left() == 0 && this.unchecked.isEmpty(), new TreeMap<>(this.perException),
 				new TreeMap<>(this.perTarget), this.old, this.request.filter().withUncompared(this.skipped),
 				(this.request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-this.toMove, this.request.rate()))
 						: null,
 				obstacles, this.unseenByListener);
+	}
+
+	/** What the counts need of a letter that the job may move. */
+	private record Match(TopicPartition partition, long offset, String exception, String target, boolean isKept,
+			boolean isOld, @Nullable KeyedLetter keyed) {
 	}
 
 }

@@ -8,10 +8,15 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.clock.Deadline;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.resolved.ListenerProgress;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
+import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.run.LetterSelector;
@@ -41,35 +46,47 @@ public final class Planner {
 	}
 
 	/**
-	 * Creates a plan. If not all dead letters can be read within the search timeout, the
-	 * plan is partial, and repeating the request continues the count.
+	 * Creates a plan. If not all dead letters can be read and checked within the search
+	 * timeout, the plan is partial, and repeating the request continues the count.
 	 * @return the plan; its job covers the counted letters and no others
 	 */
 	public Plan plan(Queue queue, JobRequest request) {
 		LetterSource source = LetterSource.of(queue);
 		List<Object> key = List.of(queue.id(), request.action(), request.filter().parsedValues(), request.target(),
-				request.rate(), request.max(), request.options());
+				request.rate(), request.max(), request.options(), describe(request.edit()));
 		this.unfinished.values().removeIf((other) -> other.expires().isBefore(queue.time().now()));
 		Unfinished earlier = this.unfinished.remove(key);
 		PlanCount count = (earlier != null) ? earlier.count() : null;
 		// The count starts over if letters were resolved, or a topic was created again,
 		// since the earlier request.
 		if (count == null || !this.browser.advance(source, count.pass())) {
-			count = new PlanCount(request, new LetterSelector(queue, request, this.rules, source),
+			count = new PlanCount(queue, request, new LetterSelector(queue, request, this.rules, source),
 					awaitsListener(queue, request));
 			this.browser.advance(source, count.pass());
 		}
+		check(queue, count);
 		Map<String, String> obstacles = new TreeMap<>();
 		if (request.isPurgeOfAll()) {
 			new PrefixPurge(source.cluster().topics()).obstacles(count.pass().positions().keySet())
 				.forEach((partition, obstacle) -> obstacles.put(partition.toString(), obstacle));
 		}
 		Plan plan = count.plan(obstacles);
-		// The key does not include the edit, so the count of a replay cannot be reused.
-		if (!plan.complete() && request.edit() == null) {
+		if (!plan.complete()) {
 			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PARTIAL_COUNT_LIFETIME)));
 		}
 		return plan;
+	}
+
+	/** Of a new value, only its presence affects the counts. */
+	private static List<Object> describe(@Nullable Edit edit) {
+		return (edit != null) ? List.of(edit.value() != null, edit.headers()) : List.of();
+	}
+
+	private void check(Queue queue, PlanCount count) {
+		if (count.needsCheck()) {
+			this.browser.lend(ReadAccess.of(queue), (scanner) -> count.check(scanner,
+					new Deadline(this.browser.settings().timeout(), queue.time()::nanoTime)));
+		}
 	}
 
 	/**

@@ -48,7 +48,18 @@ final class FirstLetters {
 
 	private String pauseReason = "";
 
-	FirstLetters(Job job, Queue queue, MergeResults results) {
+	private final BooleanSupplier isStoring;
+
+	/** The first letters that were superseded, for which others are tried. */
+	private int leftOut;
+
+	/**
+	 * Creates the check of a job.
+	 * @param isStoring whether the job begins in a pause, and stores its letters. None of
+	 * them can run then, and the rest must not stay behind the waiting records
+	 */
+	FirstLetters(Job job, Queue queue, MergeResults results, BooleanSupplier isStoring) {
+		this.isStoring = isStoring;
 		this.job = job;
 		this.queue = queue;
 		this.results = results;
@@ -63,7 +74,8 @@ final class FirstLetters {
 	 */
 	boolean allowsNext(long started) {
 		this.pauseReason = "";
-		if (!this.isHolding || started < this.count) {
+		this.isHolding = this.isHolding && (started > 0 || !this.isStoring.getAsBoolean());
+		if (!this.isHolding || started - this.leftOut < this.count) {
 			return true;
 		}
 		if (this.ended == this.count) {
@@ -107,7 +119,10 @@ final class FirstLetters {
 	}
 
 	void ended(DeadLetter letter, MoveResult.End end) {
-		if (this.isHolding) {
+		if (end == MoveResult.End.SUPERSEDED) {
+			this.leftOut++;
+		}
+		else if (this.isHolding) {
 			this.ended++;
 			if (end == MoveResult.End.DONE) {
 				this.passedOn.add(Origin.ofCopy(letter.record()));

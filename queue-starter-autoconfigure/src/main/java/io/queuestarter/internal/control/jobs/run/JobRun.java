@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
@@ -20,6 +21,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.resolved.ListenerProgress;
 import io.queuestarter.internal.control.browse.resolved.Resolved;
+import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.search.LetterFilter;
 import io.queuestarter.internal.control.jobs.lock.JobGuard;
@@ -35,7 +37,10 @@ import io.queuestarter.internal.control.jobs.move.HandlerMover;
 import io.queuestarter.internal.control.jobs.move.Mover;
 import io.queuestarter.internal.control.jobs.move.Redelivery;
 import io.queuestarter.internal.control.jobs.move.ResolveOnlyMover;
+import io.queuestarter.internal.control.jobs.move.TicketMover;
 import io.queuestarter.internal.control.jobs.move.TopicMover;
+import io.queuestarter.internal.control.jobs.order.LaterRecords;
+import io.queuestarter.internal.control.jobs.order.OwnerAnswers;
 import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -202,18 +207,19 @@ public final class JobRun implements Runnable {
 		ListenerWait listener = new ListenerWait(this.job, new ListenerProgress(this.queue), ends,
 				this.queue.configuredSession());
 		this.job.running(this.job.time().now(), feed.positions(), ends);
-		try (Mover mover = mover()) {
-			LetterLoop loop = new LetterLoop(this.job, batch(), guard::check, feed, resolved, mover, selector, listener,
-					JobJournal.of(this.job, this.queue.journal()),
-					new FirstLetters(this.job, this.queue, this.results));
-			try {
-				loop.run();
+		Redelivery redelivery = new Redelivery(this.queue, this.job.request().options().beforeWaiting());
+		// The scanner connects when it is first used.
+		try (LetterScanner scanner = LetterScanner.open(this.source.access(), this.job.time()::nanoTime)) {
+			SupersededLetters order = LaterRecords.areChecked(this.queue, this.job.request()) ? new SupersededLetters(
+					this.queue, this.job, scanner, feed::positions, ends,
+					(letter) -> !resolved.of(letter.partition()).contains(letter.offset()) && this.source.owns(letter)
+							&& this.job.request().filter().mayMatch(letter) && selector.skipReason(letter) == null)
+					: null;
+			try (Mover mover = mover(redelivery, order, scanner)) {
+				run(new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector,
+						listener, JobJournal.of(this.job, this.queue.journal()),
+						new FirstLetters(this.job, this.queue, this.results, redelivery::stores), order));
 			}
-			catch (RuntimeException ex) {
-				finish(loop, ex);
-				throw ex;
-			}
-			loop.finish();
 		}
 		if (this.job.request().options().beforeWaiting()) {
 			// Other instances must know of the side topic's first records before the
@@ -222,6 +228,17 @@ public final class JobRun implements Runnable {
 		}
 		warnOfUnseen(listener.ignored());
 		return selector.deletable(feed.positions());
+	}
+
+	private static void run(LetterLoop loop) {
+		try {
+			loop.run();
+		}
+		catch (RuntimeException ex) {
+			finish(loop, ex);
+			throw ex;
+		}
+		loop.finish();
 	}
 
 	/** Tries to commit the resolved offsets of a failed job. */
@@ -257,15 +274,18 @@ public final class JobRun implements Runnable {
 		return starts;
 	}
 
-	private Mover mover() {
+	private Mover mover(Redelivery redelivery, @Nullable SupersededLetters order, LetterScanner scanner) {
 		JobRequest request = this.job.request();
 		if (request.action() == JobAction.PURGE) {
 			return new ResolveOnlyMover();
 		}
-		Mover mover = (request.target().kind() == JobTarget.Kind.HANDLER)
-				? new HandlerMover(new Redelivery(this.queue, request.options().beforeWaiting()), request.edit(),
-						this.job.time())
+		boolean isForHandler = request.target().kind() == JobTarget.Kind.HANDLER;
+		Mover mover = isForHandler ? new HandlerMover(redelivery, request.edit(), this.job.time())
 				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), this.queue.time());
+		if (isForHandler && order != null) {
+			mover = new TicketMover(mover, order::ticketFor, new OwnerAnswers(this.queue, this.job.id(), scanner),
+					redelivery::stores, this.job.time());
+		}
 		String topic = request.target().topic();
 		// In a topic that the queue does not read, the record stays a failure for it.
 		return (topic != null && !this.queue.topics().consumes(topic)) ? mover
@@ -274,14 +294,14 @@ public final class JobRun implements Runnable {
 
 	/**
 	 * Maximum number of dead letters in flight or uncommitted. With a rate, it is at most
-	 * the letters of one second.
+	 * the letters of one second, or of four if the job waits for their owners.
 	 */
-	private int batch() {
+	private int batch(boolean isChecked) {
 		JobRequest request = this.job.request();
 		int max = (request.action() == JobAction.PURGE) ? PURGE_BATCH
 				: (request.action() == JobAction.MERGE && request.target().kind() == JobTarget.Kind.HANDLER) ? BATCH
 						: TOPIC_BATCH;
-		return (request.rate() > 0) ? Math.min(max, Math.max(1, request.rate())) : max;
+		return (request.rate() > 0) ? Math.min(max, request.rate() * (isChecked ? 4 : 1)) : max;
 	}
 
 }

@@ -67,6 +67,8 @@ final class LetterLoop {
 
 	private final LetterSelector selector;
 
+	private final @Nullable SupersededLetters order;
+
 	private final ListenerWait listener;
 
 	private final FirstLetters firstLetters;
@@ -91,9 +93,12 @@ final class LetterLoop {
 	 * Creates a loop.
 	 * @param batch maximum number of dead letters in flight or resolved but not committed
 	 * @param lockCheck throws if the partitions no longer belong to this job
+	 * @param order finds the superseded letters, or {@code null} if they run, too
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
-			LetterSelector selector, ListenerWait listener, JobJournal journal, FirstLetters firstLetters) {
+			LetterSelector selector, ListenerWait listener, JobJournal journal, FirstLetters firstLetters,
+			@Nullable SupersededLetters order) {
+		this.order = order;
 		this.listener = listener;
 		this.journal = journal;
 		this.time = job.time();
@@ -144,6 +149,7 @@ final class LetterLoop {
 
 	private @Nullable String stallReason() {
 		String awaited = (this.listener.obstacle() != null) ? this.listener.obstacle() : this.firstLetters.obstacle();
+		awaited = (awaited == null && this.order != null) ? this.order.obstacle() : awaited;
 		return (awaited != null) ? awaited : this.mover.stallReason();
 	}
 
@@ -180,9 +186,20 @@ final class LetterLoop {
 	private boolean take(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
 		TopicPartition partition = letter.partition();
-		boolean matches = !this.resolved.of(partition).contains(record.offset()) && this.selector.selects(letter);
+		boolean matches = !this.resolved.of(partition).contains(record.offset())
+				&& (this.order == null || !this.order.isMoved(letter)) && this.selector.selects(letter);
 		SkipReason reason = matches ? this.selector.skipReason(letter) : null;
 		String refusal = (matches && reason == null) ? this.selector.refusal(letter) : null;
+		if (this.order != null && matches && reason == null && refusal == null) {
+			if (!this.order.isReadyFor(letter)) {
+				return false;
+			}
+			reason = this.order.isSuperseded(letter) ? SkipReason.SUPERSEDED : null;
+			DeadLetter earlier = (reason == null) ? this.order.earlierThan(letter) : null;
+			if (earlier != null) {
+				return takeEarly(earlier, this.order);
+			}
+		}
 		boolean moves = matches && reason == null && refusal == null;
 		boolean isKept = this.selector.keeps(letter);
 		if ((moves && !mayMove()) || (!isKept && this.listener.holds(letter))) {
@@ -207,12 +224,33 @@ final class LetterLoop {
 			this.job.failed(letter, refusal, refusal);
 		}
 		if (moves) {
-			this.startedMoves++;
-			warnIfOld(letter);
-			this.journal.begins(letter);
-			this.mover.move(letter);
+			move(letter);
 		}
 		return true;
+	}
+
+	/**
+	 * Moves a letter out of turn, because a later one of its key would supersede it. If
+	 * it must stay, it is counted when the job reaches it.
+	 */
+	private boolean takeEarly(DeadLetter letter, SupersededLetters check) {
+		boolean moves = this.selector.selects(letter) && this.selector.refusal(letter) == null
+				&& !check.isSuperseded(letter);
+		if (moves && !mayMove()) {
+			return false;
+		}
+		check.tookEarly(letter, moves);
+		if (moves) {
+			move(letter);
+		}
+		return true;
+	}
+
+	private void move(DeadLetter letter) {
+		this.startedMoves++;
+		warnIfOld(letter);
+		this.journal.begins(letter);
+		this.mover.move(letter);
 	}
 
 	private void warnIfOld(DeadLetter letter) {
@@ -246,6 +284,7 @@ final class LetterLoop {
 						this.job.failed(letter, "cancelled", "cancelled because the queue stopped");
 					}
 				}
+				case SUPERSEDED -> this.job.skipped(letter, SkipReason.SUPERSEDED);
 				case UNFIT -> this.job.failed(letter, name(result), String.valueOf(result.error()));
 				case FAILED -> failed(letter, result);
 			}

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -20,6 +21,7 @@ import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
@@ -102,6 +104,13 @@ public interface ConsumerHost {
 	/** A number that rises whenever the queue is started or closed. */
 	default int run() {
 		return 0;
+	}
+
+	/**
+	 * Has the merged letters checked whose turn has come.
+	 * @param owned finds the partitions of the calling consumer
+	 */
+	default void checkLetters(Function<TopicPartition, @Nullable PartitionRanges> owned) {
 	}
 
 	/** A number that rises whenever a pause by an operator ends. */

@@ -177,7 +177,7 @@ public final class SideCatchUp {
 		}
 		LOGGER.warn(
 				"Queue '{}' has read nothing more from '{}' for 30 s, so '{}' no longer waits for it. "
-						+ "Letters that were merged with beforeWaiting may run after newer records of their keys",
+						+ "Newer records may supersede the merged letters there",
 				this.queue.id(), wait.side, partition.id());
 		return true;
 	}

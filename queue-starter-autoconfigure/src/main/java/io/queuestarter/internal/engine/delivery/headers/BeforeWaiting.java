@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.delivery.headers;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Marks a merged dead letter that runs before the waiting records of its key.
@@ -24,13 +25,16 @@ public final class BeforeWaiting {
 	 * Returns a letter with or without the mark, which an earlier merge may have left.
 	 */
 	public static ConsumerRecord<byte[], byte[]> set(ConsumerRecord<byte[], byte[]> letter, boolean isOn) {
-		if (isOn(letter) == isOn) {
-			return letter;
-		}
-		Headers headers = new RecordHeaders(letter.headers().toArray()).remove(HEADER);
+		return (isOn(letter) == isOn) ? letter : withHeader(letter, HEADER, isOn ? new byte[0] : null);
+	}
+
+	/** Returns a copy of a letter with a header, or without it if the value is null. */
+	static ConsumerRecord<byte[], byte[]> withHeader(ConsumerRecord<byte[], byte[]> letter, String name,
+			byte @Nullable [] value) {
+		Headers headers = new RecordHeaders(letter.headers().toArray()).remove(name);
 		return new ConsumerRecord<>(letter.topic(), letter.partition(), letter.offset(), letter.timestamp(),
 				letter.timestampType(), letter.serializedKeySize(), letter.serializedValueSize(), letter.key(),
-				letter.value(), isOn ? headers.add(HEADER, new byte[0]) : headers, letter.leaderEpoch());
+				letter.value(), (value != null) ? headers.add(name, value) : headers, letter.leaderEpoch());
 	}
 
 }

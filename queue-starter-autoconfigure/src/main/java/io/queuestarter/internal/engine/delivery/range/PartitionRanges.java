@@ -327,6 +327,26 @@ public final class PartitionRanges implements RecordHolder {
 		return this.unacknowledged.excludeFrom(ledgerProgress());
 	}
 
+	/**
+	 * The current progress of an ordered partition, in which each record counts as
+	 * settled whose listener has returned without a failure.
+	 */
+	public Progress returned() {
+		advance();
+		OffsetRanges.Builder pending = new OffsetRanges.Builder();
+		last().ledger().forEachOutstanding((delivery) -> {
+			if (delivery.awaitsResult()) {
+				pending.add(delivery.offset(), delivery.offset());
+			}
+		});
+		Progress progress = ledgerProgress();
+		AckedSet above = progress.above();
+		return new Progress(progress.watermark(),
+				new AckedSet(OffsetRanges.union(List.of(above.settled(), pending.build())), above.startedEnd(),
+						above.gapEnds(), above.deferred()),
+				progress.leaderEpoch());
+	}
+
 	/** Settled records that must not be committed yet. Thread-safe. */
 	public UnacknowledgedOffsets unacknowledged() {
 		return this.unacknowledged;

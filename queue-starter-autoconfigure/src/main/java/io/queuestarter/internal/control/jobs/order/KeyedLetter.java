@@ -1,0 +1,38 @@
+package io.queuestarter.internal.control.jobs.order;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+
+/**
+ * What decides whether a letter is superseded.
+ *
+ * @param version the place of its record in the order of its key
+ * @param digest stands for its key
+ * @param lane each lane has its own order; empty if lanes make no difference
+ */
+public record KeyedLetter(Origin version, long digest, String lane) {
+
+	/**
+	 * Describes a record.
+	 * @param isCopy whether it is from a side or dead-letter topic
+	 * @return {@code null} if it has no key
+	 */
+	static @Nullable KeyedLetter of(ConsumerRecord<byte[], byte[]> record, boolean isCopy, String lane) {
+		byte[] key = record.key();
+		return (key != null) ? new KeyedLetter(versionOf(record, isCopy), Digests.ofKey(key), lane) : null;
+	}
+
+	/**
+	 * A record that was merged to its source is as old as its original. One that was
+	 * forwarded from another topic has no earlier place in this one.
+	 */
+	static Origin versionOf(ConsumerRecord<?, ?> record, boolean isCopy) {
+		Origin inSource = isCopy ? Origin.ofCopy(record) : Origin.at(record);
+		Origin first = Origin.of(record, isCopy);
+		return first.topic().equals(inSource.topic()) ? first.withTopicId(inSource.topicId()) : inSource;
+	}
+
+}
