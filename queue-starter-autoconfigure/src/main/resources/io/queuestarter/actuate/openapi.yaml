@@ -328,7 +328,8 @@ components:
         rate: { type: integer, minimum: 0, description: "Maximum number of letters per second; 0 for no limit" }
         max: { type: integer, format: int64, minimum: 1, description: Maximum number of letters }
         tryFirst: { type: integer, minimum: 0, description: "Number of letters that a merge runs first; it pauses unless one of them succeeds" }
-        beforeWaiting: { type: boolean, description: "Whether an ordered queue stores the letters even while it is paused, and runs them before the waiting records of their keys" }
+        beforeWaiting: { type: boolean, description: "Whether an ordered queue stores the letters even while it is paused, and runs them before the waiting records of their keys. It does by default" }
+        includeSuperseded: { type: boolean, description: "Whether an ordered queue also runs the letters that it counts as `superseded`, which may overwrite later records of their keys" }
         ignoreMaxMerges: { type: boolean, description: "Whether to run letters that have reached `kafka-queue.dlq.max-merges`" }
         ignoreListener: { type: boolean, description: Whether a purge of all may delete letters that the dead-letter listener has not finished }
         value: { type: string, description: New payload for a replay }

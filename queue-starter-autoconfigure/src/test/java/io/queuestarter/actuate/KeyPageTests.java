@@ -107,8 +107,7 @@ class KeyPageTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(page.getByText(Pattern.compile("^entry\\d+$"))).hasCount(20);
 				look(page, "keys-letters");
 				button(page, "Retry all matches").click();
-				page.locator("#before-waiting").uncheck();
-				sees(page, "The job tries 10 first");
+				sees(page, "Each letter runs before the waiting records of its key");
 				page.locator("#reason").fill("INC-7");
 				page.locator("#confirm").fill(this.service.deadLetters());
 				page.locator("#start").click();

@@ -280,13 +280,16 @@ class LetterPageTests extends BrowserVisits {
 		Broker.send(this.ordered, "account-1", "{}");
 		RigService.patiently().until(() -> Broker.committedSum(this.ordered, this.ordered) == 1);
 		this.shop.isRepaired = true;
+		Broker.send(this.ordered, "account-1", "newer");
+		RigService.patiently().until(() -> Broker.committedSum(this.ordered, this.ordered) == 2);
 
 		as("ops", (page) -> {
 			page.locator("#letters-ledger").click();
 			choose(page, "account-1", "Retry selected");
-			PlaywrightAssertions.assertThat(page.getByLabel("Plan").locator("p").first())
-				.containsText("This queue is ordered");
-			page.getByLabel("run before the waiting records").check();
+			sees(page, "1 left as before: superseded by a later record of the same key");
+			look(page, "superseded-plan");
+			button(page, "Include superseded letters").click();
+			sees(page, "They may overwrite newer changes of their keys");
 			look(page, "ordered-plan");
 			carryOut(page, "Retry 1", "handed over to the owner of its partition");
 			page.locator(".job").getByText("0@0").click();
@@ -531,7 +534,9 @@ class LetterPageTests extends BrowserVisits {
 			if (!this.isRepaired) {
 				throw new QueueRejectException("Closed");
 			}
-			this.booking.await();
+			if (!booking.equals("newer")) {
+				this.booking.await();
+			}
 		}
 
 		private static RuntimeException failureAtDepth(int depth) {

@@ -121,14 +121,14 @@ function editor({ payload, payloadSize, verbatim, decoded }, plan) {
 }
 
 /**
- * Why a retry would leave a letter as it is, even if it ignored the limit of retries. Only a plan knows the rules, so doubtful letters request one.
+ * Why a retry would leave a letter as it is, whatever the operator overrules. Only a plan knows the rules, so doubtful letters request one.
  * @param {string} id
  * @param {string} place
  * @param {Letter} found
  */
 async function obstacleOf(id, place, { payloadSize, origin }) {
   /** @type {Planned | null} */
-  const planned = payloadSize < 0 || !origin.topic ? await send(['queuedlq', id], { action: 'merge', offsets: place, ignoreMaxMerges: true, dryRun: true }).catch(() => null) : null;
+  const planned = payloadSize < 0 || !origin.topic ? await send(['queuedlq', id], { action: 'merge', offsets: place, ignoreMaxMerges: true, includeSuperseded: true, dryRun: true }).catch(() => null) : null;
   return Object.keys(planned?.plan.skipped ?? {}).at(0);
 }
 

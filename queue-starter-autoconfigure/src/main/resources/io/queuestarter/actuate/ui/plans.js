@@ -10,7 +10,8 @@ const ACTIONS = { merge: ['Retry', 'retried', 'The handler gets {} again.'], rep
   purge: ['Delete', 'deleted', 'Nobody can retry {} afterwards.'] };
 
 /** @type {Record<string, string>} */
-const STAYS = { max_merges: 'the limit of retries and replays is reached (kafka-queue.dlq.max-merges)',
+const STAYS = { superseded: 'superseded by a later record of the same key, or too old to rule that out',
+  max_merges: 'the limit of retries and replays is reached (kafka-queue.dlq.max-merges)',
   no_value: 'the payload was too large to keep. Supply it with "Edit and replay"', refused: 'scheduled for later, or of a lane that is not served here',
   no_origin: 'the headers name no source topic', foreign_origin: 'this queue does not read the source topic', unreadable: 'written by a later version',
   not_compared: 'their key or payload cannot be decoded, so the filter may have missed a match', masked: 'their visible text does not match, and the masked part is not compared' };
@@ -32,13 +33,13 @@ function isOrdered(id) {
 }
 
 /**
- * The checkbox for the option beforeWaiting, if the queue can use it. It is checked during a pause, for which a job would otherwise wait.
+ * Whether a job would store its letters now, because its ordered queue is paused.
  * @param {string} id
  */
-async function beforeWaitingBox(id) {
+async function isStoring(id) {
   /** @type {QueueDetail} */
   const { settings, summary, all } = await get(['queues', id]);
-  return !/^(none|false|off)$/i.test(settings['retry.side-topic'].value) && h('input', { id: 'before-waiting', type: 'checkbox', checked: summary.state === 'PAUSED' || all.toGiveUp > 0 });
+  return !/^(none|false|off)$/i.test(settings['retry.side-topic'].value) && (summary.state === 'PAUSED' || all.toGiveUp > 0);
 }
 
 /**
@@ -139,9 +140,10 @@ export const preview = (wanted, parent, ended) => act(async () => {
   // A purge of all also erases resolved letters, which the listener may still need.
   const count = Math.max(toMove, unseenByListener);
   const cancel = h('button', { type: 'button', onclick: () => parent.replaceChildren() }, count > 0 ? 'Cancel' : 'Close');
-  const overrule = skipped.max_merges > 0 && h('button', { type: 'button', onclick: () => {
-    preview({ ...wanted, request: { ...request, ignoreMaxMerges: 'true' } }, parent, ended);
-  } }, 'Ignore the limit this time');
+  const planWith = (/** @type {string} */ option, /** @type {string} */ text) => h('button', { type: 'button', onclick: () => {
+    preview({ ...wanted, request: { ...request, [option]: 'true' } }, parent, ended);
+  } }, text);
+  const overrule = [skipped.max_merges > 0 && planWith('ignoreMaxMerges', 'Ignore the limit this time'), skipped.superseded > 0 && planWith('includeSuperseded', 'Include superseded letters')];
   if (count === 0) {
     show(parent, h('form', { className: 'panel', ariaLabel: 'Plan' }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), overrule, cancel));
     cancel.focus();
@@ -152,23 +154,18 @@ export const preview = (wanted, parent, ended) => act(async () => {
   // Whoever has picked each letter knows what the action covers.
   const confirm = h('input', { id: 'confirm', required: true, value: isPicked ? planned.confirm ?? '' : '' });
   const ignore = h('input', { type: 'checkbox' });
-  const rate = action === 'merge' && count > 1 && h('input', { id: 'rate', type: 'number', required: true, min: '0', max: '1000000', value: String(planned.rate) });
-  const beforeWaiting = action !== 'purge' && await isOrdered(id) && await beforeWaitingBox(id);
-  const isBeforeWaiting = () => beforeWaiting && beforeWaiting.checked;
+  const goesFirst = action !== 'purge' && await isOrdered(id);
+  const stores = goesFirst && await isStoring(id);
+  const rate = action === 'merge' && count > 1 && !stores && h('input', { id: 'rate', type: 'number', required: true, min: '0', max: '1000000', value: String(planned.rate) });
   const tryFirst = h('span', {}, rate && count > TRY_FIRST && (planned.seesResults === false
     ? ` The job cannot see whether letters succeed, so it will pause after the first ${TRY_FIRST}. Check these, and resume it.`
     : ` The job tries ${TRY_FIRST} first, and pauses unless it sees one of them succeed.`));
   const rateLabel = rate && h('label', {}, 'Letters a second; 0 for no limit', rate);
-  const followBox = () => [tryFirst, rateLabel].forEach((part) => part && (part.hidden = isBeforeWaiting()));
-  if (beforeWaiting) {
-    beforeWaiting.onchange = followBox;
-    followBox();
-  }
   const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go' }, `${name} ${number(count)}`);
   const start = async () => {
     button.disabled = true;
     const { job } = await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value.trim() }),
-      ...(ignore.checked && { ignoreListener: true }), ...(isBeforeWaiting() ? { beforeWaiting: true } : rate && { rate: String(rate.valueAsNumber), tryFirst: String(TRY_FIRST) }) })
+      ...(ignore.checked && { ignoreListener: true }), ...(stores ? { beforeWaiting: true } : rate && { rate: String(rate.valueAsNumber), tryFirst: String(TRY_FIRST) }) })
       .finally(() => button.disabled = false);
     follow(job, parent, atEnd).catch((error) => show(parent, h('p', { className: 'bad' }, `Job ${job.id} has started, but cannot be shown. ${explain(error)}`))).then(() => parent.isConnected && ended());
     return '';
@@ -178,16 +175,17 @@ export const preview = (wanted, parent, ended) => act(async () => {
     act(start);
   } },
   planned.warning && h('p', { id: 'plan-warning', className: 'bad' }, planned.warning),
+  request.includeSuperseded && h('p', { className: 'bad' }, 'This includes superseded letters (includeSuperseded). They may overwrite newer changes of their keys.'),
   h('p', {}, h('strong', {}, `${name} ${some(count, 'dead letter')}`), ` (${chosen}). `, effect.replace('{}', them),
     action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` The topic keeps ${them} until its retention ends.`),
     tryFirst),
+  goesFirst && h('p', {}, 'Each letter runs before the waiting records of its key.', stores && ' The queue is paused, so the job only stores the letters. Resume the queue when the job has ended.'),
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
   unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them. The job waits for it, and fails if it stalls.`),
   unseenByListener > 0 && h('label', {}, 'Do not wait; the listener may never get them', ignore),
   notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
   [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
   h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),
-  beforeWaiting && h('label', {}, 'Store now, and run before the waiting records of their keys (beforeWaiting). If the queue is paused, resume it when the job has ended', beforeWaiting),
   rateLabel, button, overrule, cancel));
   reason.focus();
   return '';
