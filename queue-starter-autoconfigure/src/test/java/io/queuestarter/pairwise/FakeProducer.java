@@ -4,6 +4,8 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -45,7 +47,12 @@ final class FakeProducer implements InvocationHandler {
 			case "partitionsFor" -> {
 				return describe((String) args[0]);
 			}
-			case "send" -> send((ProducerRecord<byte[], byte[]>) args[0], (Callback) args[1]);
+			case "send" -> {
+				if (args.length == 1) {
+					return sendNote((ProducerRecord<byte[], byte[]>) args[0]);
+				}
+				send((ProducerRecord<byte[], byte[]>) args[0], (Callback) args[1]);
+			}
 			case "close" -> this.isClosed = true;
 			default -> throw new UnsupportedOperationException(method.getName());
 		}
@@ -81,6 +88,15 @@ final class FakeProducer implements InvocationHandler {
 			consequence.run();
 			callback.onCompletion(written, failure);
 		});
+	}
+
+	/** Its writer waits for the answer, so that comes at once. */
+	private Future<RecordMetadata> sendNote(ProducerRecord<byte[], byte[]> note) {
+		Exception error = refusal(note, this.clients.time().now().toEpochMilli());
+		return (error != null) ? CompletableFuture.failedFuture(error)
+				: CompletableFuture
+					.completedFuture(new RecordMetadata(new TopicPartition(note.topic(), note.partition()),
+							this.kafka.append(note).offset(), 0, -1, -1, -1));
 	}
 
 	private Exception refusal(ProducerRecord<byte[], byte[]> record, long timestamp) {

@@ -120,6 +120,7 @@ class FeaturePairTests {
 			trip.key = "card" + number % 20;
 			trip.millis = 500;
 		});
+		world.mergesSuperseded = true;
 		world.merge(world.instances.get(merger));
 		world.finish(MINUTE);
 

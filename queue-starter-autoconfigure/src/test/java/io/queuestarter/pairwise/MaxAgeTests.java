@@ -31,7 +31,7 @@ class MaxAgeTests {
 	void oldRecordIsDeadLetteredAndRunsWhenItIsMerged(String ordering) {
 		World world = this.setup.with("ordering", ordering).start();
 		List<Trip> trips = world.send(2, (trip, number) -> {
-			trip.key = "k";
+			trip.key = "k" + number;
 			trip.age = (number == 0) ? 61_000 : 50_000;
 		});
 		world.finish(10_000);

@@ -43,17 +43,35 @@ final class NewestWins {
 		this.rules.require(earlier == null || !isOwed(earlier.getValue()),
 				"Newest wins: %s runs, but %s has not run again", trip, (earlier != null) ? earlier.getValue() : null);
 		ofKey.put(trip.offset, trip);
-		ofKey.tailMap(trip.offset, false).values().forEach((later) -> this.overwritten.put(later, trip));
+		// A letter overwrites only what a record with its own key has written.
+		boolean isLetter = run.attempt().mergeCount() > 0;
+		ofKey.tailMap(trip.offset, false)
+			.values()
+			.stream()
+			.filter((later) -> !isLetter || (later.successes > 0 && trip.key.equals(later.key)))
+			.forEach((later) -> this.overwritten.put(later, trip));
 	}
 
 	private String exemptionOf(Handler.Run run) {
 		Trip trip = run.trip();
+		if (run.attempt().mergeCount() > 0 && (trip.key == null || this.world.mergesSuperseded)) {
+			return (trip.key == null) ? "letter without a key" : "includeSuperseded";
+		}
 		// maintainers/offsets.md: with max-age, the original may not run, so its copy
 		// does.
-		if (run.attempt().mergeCount() > 0 && (!trip.isMergedBeforeReset || run.instance().queue.hasMaxAge())) {
-			return "merged";
+		if (run.attempt().mergeCount() > 0 && trip.isMergedBeforeReset && run.instance().queue.hasMaxAge()) {
+			return "merged before a reset";
 		}
 		return (trip.due != 0) ? "scheduled" : trip.hadOtherOrder ? "sent before the order was set" : null;
+	}
+
+	/** A letter is left out only for a later record of its key that is no letter. */
+	void leftOut(Trip letter) {
+		this.rules.require(!this.world.kafka.removed.isEmpty() || this.world.trips.stream()
+			.anyMatch((later) -> letter.key.equals(later.key) && later.topic.equals(letter.topic)
+					&& later.lane.equals(letter.lane) && (later.processed != Trip.NEVER || later.command != null)
+					&& (later.partition != letter.partition || later.offset > letter.offset)),
+				"Newest wins: %s is left out, but no later record of its key has finished", letter);
 	}
 
 	/** Each lane has its own order. */

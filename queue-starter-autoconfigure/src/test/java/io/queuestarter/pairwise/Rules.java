@@ -339,13 +339,12 @@ final class Rules {
 	}
 
 	/**
-	 * A merged record runs between any two: concepts/order.md, "When a record fails". So
-	 * does one that was moved before the queue had its order.
+	 * No record waits for a letter that is being merged. A record that was moved before
+	 * the queue had its order runs between any two.
 	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
-		if (!this.coverage.applies(Coverage.Rule.ORDER,
-				trip.isMerged ? "merged" : trip.hadOtherOrder ? "sent before the order was set" : null)) {
+		if (!this.coverage.applies(Coverage.Rule.ORDER, trip.hadOtherOrder ? "sent before the order was set" : null)) {
 			return;
 		}
 		for (Trip other : this.world.trips) {

@@ -33,6 +33,9 @@ import io.queuestarter.QueueSchedule;
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.internal.base.clock.Backoff;
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.control.browse.resolved.MergeNotes;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
+import io.queuestarter.internal.control.jobs.model.JobOptions;
 import io.queuestarter.internal.control.jobs.move.Merge;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
@@ -117,6 +120,9 @@ final class World implements TimeSource {
 	boolean isWatched = true;
 
 	int crashes;
+
+	/** Whether merges have the option {@code includeSuperseded}. */
+	boolean mergesSuperseded;
 
 	/** Whether a queue that can defer keys does so for every backlog. */
 	boolean defersEarly;
@@ -263,6 +269,9 @@ final class World implements TimeSource {
 	}
 
 	private void appended(ConsumerRecord<byte[], byte[]> record) {
+		if (record.headers().lastHeader(MergeNotes.HEADER) != null) {
+			return;
+		}
 		if (record.topic().endsWith("-dlq")) {
 			this.newLetters.add(record);
 		}
@@ -394,7 +403,7 @@ final class World implements TimeSource {
 
 	/** Repairs the handler, and merges all dead letters through an instance. */
 	void merge(Instance instance) {
-		merge(instance, false);
+		merge(instance, this.settings.properties().isOrdered());
 	}
 
 	void merge(Instance instance, boolean isBeforeWaiting) {
@@ -407,8 +416,9 @@ final class World implements TimeSource {
 	}
 
 	void merge(Instance instance, List<Trip> dead, boolean isBeforeWaiting) {
+		JobOptions options = new JobOptions(false, false, 0, isBeforeWaiting, this.mergesSuperseded);
 		instance.merges
-			.add(new Merge(instance.queue, dead.stream().map((trip) -> trip.letter).toList(), isBeforeWaiting));
+			.add(new Merge(instance.queue, dead.stream().map((trip) -> trip.letter).toList(), options, this::leftOut));
 		for (Trip trip : dead) {
 			trip.letter = null;
 			trip.isPoison = false;
@@ -418,6 +428,13 @@ final class World implements TimeSource {
 			trip.isMergedBeforeReset = false;
 			trip.failed = Trip.NEVER;
 		}
+	}
+
+	private void leftOut(ConsumerRecord<byte[], byte[]> letter) {
+		Trip trip = tripOf(letter.value());
+		trip.letter = letter;
+		this.history.add(trip, "is left out as superseded");
+		this.rules.newestWins.leftOut(trip);
 	}
 
 	void later(long millis, Runnable event) {
@@ -480,6 +497,10 @@ final class World implements TimeSource {
 	}
 
 	private void noteLetter(ConsumerRecord<byte[], byte[]> letter) {
+		if (String.valueOf(DeadLetter.of(letter).message()).contains("superseded")) {
+			leftOut(letter);
+			return;
+		}
 		Trip trip = tripOf(letter.value());
 		trip.letter = letter;
 		trip.deadLettered = millis();
