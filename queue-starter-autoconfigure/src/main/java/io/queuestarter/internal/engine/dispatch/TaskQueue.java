@@ -230,6 +230,11 @@ public final class TaskQueue<T> {
 		this.allocator.close(this);
 	}
 
+	/** Whether tasks with the same key run one after the other. */
+	public boolean isOrdered() {
+		return this.allocator.isOrdered();
+	}
+
 	/** Whether one of its tasks could start, given a slot. */
 	public boolean isServed() {
 		return !this.closed && !this.paused;

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.handler;
 
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -63,16 +64,18 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		HandlerCall call = callAmong(providedArgs);
 		// No handler takes the consumer, but its proxy would fit a Serializable payload.
 		Arrays.setAll(providedArgs, (index) -> (providedArgs[index] instanceof Consumer) ? null : providedArgs[index]);
+		StartedCoroutines started = (this.invocation.startsCoroutine() && call.isOrdered()) ? new StartedCoroutines()
+				: null;
 		Object result = (this.transactions != null)
-				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
-				: invoke(call, message, providedArgs);
+				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs, started))
+				: invoke(call, message, providedArgs, started);
 		// A @Transactional method that is marked rollback-only returns normally,
 		// although its work is lost. That is a failure, unless the call already has one.
 		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.hasEndedWithoutSuccess();
 		ResultKind actualKind = this.mayReturnFutures ? ResultKind.ofValue(result) : this.kind.refinedBy(result);
 		if (actualKind != ResultKind.RETURN && TransactionSynchronizationManager.isActualTransactionActive()
 				&& AnsweringHandlerMethodFactory.isDoneOnReturn(getMethod())) {
-			awaitOnWorker(result);
+			awaitOnWorker(call, result);
 			actualKind = ResultKind.RETURN;
 		}
 		switch (actualKind) {
@@ -97,18 +100,20 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 							getMethod() + " returned null instead of a CompletionStage, Mono or Job");
 				}
 				call.expectAsyncResult();
-				await(call, actualKind.toStage(result, this::warnOfDetachedWork), isRolledBack,
-						QueueThreads.likeCurrent());
+				WorkControls controls = new WorkControls(this::warnOfDetachedWork);
+				await(call,
+						(started != null) ? started.toStage(result, controls) : actualKind.toStage(result, controls),
+						controls, isRolledBack, QueueThreads.likeCurrent());
 			}
 		}
 		return null;
 	}
 
-	private @Nullable Object invoke(HandlerCall call, Message<?> message, @Nullable Object[] providedArgs)
-			throws Exception {
+	private @Nullable Object invoke(HandlerCall call, Message<?> message, @Nullable Object[] providedArgs,
+			@Nullable StartedCoroutines started) throws Exception {
 		call.sends().handlerStarts();
 		try {
-			Object result = this.invocation.invoke(message, providedArgs, call::requireOpen);
+			Object result = this.invocation.invoke(message, providedArgs, call::requireOpen, started);
 			call.called();
 			return result;
 		}
@@ -153,47 +158,80 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	 * Acknowledgment}, a successful stage does not settle the record; only the
 	 * acknowledgment does.
 	 */
-	private void await(HandlerCall call, CompletionStage<?> stage, boolean isRolledBack, QueueThreads threads) {
-		if (stage instanceof Future<?> future) {
-			// Cancelling may run user code, which must not block the timer or consumer
-			// thread.
-			call.onCancel(() -> threads.runInCommonPool(() -> future.cancel(true)));
-		}
+	private void await(HandlerCall call, CompletionStage<?> stage, WorkControls controls, boolean isRolledBack,
+			QueueThreads threads) {
+		Runnable ended = watch(call, stage, controls, threads);
 		// Runs on a user thread; call.run() restores its log context afterwards.
 		stage.whenComplete((value, error) -> call.run(() -> {
 			if (error != null) {
+				ended.run();
 				if (!call.sends().handlerFailed(Failures.chain(error))) {
 					call.failed(error);
 				}
 			}
 			else if (isRolledBack) {
+				ended.run();
 				call.failed(rolledBack());
 			}
 			else if (this.takesAcknowledgment) {
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
+				ended.run();
 			}
 			else {
-				completed(call, value, threads);
+				completed(call, value, ended, threads);
 			}
 		}));
+	}
+
+	/**
+	 * Lets a cancellation stop the work. An ordered queue stops only what its
+	 * {@link WorkControls} allow, and keeps the key until the work has ended. Cancelling
+	 * may run user code, which must not block the timer or consumer thread.
+	 * @return must be run once, when the stage has completed
+	 */
+	private static Runnable watch(HandlerCall call, CompletionStage<?> stage, WorkControls controls,
+			QueueThreads threads) {
+		if (!call.isOrdered()) {
+			if (stage instanceof Future<?> future) {
+				call.onCancel(() -> threads.runInCommonPool(() -> future.cancel(true)));
+			}
+			return () -> {
+			};
+		}
+		if (!controls.interrupts().isEmpty()) {
+			call.onCancel(() -> controls.interrupts().forEach(threads::runInCommonPool));
+		}
+		return call.continuesLater(() -> controls.lastResorts().forEach(threads::runInCommonPool));
 	}
 
 	/**
 	 * Settles the record, unless the value is itself unfinished work, as with {@code
 	 * suspend fun … = launch}. That work is awaited, too.
 	 */
-	private void completed(HandlerCall call, @Nullable Object value, QueueThreads threads) {
+	private void completed(HandlerCall call, @Nullable Object value, Runnable ended, QueueThreads threads) {
 		try {
-			ResultKind inner = ResultKind.ofValue(value);
-			if (value == null || inner == ResultKind.RETURN) {
+			if (!awaitIfWork(call, value, ended, threads)) {
 				call.handled();
-			}
-			else {
-				await(call, inner.toStage(value, this::warnOfDetachedWork), false, threads);
 			}
 		}
 		catch (RuntimeException ex) {
 			call.failed(ex);
+		}
+	}
+
+	/** The outer work ends only when the inner is known, so the key stays held. */
+	private boolean awaitIfWork(HandlerCall call, @Nullable Object value, Runnable outerEnded, QueueThreads threads) {
+		try {
+			ResultKind inner = ResultKind.ofValue(value);
+			if (value == null || inner == ResultKind.RETURN) {
+				return false;
+			}
+			WorkControls controls = new WorkControls(this::warnOfDetachedWork);
+			await(call, inner.toStage(value, controls), controls, false, threads);
+			return true;
+		}
+		finally {
+			outerEnded.run();
 		}
 	}
 
@@ -202,10 +240,12 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	 * transaction of an inbox commits when this call returns, so after a later failure,
 	 * the retry would be skipped as a duplicate.
 	 */
-	private void awaitOnWorker(@Nullable Object result) throws Exception {
+	private void awaitOnWorker(HandlerCall call, @Nullable Object result) throws Exception {
 		Object value = result;
 		while (value != null && ResultKind.ofValue(value) != ResultKind.RETURN) {
-			Future<?> work = ResultKind.ofValue(value).toStage(value, this::warnOfDetachedWork).toCompletableFuture();
+			WorkControls controls = new WorkControls(this::warnOfDetachedWork);
+			CompletableFuture<?> work = ResultKind.ofValue(value).toStage(value, controls).toCompletableFuture();
+			Runnable ended = watch(call, work, controls, QueueThreads.likeCurrent());
 			try {
 				value = work.get();
 			}
@@ -213,7 +253,10 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				throw new CompletionException(ex.getCause());
 			}
 			finally {
-				work.cancel(true);
+				if (!call.isOrdered()) {
+					work.cancel(true);
+				}
+				Future<?> unused = work.whenComplete((done, error) -> ended.run());
 			}
 		}
 	}

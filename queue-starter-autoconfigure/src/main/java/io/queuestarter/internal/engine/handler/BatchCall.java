@@ -261,6 +261,17 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	@Override
+	public boolean isOrdered() {
+		return this.attempts.stream().anyMatch(Attempt::isOrdered);
+	}
+
+	@Override
+	public Runnable continuesLater(Runnable giveUp) {
+		List<Runnable> ends = this.passedToHandler.stream().map((attempt) -> attempt.continuesLater(giveUp)).toList();
+		return () -> ends.forEach(Runnable::run);
+	}
+
+	@Override
 	public void run(Runnable task) {
 		task.run();
 	}
@@ -271,8 +282,10 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	private void handled(List<Attempt> records) {
-		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.callSends.then(records, () -> settle(records))),
-				this::rolledBack);
+		AfterCommit.run(() -> {
+			records.forEach(Attempt::markAnswered);
+			OpenSends.after(this.sends, () -> this.callSends.then(records, () -> settle(records)));
+		}, this::rolledBack);
 	}
 
 	private void settle(List<Attempt> records) {
@@ -329,6 +342,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	@Override
 	public void failed(Throwable error) {
 		List<Attempt> records = this.passedToHandler;
+		records.forEach(Attempt::markAnswered);
 		BatchFailures failures = BatchFailures.of(error, records);
 		List<Attempt> done = this.undone ? List.of()
 				: IntStream.range(0, records.size()).filter(failures::isDone).mapToObj(records::get).toList();
@@ -383,6 +397,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	@Override
 	public void nack(int index, Duration sleep) {
 		List<Attempt> records = this.passedToHandler;
+		records.subList(index, records.size()).forEach(Attempt::markAnswered);
 		records.get(index).retryAfter(sleep);
 		handled(records.subList(0, index));
 		records.subList(index + 1, records.size()).forEach(this.resultListener::notReached);

@@ -54,6 +54,21 @@ public final class CheckedInvocation {
 	 * @param check throws if the method must not be called
 	 */
 	public @Nullable Object invoke(Message<?> message, @Nullable Object[] provided, Runnable check) throws Exception {
+		return invoke(message, provided, check, null);
+	}
+
+	/** Whether it starts the coroutine of a {@code suspend} function itself. */
+	boolean startsCoroutine() {
+		return this.isSuspending && !this.isCustom;
+	}
+
+	/**
+	 * Calls the method, and returns its result.
+	 * @param started gets the coroutines of a {@code suspend} function, or is
+	 * {@code null}
+	 */
+	@Nullable Object invoke(Message<?> message, @Nullable Object[] provided, Runnable check, @Nullable StartedCoroutines started)
+			throws Exception {
 		if (this.isCustom) {
 			check.run();
 			return this.method.invoke(message, provided);
@@ -64,7 +79,7 @@ public final class CheckedInvocation {
 			if (this.isSuspending && CallSends.current().isPresent()) {
 				return Coroutines.call(this.method.getBean(),
 						BridgeMethodResolver.findBridgedMethod(this.method.getMethod()), arguments,
-						CallSends.OF_HANDLER);
+						CallSends.OF_HANDLER, started);
 			}
 			return CALL.invoke(this.method, arguments);
 		}

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 
 import org.jspecify.annotations.Nullable;
@@ -79,13 +80,33 @@ public final class Coroutines {
 	}
 
 	/**
+	 * Cancels a job that completes only when its code has ended. Another job, such as a
+	 * {@code CompletableDeferred}, would hide the end of the work that completes it.
+	 */
+	static void cancelIfCoroutine(Object job) {
+		if (type("kotlinx.coroutines.CoroutineScope").isInstance(job)) {
+			ReflectionUtils.invokeMethod(
+					ClassUtils.getMethod(Objects.requireNonNull(JOB), "cancel", CancellationException.class), job,
+					new CancellationException("The attempt was cancelled"));
+		}
+	}
+
+	static Class<?> type(String name) {
+		return Objects.requireNonNull(find(name), name);
+	}
+
+	/**
 	 * Calls a {@code suspend} function as Spring Kafka does. The thread-local keeps its
 	 * present value on each thread of the coroutine and of its children.
+	 * @param started gets the coroutines of the call, or is {@code null}
 	 */
-	static @Nullable Object call(Object bean, Method method, Object arguments, ThreadLocal<?> local)
-			throws ReflectiveOperationException {
+	static @Nullable Object call(Object bean, Method method, Object arguments, ThreadLocal<?> local,
+			@Nullable StartedCoroutines started) throws ReflectiveOperationException {
 		Object context = Calls.PLUS.invoke(Calls.UNCONFINED.invoke(null),
 				Calls.ELEMENT.invoke(null, local, local.get()));
+		if (started != null) {
+			context = Calls.PLUS.invoke(context, started.asContextElement());
+		}
 		return Calls.INVOKE.invoke(null, context, method, bean, arguments);
 	}
 
@@ -103,10 +124,6 @@ public final class Coroutines {
 
 		static final Method INVOKE = ClassUtils.getMethod(CoroutinesUtils.class, "invokeSuspendingFunction", CONTEXT,
 				Method.class, Object.class, Object[].class);
-
-		private static Class<?> type(String name) {
-			return Objects.requireNonNull(find(name), name);
-		}
 
 	}
 

@@ -176,31 +176,43 @@ enum ResultKind {
 
 	/**
 	 * Starts to await a result of this kind.
-	 * @param onDetached runs for each thread or subscription in it
+	 * @param controls gets the ways to stop that work
 	 */
-	CompletionStage<?> toStage(Object result, Runnable onDetached) {
+	CompletionStage<?> toStage(Object result, WorkControls controls) {
 		return switch (this) {
-			case MONO -> Reactor.toFuture(result);
+			case MONO -> cancelledLast(Reactor.toFuture(result), controls);
 			case PLAIN_FUTURE -> PlainFutures.toStage((Future<?>) result);
-			case JOB -> Coroutines.toStage(result);
+			case JOB -> {
+				controls.interrupts().add(() -> Coroutines.cancelIfCoroutine(result));
+				yield Coroutines.toStage(result);
+			}
 			case DETACHED -> {
 				CompletionStage<?> end = DetachedWork.toStage(result);
-				onDetached.run();
-				yield end;
+				controls.onDetached().run();
+				if (result instanceof Thread thread) {
+					controls.interrupts().add(thread::interrupt);
+					yield end;
+				}
+				yield cancelledLast(end, controls);
 			}
 			// A collection that is declared to hold work is read whatever its class is.
-			case ALL -> allOf((result instanceof Collection<?> results) ? results.toArray() : result, onDetached);
+			case ALL -> allOf((result instanceof Collection<?> results) ? results.toArray() : result, controls);
 			default -> (CompletionStage<?>) result;
 		};
+	}
+
+	private static CompletionStage<?> cancelledLast(CompletionStage<?> subscription, WorkControls controls) {
+		controls.lastResorts().add(() -> subscription.toCompletableFuture().cancel(true));
+		return subscription;
 	}
 
 	/**
 	 * Combines the asynchronous results in a container into a list of their values, which
 	 * may be work again. Cancelling the combined future cancels each of them.
 	 */
-	private static CompletionStage<?> allOf(Object container, Runnable onDetached) {
+	private static CompletionStage<?> allOf(Object container, WorkControls controls) {
 		CompletableFuture<?>[] parts = workIn(container)
-			.map((each) -> RETURN.refinedBy(each).toStage(each, onDetached).toCompletableFuture())
+			.map((each) -> RETURN.refinedBy(each).toStage(each, controls).toCompletableFuture())
 			.toArray(CompletableFuture[]::new);
 		CompletionStage<?> whole = CompletableFuture.allOf(parts)
 			.thenApply((none) -> Stream.of(parts).map(CompletableFuture::join).toList());

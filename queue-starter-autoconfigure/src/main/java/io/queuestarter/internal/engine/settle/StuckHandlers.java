@@ -43,8 +43,9 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
  * handler is released, up to a maximum number of extra threads.
  * <p>
  * In an ordered queue, a cancelled handler <em>holds its key</em> until it returns, or
- * until an operator frees that key. The key's next attempt is parked meanwhile.
- * <em>Thread-safe.</em>
+ * until an operator frees that key. The key's next attempt is parked meanwhile. So does
+ * the asynchronous work of a handler that has returned, but it occupies no worker, and
+ * therefore loses its slot at once. <em>Thread-safe.</em>
  */
 /*
  * A settled record no longer references its attempt, so running handlers are tracked by
@@ -250,7 +251,7 @@ public final class StuckHandlers implements RecordHolder {
 			return null;
 		}
 		long stuck = this.cancelled.stream()
-			.filter((handler) -> nowNanos - handler.sinceNanos >= this.graceNanos)
+			.filter((handler) -> nowNanos - handler.sinceNanos >= this.graceNanos && !handler.attempt.hasLeft())
 			.map((handler) -> handler.attempt)
 			.distinct()
 			.count();
@@ -264,15 +265,16 @@ public final class StuckHandlers implements RecordHolder {
 
 	/**
 	 * Releases the slot of a handler whose grace period is over, if the maximum allows.
-	 * @return whether the handler has returned, and can be forgotten
+	 * @return whether the call has ended, and can be forgotten
 	 */
 	private boolean checkCancelled(Cancelled handler, long nowNanos) {
 		Attempt attempt = handler.attempt;
 		if (attempt.hasLeft()) {
 			if (handler.leaked) {
+				handler.leaked = false;
 				this.leaked.decrementAndGet();
 			}
-			return true;
+			return checkLaterWork(handler, nowNanos);
 		}
 		if (handler.key != null && !handler.hasKeyOfSlot) {
 			handler.hasKeyOfSlot = true;
@@ -289,6 +291,27 @@ public final class StuckHandlers implements RecordHolder {
 					"Handler of {} ignored cancellation; its slot was released ({} of {} allowed){}", attempt, lost,
 					this.maxLeaked,
 					handler.holdsKey() ? ". Its key waits until it returns, or until the action skip" : "");
+		}
+		return false;
+	}
+
+	/** Returns whether the work of a handler that has returned has ended, too. */
+	private boolean checkLaterWork(Cancelled handler, long nowNanos) {
+		Attempt attempt = handler.attempt;
+		attempt.giveUpIfOverMaximum(nowNanos);
+		if (attempt.hasEnded()) {
+			return true;
+		}
+		if (attempt.claimSlot()) {
+			this.dispatcher.release(attempt.slot());
+		}
+		if (handler.graceEnd == null && nowNanos - handler.sinceNanos >= this.graceNanos) {
+			handler.graceEnd = this.time.now();
+			if (handler.holdsKey()) {
+				this.leakLogLimit.warn(LOGGER,
+						"Handler of {} was cancelled, but its asynchronous result or acknowledgment is outstanding. Its key waits for that, or for the action skip",
+						attempt);
+			}
 		}
 		return false;
 	}
@@ -410,7 +433,7 @@ public final class StuckHandlers implements RecordHolder {
 		}
 
 		boolean holdsKey() {
-			return this.key != null && !this.attempt.hasLeft() && !(this.isSkipped && this.graceEnd != null);
+			return this.key != null && !this.attempt.hasEnded() && !(this.isSkipped && this.graceEnd != null);
 		}
 
 	}

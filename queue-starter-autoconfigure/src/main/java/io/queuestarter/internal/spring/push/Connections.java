@@ -13,8 +13,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
-import io.queuestarter.QueueContext;
 import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
 
 /**
  * Holds the HTTP client or gRPC channel with which a queue pushes records to a service.
@@ -89,16 +89,28 @@ final class Connections<C> {
 	 * Ends a request when its answer is cancelled. After a timeout the client is also
 	 * dropped, because a firewall may have forgotten its connections, and the next
 	 * attempts would time out as well.
+	 * <p>
+	 * An ordered queue cancels no future, because the key must wait for the real end. So
+	 * there the request stays open until its answer, or until {@code max-timeout}.
+	 * @param hasDeadline whether the service knows the deadline, and cannot answer later
 	 */
-	void onCancel(CompletableFuture<?> answer, C used, QueueContext attempt, Runnable end) {
+	void onCancel(CompletableFuture<?> answer, C used, AttemptContext attempt, boolean hasDeadline, Runnable end) {
 		Future<?> unused = answer.whenComplete((done, error) -> {
 			if (answer.isCancelled()) {
-				if (attempt.remaining().isZero()) {
-					drop(used);
-				}
+				dropIfTimedOut(used, attempt);
 				end.run();
 			}
 		});
+		if (attempt.isOrdered()) {
+			Runnable cancel = () -> THREADS.execute(() -> answer.cancel(true));
+			attempt.onCancel(hasDeadline ? cancel : () -> THREADS.execute(() -> dropIfTimedOut(used, attempt)));
+		}
+	}
+
+	private void dropIfTimedOut(C used, AttemptContext attempt) {
+		if (attempt.remaining().isZero()) {
+			drop(used);
+		}
 	}
 
 	synchronized void close() {

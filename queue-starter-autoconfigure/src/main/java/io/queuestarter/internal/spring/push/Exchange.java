@@ -57,6 +57,11 @@ final class Exchange {
 	 */
 	CompletableFuture<Void> begin(List<RequestAddition> additions, Executor sendExecutor) {
 		this.state.waitsFor("an access token");
+		if (this.attempt.isOrdered()) {
+			Runnable ended = this.attempt
+				.continuesLater(() -> Connections.THREADS.execute(() -> this.result.cancel(true)));
+			Future<?> unused = this.result.whenComplete((done, error) -> ended.run());
+		}
 		List<CompletableFuture<Consumer<@Nullable Throwable>>> added = additions.stream()
 			.map((addition) -> addition.begin(this.request.headers()))
 			.toList();

@@ -102,7 +102,7 @@ final class GrpcEndpoint implements Endpoint {
 		call.request(2);
 		call.sendMessage(request.body());
 		call.halfClose();
-		this.connections.onCancel(answer, channel, request.attempt(),
+		this.connections.onCancel(answer, channel, request.attempt(), true,
 				() -> call.cancel("The attempt was cancelled", null));
 		return answer;
 	}

@@ -118,7 +118,7 @@ final class HttpEndpoint implements Endpoint {
 		// Otherwise the client would complete the response in the common pool. With two
 		// processors or fewer, Java 17 then starts a thread for each request.
 		unused = answer.thenRun(() -> response.complete(null));
-		this.connections.onCancel(answer, client, request.attempt(), () -> response.cancel(true));
+		this.connections.onCancel(answer, client, request.attempt(), false, () -> response.cancel(true));
 		return answer;
 	}
 

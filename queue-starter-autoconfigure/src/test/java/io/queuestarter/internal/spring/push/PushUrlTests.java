@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.QueueContext;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
 import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -57,7 +57,7 @@ class PushUrlTests {
 	@Test
 	@Variant(of = "ProxyJarTests#twoInstancesFollowTheirFile")
 	void grpcReachesTheAddressOfAHostWithAnUnderscore() throws Exception {
-		QueueContext attempt = mock(QueueContext.class);
+		AttemptContext attempt = mock();
 		given(attempt.remaining()).willReturn(Duration.ofMinutes(1));
 		// This JVM cannot be told what billing_api stands for.
 		try (GrpcService service = new GrpcService();

@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.delivery.attempt;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -14,6 +15,7 @@ import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.OutagePause;
 
@@ -33,7 +35,8 @@ import io.queuestarter.internal.engine.outage.OutagePause;
  *
  * The slot is released once the attempt is decided and its handler has returned. The
  * deciding thread and the worker both check for that, and a compare-and-set ensures that
- * only one of them releases the slot.
+ * only one of them releases the slot. In an ordered queue, the slot holds the key. So it
+ * also waits for the call's asynchronous work, and the thread that ends it checks, too.
  */
 public final class Attempt extends AttemptContext implements Acknowledgment {
 
@@ -84,6 +87,15 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; set once the method and its result have ended. */
 	private volatile boolean unacknowledged;
 
+	/** Volatile; whether the handler has reported a result, even a late one. */
+	private volatile boolean answered;
+
+	/** Volatile; set by the worker. */
+	private volatile boolean isParked;
+
+	/** Volatile; created by the worker, and only in an ordered queue. */
+	private volatile @Nullable LaterWork laterWork;
+
 	/**
 	 * Volatile; null unless the handler is a plain {@code @KafkaListener} that runs as a
 	 * queue (an adopted listener).
@@ -133,12 +145,30 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	/**
-	 * Claims the right to release the slot, if the attempt is decided and its handler has
-	 * returned.
+	 * Claims the right to release the slot, if the attempt is decided and its call is
+	 * over.
 	 * @return {@code true} if the caller must release the slot
 	 */
 	public boolean claimSlotIfEnded() {
-		return hasLeft() && isDecided() && claimSlot();
+		return needsNoSlot() && isDecided() && claimSlot();
+	}
+
+	private boolean needsNoSlot() {
+		return hasEnded() || (this.isParked && hasLeft());
+	}
+
+	/** Reports the end of a call, once both its worker and its later work are done. */
+	private void reportIfLeft() {
+		if (needsNoSlot()) {
+			this.resultListener.left(this);
+		}
+	}
+
+	private void laterWorkEnded() {
+		reportIfLeft();
+		if (claimSlotIfEnded()) {
+			this.resultListener.slotUnused(this.slot);
+		}
 	}
 
 	/**
@@ -181,6 +211,74 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	@Override
+	public boolean isOrdered() {
+		TaskQueue<Delivery> queue = delivery().queue();
+		return queue != null && queue.isOrdered();
+	}
+
+	@Override
+	public Runnable continuesLater(Runnable giveUp) {
+		LaterWork work = Objects.requireNonNullElseGet(this.laterWork, LaterWork::new);
+		work.begin(giveUp);
+		this.laterWork = work;
+		return () -> {
+			work.end();
+			laterWorkEnded();
+		};
+	}
+
+	/** Whether its key waits for work that the handler has left to other threads. */
+	public boolean hasLaterWork() {
+		return this.laterWork != null;
+	}
+
+	/** Whether such work still runs. */
+	public boolean isLaterWorkRunning() {
+		LaterWork work = this.laterWork;
+		return work != null && work.isRunning();
+	}
+
+	/**
+	 * Notes that the record waits for the result of an adopted listener. That needs no
+	 * slot, because the record itself holds its key. Worker thread only.
+	 */
+	public void markParked() {
+		this.isParked = true;
+	}
+
+	/**
+	 * Whether the call is over, so that the next call of its key may start. In an ordered
+	 * queue, that includes its asynchronous work, and the answer of a handler that takes
+	 * an {@link Acknowledgment}.
+	 */
+	public boolean hasEnded() {
+		return hasLeft() && !isLaterWorkRunning() && !(this.unacknowledged && !this.answered && isOrdered());
+	}
+
+	/** Notes that no answer of the handler is outstanding. */
+	public void markAnswered() {
+		this.answered = true;
+		if (this.unacknowledged) {
+			laterWorkEnded();
+		}
+	}
+
+	/**
+	 * Once {@code max-timeout} has passed, stops waiting for an acknowledgment, and
+	 * cancels the work whose end cannot be seen after a cancellation.
+	 * @param nowNanos current {@link TimeSource#nanoTime()}
+	 */
+	public void giveUpIfOverMaximum(long nowNanos) {
+		if (isOverMaximum(nowNanos)) {
+			markAnswered();
+			LaterWork work = this.laterWork;
+			if (work != null) {
+				work.giveUp();
+			}
+		}
+	}
+
+	@Override
 	public void called() {
 		this.called = true;
 	}
@@ -203,7 +301,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void leave() {
 		super.leave();
-		this.resultListener.left(this);
+		reportIfLeft();
 	}
 
 	/**
@@ -222,7 +320,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** The handler of the batch has returned. */
 	public void leaveBatch() {
 		markLeft();
-		this.resultListener.left(this);
+		reportIfLeft();
 	}
 
 	/**
@@ -256,7 +354,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
 	 */
 	public boolean isOverdueAfterResult(long nowNanos) {
-		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasLeft();
+		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasEnded();
 	}
 
 	/** Whether the handler holds a permit of a connection pool. */
@@ -363,10 +461,10 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void handled() {
-		AfterCommit.run(
-				() -> OpenSends.after(this.sends,
-						() -> this.callSends.then(attempts(), () -> this.resultListener.handled(this))),
-				this::rolledBack);
+		AfterCommit.run(() -> {
+			markAnswered();
+			OpenSends.after(this.sends, () -> this.callSends.then(attempts(), () -> this.resultListener.handled(this)));
+		}, this::rolledBack);
 	}
 
 	/**
@@ -394,6 +492,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void failed(Throwable error) {
+		markAnswered();
 		this.resultListener.failed(this, error);
 	}
 
@@ -420,11 +519,13 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void retryAfter(Duration delay) {
 		Duration left = delay.isNegative() ? Duration.ZERO : delay;
+		markAnswered();
 		run(() -> this.resultListener.retryAfter(this, left));
 	}
 
 	@Override
 	public void reject(String reason) {
+		markAnswered();
 		run(() -> this.resultListener.rejected(this, reason));
 	}
 

@@ -198,6 +198,11 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 		this.maxTimeout = maxTimeout;
 	}
 
+	/** Whether both the deadline and {@code max-timeout} have passed. */
+	boolean isOverMaximum(long nowNanos) {
+		return nanosLeft(nowNanos) <= 0 && elapsedNanos(nowNanos) >= this.maxTimeout.toNanos();
+	}
+
 	@Override
 	public boolean extend(Duration needed) {
 		if (needed.isNegative()) {

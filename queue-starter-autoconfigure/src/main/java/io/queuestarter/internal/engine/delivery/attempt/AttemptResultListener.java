@@ -20,7 +20,8 @@ public interface AttemptResultListener {
 	}
 
 	/**
-	 * The handler has returned. Called by the worker; must not block.
+	 * The handler has returned, and in an ordered queue its asynchronous work has ended.
+	 * May be called more than once; must not block.
 	 * @param attempt the attempt; its slot may belong to another attempt by now
 	 */
 	default void left(Attempt attempt) {
@@ -69,8 +70,8 @@ public interface AttemptResultListener {
 	void rejected(Attempt attempt, String reason);
 
 	/**
-	 * No attempt was started in a slot of a batch. The worker continues with the other
-	 * records.
+	 * A slot is free, and no worker will release it: no attempt of a batch was started in
+	 * it, or asynchronous work has ended after its attempt.
 	 * @param slot the slot, to be released
 	 */
 	default void slotUnused(int slot) {

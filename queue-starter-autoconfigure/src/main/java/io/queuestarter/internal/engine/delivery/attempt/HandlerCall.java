@@ -74,6 +74,18 @@ public interface HandlerCall {
 	 */
 	void onCancel(Runnable action);
 
+	/** Whether later records of a key wait until this call has ended. */
+	boolean isOrdered();
+
+	/**
+	 * Notes work that goes on after the handler has returned. The call has not
+	 * {@link Attempt#hasEnded() ended} before that work has. Call it only in an ordered
+	 * queue, and while the handler or other such work still runs.
+	 * @param giveUp runs at {@code max-timeout}, and must not block
+	 * @return must be run once, when the work has ended
+	 */
+	Runnable continuesLater(Runnable giveUp);
+
 	/** Runs a task with the log context of this call. */
 	void run(Runnable task);
 
