@@ -486,6 +486,19 @@ public final class Delivery extends DeliveryHistory {
 		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.RESULT);
 	}
 
+	/**
+	 * Whether it {@link #awaitsResult() awaits its result}, but the next record of its
+	 * key does not.
+	 */
+	public boolean awaitsResultAlone() {
+		if (!awaitsResult()) {
+			return false;
+		}
+		// Without an attempt, it has just ended, and the ledger may not have it yet.
+		Attempt last = this.attempt;
+		return last != null && !last.hasLaterWork();
+	}
+
 	/** Whether it waits in memory for its scheduled time. */
 	public boolean awaitsSchedule() {
 		return this.state == DeliveryState.WAITING && waitedFor(WaitReason.SCHEDULE);

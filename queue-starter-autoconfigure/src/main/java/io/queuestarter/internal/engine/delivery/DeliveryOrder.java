@@ -43,11 +43,12 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	/**
 	 * Whether the next record of the key may start. It need not wait for a record whose
-	 * listener has returned and finishes the work on another thread.
+	 * listener has returned and finishes the work on another thread, unless that listener
+	 * has an explicit {@code ordering}.
 	 */
 	@Override
 	public boolean isFinished(Delivery delivery) {
-		return delivery.isEndedInLedger() || delivery.awaitsResult();
+		return delivery.isEndedInLedger() || delivery.awaitsResultAlone();
 	}
 
 	/** Consumer thread only. */

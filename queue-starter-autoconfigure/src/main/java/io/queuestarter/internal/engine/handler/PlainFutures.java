@@ -16,7 +16,7 @@ import io.queuestarter.internal.base.thread.QueueThreads;
  * Awaits a {@link Future} that is no {@link CompletionStage}, such as the result of
  * {@code ExecutorService.submit}. Such a future has no callback, so it is polled.
  */
-final class PlainFutures {
+public final class PlainFutures {
 
 	private static final long POLL_MILLIS = 10;
 
@@ -24,7 +24,7 @@ final class PlainFutures {
 	}
 
 	/** Cancelling the stage cancels the future, and ends the polling. */
-	static CompletionStage<?> toStage(Future<?> future) {
+	public static CompletionStage<?> toStage(Future<?> future) {
 		return poll(future::isDone, future::get, () -> future.cancel(true));
 	}
 

@@ -150,16 +150,24 @@ public final class ListenerDecisions {
 	}
 
 	/**
-	 * Frees the slot and the key of a record whose result comes later.
+	 * Frees the slot of a record whose result comes later. Its key is freed too, unless
+	 * the attempt {@link Attempt#hasLaterWork() waits for that work}.
 	 * @param onEnd runs if the record is released or taken by an operator first
 	 */
 	public void awaitResult(Attempt attempt, Runnable onEnd) {
 		Runnable ended = () -> {
-			this.outcomes.unfinished(attempt);
-			attempt.concluded(AttemptOutcome.CANCELLED, null);
+			if (attempt.isLaterWorkRunning()) {
+				// The work goes on, and keeps the key as any cancelled call does.
+				attempt.abandon();
+			}
+			else {
+				this.outcomes.unfinished(attempt);
+				attempt.concluded(AttemptOutcome.CANCELLED, null);
+			}
 			onEnd.run();
 		};
 		if (!this.applier.applyResult(attempt, () -> {
+			attempt.markParked();
 			attempt.delivery().onRelease(ended);
 			attempt.delivery().park(DeliveryState.DECIDING, WaitReason.RESULT, Delivery.NOT_KNOWN);
 		})) {

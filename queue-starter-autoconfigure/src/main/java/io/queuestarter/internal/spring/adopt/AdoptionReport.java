@@ -46,13 +46,12 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 	/** Warns if the application relies on an order that its listener does not keep. */
 	Optional<String> orderWarning() {
 		return !isOrderOfCallsOnly() ? Optional.empty() : Optional.of("ordering is " + ordering()
-				+ ", but the listener can finish its work after it has returned, and the next call does not wait for that. "
-				+ "So an older record can finish after a newer one. Let the method finish its work and return void, without @Async. "
-				+ "Or change the annotation to @QueueListener, which waits for a future or Mono.");
+				+ ", but the listener takes an Acknowledgment and can finish its work after it has returned. The next call does not wait for that, "
+				+ "so an older record can finish after a newer one. Return a CompletableFuture or Mono, and remove the Acknowledgment.");
 	}
 
 	private boolean isOrderOfCallsOnly() {
-		return isChanged("ordering") && settings().isOrdered() && this.plain.mayFinishLater();
+		return new ExplicitOrder(this.plain, this.queue.settings()).isOfCallsOnly();
 	}
 
 	private String ordering() {
@@ -127,8 +126,9 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 
 	private String nextStep() {
 		String prefix = prefixOf(this.plain.id());
-		if (this.plain.mayFinishLater() && settings().isOrdered() && !isChanged("dispatch.max-in-flight")) {
-			return "if the records of a key must finish in order, change the annotation to @QueueListener with 'ordering = \"key\"', which waits for asynchronous results";
+		if (this.plain.mayFinishLater() && !isChanged("ordering")) {
+			return "if the records of a key must finish in order, set 'ordering: key' under " + prefix
+					+ "; a key then waits for the future or Mono of a method without an Acknowledgment";
 		}
 		if (!isChanged("dispatch.max-in-flight")) {
 			return "if different keys may run at the same time, set "

@@ -3,6 +3,8 @@ package io.queuestarter.internal.spring.adopt;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 
 import org.jspecify.annotations.Nullable;
@@ -13,6 +15,7 @@ import reactor.core.publisher.Mono;
 
 import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.handler.PlainFutures;
 
 /**
  * Wraps a {@code @KafkaListener} method that runs as a queue and may return a future or
@@ -32,24 +35,46 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 	 */
 	private final boolean awaitsEachReply;
 
+	private final boolean acknowledgesByHand;
+
 	AsyncResultMethod(InvocableHandlerMethod delegate, boolean awaitsEachReply) {
 		super(delegate.getBean(), delegate.getMethod());
 		this.delegate = delegate;
 		this.awaitsEachReply = awaitsEachReply;
+		this.acknowledgesByHand = ExplicitOrder.acknowledgesByHand(delegate.getMethod());
 	}
 
 	@Override
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
 		Object result = this.delegate.invoke(message, providedArgs);
 		for (Object argument : providedArgs) {
-			if (argument instanceof ManualAcknowledgment call && result != null
-					&& (this.awaitsEachReply || AdapterUtils.isAsyncReply(result.getClass()))) {
-				Reply reply = new Reply(call, withSends(futureOf(result)));
-				call.settleWith(reply.outcome.thenAccept(reply::complete));
-				return reply;
+			if (argument instanceof ManualAcknowledgment call && result != null) {
+				return replyFor(call, result);
 			}
 		}
 		return result;
+	}
+
+	private Object replyFor(ManualAcknowledgment call, Object result) {
+		boolean holdsKey = call.hasExplicitOrder() && !this.acknowledgesByHand;
+		CompletableFuture<?> work;
+		// Spring Kafka takes any other kind of future for a finished value.
+		if (AdapterUtils.isAsyncReply(result.getClass())
+				|| (holdsKey && (result instanceof CompletionStage || result instanceof Future))) {
+			work = futureOf(result);
+		}
+		else if (this.awaitsEachReply) {
+			work = CompletableFuture.completedFuture(result);
+		}
+		else {
+			return result;
+		}
+		if (holdsKey) {
+			call.holdKeyUntil(work);
+		}
+		Reply reply = new Reply(call, withSends(work));
+		call.settleWith(reply.outcome.thenAccept(reply::complete));
+		return reply;
 	}
 
 	private static CompletableFuture<?> withSends(CompletableFuture<?> result) {
@@ -63,11 +88,11 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 	}
 
 	private static CompletableFuture<?> futureOf(Object result) {
-		if (result instanceof CompletableFuture<?> future) {
-			return future.toCompletableFuture();
+		if (result instanceof CompletionStage<?> stage) {
+			return stage.toCompletableFuture();
 		}
-		return AdapterUtils.isAsyncReply(result.getClass()) ? ((Mono<?>) result).toFuture()
-				: CompletableFuture.completedFuture(result);
+		return (result instanceof Future<?> future) ? PlainFutures.toStage(future).toCompletableFuture()
+				: ((Mono<?>) result).toFuture();
 	}
 
 	/**

@@ -120,7 +120,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			return null;
 		}
 		ManualAcknowledgment manual = this.isManual
-				? new ManualAcknowledgment(batch.call().attempts(), this.results, false) : null;
+				? new ManualAcknowledgment(batch.call().attempts(), this.results, false, false) : null;
 		List<ConsumerRecord<Object, Object>> seen = new ArrayList<>();
 		kept.forEach(seen::add);
 		// With a filter, it is not known yet which records reach the listener. The

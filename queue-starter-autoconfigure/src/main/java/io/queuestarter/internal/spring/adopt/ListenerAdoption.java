@@ -222,6 +222,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		QueueSettings settings = settingsOf(candidate.definition(), containerFactory.builder());
 		boolean followsErrorHandler = settings.properties().retry().rule() == QueueProperties.RetryRule.ERROR_HANDLER;
 		AdoptionObstacles.refuse(AdoptionObstacles.ofContainer(candidate, followsErrorHandler, this.candidates));
+		AdoptionObstacles.refuse(new ExplicitOrder(candidate, settings).obstacles());
 		if (candidate.getsLists()) {
 			checkBatchParameters(candidate.registration());
 		}

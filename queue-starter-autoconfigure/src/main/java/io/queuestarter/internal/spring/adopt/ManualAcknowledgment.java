@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,8 @@ final class ManualAcknowledgment implements Acknowledgment {
 	/** Whether an acknowledgement covers only its own record, and no earlier calls. */
 	private final boolean isIndividual;
 
+	private final boolean hasExplicitOrder;
+
 	private final CompletableFuture<Boolean> allAcknowledged = new CompletableFuture<>();
 
 	/**
@@ -54,7 +57,9 @@ final class ManualAcknowledgment implements Acknowledgment {
 	/** Calling thread only. */
 	private @Nullable Nack nack;
 
-	ManualAcknowledgment(List<Attempt> attempts, PendingResults results, boolean isIndividual) {
+	ManualAcknowledgment(List<Attempt> attempts, PendingResults results, boolean isIndividual,
+			boolean hasExplicitOrder) {
+		this.hasExplicitOrder = hasExplicitOrder;
 		this.attempts = attempts;
 		this.results = results;
 		this.isIndividual = isIndividual;
@@ -108,6 +113,23 @@ final class ManualAcknowledgment implements Acknowledgment {
 	 */
 	void settleWith(CompletableFuture<?> future) {
 		this.result = future;
+	}
+
+	/** Whether the listener has an {@link ExplicitOrder}. */
+	boolean hasExplicitOrder() {
+		return this.hasExplicitOrder;
+	}
+
+	/**
+	 * Lets the key wait for the method's asynchronous result. Spring Kafka never cancels
+	 * one, so it is never given up.
+	 */
+	void holdKeyUntil(CompletionStage<?> work) {
+		for (Attempt attempt : this.attempts) {
+			Runnable ended = attempt.continuesLater(() -> {
+			});
+			work.whenComplete((value, error) -> ended.run());
+		}
 	}
 
 	@Nullable Nack nacked() {

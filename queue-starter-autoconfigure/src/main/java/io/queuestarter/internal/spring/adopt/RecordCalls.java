@@ -71,6 +71,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 
 	private final boolean acknowledgesEach;
 
+	private final boolean hasExplicitOrder;
+
 	/**
 	 * Whether the queue acknowledges for a method that takes no {@code Acknowledgment}.
 	 * So a call that returns no future is finished at once, although other calls may
@@ -98,6 +100,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		this.results = new PendingResults(plain, lane.decisions());
 		this.isManual = plain.isManual();
 		this.acknowledgesEach = plain.acknowledgesEach();
+		this.hasExplicitOrder = new ExplicitOrder(plain, lane.settings()).isSet();
 		this.needsNoAcknowledgment = (plain.registration().isAsync() || !plain.hasManualMode())
 				&& !plain.registration().takes(Acknowledgment.class);
 		AcknowledgingConsumerAwareMessageListener<Object, Object> call = (record, attempt, consumer) -> call(record,
@@ -186,8 +189,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		if (!this.hasFilter) {
 			noteFilterResult(attempt, true);
 		}
-		ManualAcknowledgment manual = this.isManual
-				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
+		ManualAcknowledgment manual = this.isManual ? new ManualAcknowledgment(attempt.attempts(), this.results,
+				this.acknowledgesEach, this.hasExplicitOrder) : null;
 		try {
 			WatchedCall call = new WatchedCall(mayDrop ? null : attempt,
 					(records) -> noteFilterResult(attempt, !records.isEmpty()), (same) -> attempt.attempts(),

@@ -107,10 +107,13 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 	 * Whether a method may return a future or a {@code Mono}, whatever type it declares.
 	 */
 	boolean isAsync() {
-		return declaresAsync() || methods().stream()
-			.map(Method::getReturnType)
-			.anyMatch((type) -> type.isAssignableFrom(CompletableFuture.class)
-					|| type.getName().matches("org.reactivestreams.Publisher|reactor.core.CorePublisher"));
+		return methods().stream().anyMatch(Registration::isAsync);
+	}
+
+	static boolean isAsync(Method method) {
+		Class<?> type = method.getReturnType();
+		return declaresAsync(method) || type.isAssignableFrom(CompletableFuture.class)
+				|| type.getName().matches("org.reactivestreams.Publisher|reactor.core.CorePublisher");
 	}
 
 	/**
@@ -118,14 +121,20 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 	 * record when its result completes.
 	 */
 	boolean declaresAsync() {
-		return methods().stream()
-			.anyMatch((method) -> AdapterUtils.isAsyncReply(method.getReturnType())
-					|| KotlinDetector.isSuspendingFunction(method));
+		return methods().stream().anyMatch(Registration::declaresAsync);
+	}
+
+	private static boolean declaresAsync(Method method) {
+		return AdapterUtils.isAsyncReply(method.getReturnType()) || KotlinDetector.isSuspendingFunction(method);
 	}
 
 	boolean hasAsyncAnnotation() {
-		return Stream.<AnnotatedElement>concat(Stream.of(type()), methods().stream())
-			.anyMatch((element) -> AnnotatedElementUtils.hasAnnotation(element, Async.class));
+		return methods().stream().anyMatch(this::hasAsyncAnnotation);
+	}
+
+	boolean hasAsyncAnnotation(Method method) {
+		return AnnotatedElementUtils.hasAnnotation(method, Async.class)
+				|| AnnotatedElementUtils.hasAnnotation(type(), Async.class);
 	}
 
 	String methodName() {

@@ -138,11 +138,14 @@ final class Drain {
 		}
 	}
 
-	/** The records in flight whose listener has not returned. */
+	/**
+	 * The records in flight whose listener has not returned, or whose key waits for its
+	 * result.
+	 */
 	List<Delivery> calls() {
 		List<Delivery> calls = new ArrayList<>();
 		this.partitions.forEach((partition) -> partition.ranges().forEachOutstanding((delivery) -> {
-			if (!delivery.awaitsResult() && !delivery.isEnded()) {
+			if (!delivery.awaitsResultAlone() && !delivery.isEnded()) {
 				calls.add(delivery);
 			}
 		}));
