@@ -1,9 +1,7 @@
 package io.queuestarter.internal.actuate.answer;
 
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
@@ -25,11 +23,6 @@ public final class RecordActions {
 	/** The action that dead-letters all records of a key. */
 	public static final String DEAD_LETTER_KEY = "dead-letter-key";
 
-	/** The waits that a retry ends. A queued record starts as soon as it can anyway. */
-	private static final Set<WaitReason> ENDED_BY_RETRY = EnumSet.of(WaitReason.RETRY, WaitReason.RETRY_AFTER,
-			WaitReason.SCHEDULE, WaitReason.ZONE, WaitReason.RESULT, WaitReason.CONNECTION, WaitReason.MOVE,
-			WaitReason.DEAD_LETTER);
-
 	private RecordActions() {
 	}
 
@@ -50,7 +43,7 @@ public final class RecordActions {
 				: queue.topics().writesDeadLetters() && queue.settings().properties().dlq().enabled();
 		List<String> actions = new ArrayList<>();
 		if (isServed && !isPaused(queue, partition, record.lane())
-				&& (record.waitsFor() == null || ENDED_BY_RETRY.contains(record.waitsFor()))) {
+				&& (record.waitsFor() == null || !record.waitsFor().outlastsRetry())) {
 			actions.add(Command.Action.RETRY.id());
 		}
 		if (hasDeadLetters) {

@@ -152,7 +152,7 @@ public record QueueCommands(QueueAudit audit, GroupCommands groupCommands) {
 		if (results.contains(OneTimeCommands.STILL_WAITS)) {
 			QueueControl.of(queue).commands().end(command.target());
 			return new WebEndpointResponse<>(answer.apply(new CommandResult(false,
-					"The record does not run now, because it waits for an earlier record or call of its key or partition, or for the end of a pause or outage.")));
+					"The retry has no effect, because the record waits for something else, such as an earlier record or call of its key or partition, a free slot, or the end of a pause or outage.")));
 		}
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Remove the command, or the next owner of the partition would try it again.

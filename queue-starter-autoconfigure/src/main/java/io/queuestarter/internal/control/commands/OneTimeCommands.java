@@ -16,7 +16,6 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.copies.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.journal.OperatorAction;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -137,18 +136,12 @@ public final class OneTimeCommands {
 		if (found.isEmpty()) {
 			return (isPolled && !ledgers.isEmpty()) ? 0 : null;
 		}
-		WaitReason reason = found.get(0).waitsFor();
-		if (!actOn(command, found.get(0))) {
-			return null;
+		Delivery delivery = found.get(0);
+		if (command.action() == Command.Action.RETRY
+				&& this.queue.interventionsFor(delivery).mustKeepWaiting(delivery)) {
+			return STILL_WAITS;
 		}
-		boolean waits = (reason != null && (reason.outlastsRetry() || isKeyHeld(found.get(0))))
-				|| found.get(0).waitsFor() == WaitReason.PAUSE;
-		return (command.action() == Command.Action.RETRY && waits) ? STILL_WAITS : 1;
-	}
-
-	private boolean isKeyHeld(Delivery delivery) {
-		return delivery.context().isServed()
-				&& this.queue.engines().get(delivery.context().index()).stuckHandlers().holdsKeyOf(delivery);
+		return actOn(command, delivery) ? 1 : null;
 	}
 
 	/**

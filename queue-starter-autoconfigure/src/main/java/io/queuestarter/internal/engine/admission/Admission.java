@@ -130,6 +130,7 @@ public final class Admission {
 				if (decision instanceof AdmissionDecision.Skip && rule instanceof ForeignLaneRule) {
 					this.copyWriter.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
 				}
+				delivery.setOutOfLine(true);
 				decision.apply(delivery, lane.parkedRecords(), this.copyWriter);
 				return false;
 			}

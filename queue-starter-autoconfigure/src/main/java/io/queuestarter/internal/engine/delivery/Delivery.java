@@ -73,6 +73,9 @@ public final class Delivery extends DeliveryHistory {
 	/** Volatile; set shortly after the state says that the record is settled. */
 	private volatile boolean isSettledInLedger;
 
+	/** Volatile; see {@link #isOutOfLine()}. */
+	private volatile boolean isOutOfLine;
+
 	/** Any thread, atomically. */
 	private volatile Tracking tracking = Tracking.LEDGER;
 
@@ -300,8 +303,34 @@ public final class Delivery extends DeliveryHistory {
 		if (queue != null && (move(DeliveryState.COPY_FAILED, DeliveryState.QUEUED)
 				|| move(DeliveryState.COPYING, DeliveryState.QUEUED))) {
 			runReleaseAction();
+			requeue(queue);
+		}
+	}
+
+	/**
+	 * Submits a record that has just become {@link DeliveryState#QUEUED} again. If it is
+	 * out of line, it must not overtake the backlog of a deferred key.
+	 */
+	public void requeue(TaskQueue<Delivery> queue) {
+		if (this.isOutOfLine) {
+			this.isOutOfLine = false;
+			range().ranges().holdBehindBacklogOr(this, () -> queue.resubmit(this));
+		}
+		else {
 			queue.resubmit(this);
 		}
+	}
+
+	/**
+	 * Whether the record has no place among those of its key in the dispatcher, as while
+	 * it waits for its scheduled time.
+	 */
+	public boolean isOutOfLine() {
+		return this.isOutOfLine;
+	}
+
+	public void setOutOfLine(boolean isOutOfLine) {
+		this.isOutOfLine = isOutOfLine;
 	}
 
 	private void settled() {

@@ -107,9 +107,15 @@ public enum WaitReason {
 		};
 	}
 
-	/** Whether an operator's retry would leave a record waiting for the same reason. */
+	/**
+	 * Whether an operator's retry would always leave a record waiting for the same
+	 * reason.
+	 */
 	public boolean outlastsRetry() {
-		return this == KEY || this == CALL || this == PAUSE || this == OUTAGE;
+		return switch (this) {
+			case RETRY, RETRY_AFTER, SCHEDULE, ZONE, RESULT, CONNECTION, MOVE, DEAD_LETTER, SUSPECT -> false;
+			default -> true;
+		};
 	}
 
 	/**

@@ -23,6 +23,7 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
+import io.queuestarter.internal.engine.dispatch.Obstacle;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
@@ -216,6 +217,22 @@ public final class RecordInterventions {
 	}
 
 	/**
+	 * Whether a record waits for something that a {@link #retry} must not or cannot end.
+	 * In an ordered queue, that includes its move from the schedule topic to the instance
+	 * that has its key.
+	 */
+	public boolean mustKeepWaiting(Delivery delivery) {
+		WaitReason reason = delivery.waitsFor();
+		TaskQueue<Delivery> queue = delivery.queue();
+		boolean isOnItsWay = this.isOrdered && delivery.isOutOfLine() && reason != WaitReason.SCHEDULE
+				&& delivery.range().role().isSchedule();
+		boolean isHeld = (reason == WaitReason.SUSPECT) ? !delivery.range().suspects().isAllowed(delivery)
+				: reason != null && (reason.outlastsRetry() || this.stuckHandlers.holdsKeyOf(delivery));
+		return isHeld || isOnItsWay || this.parkedRecords.isPaused(delivery.source())
+				|| (queue != null && queue.obstacle(delivery) == Obstacle.PAUSE);
+	}
+
+	/**
 	 * Processes a record again at once, instead of at its next retry.
 	 * @param why who wants this, and the reason
 	 * @return {@code false} if the record is already settled, released or being written
@@ -228,7 +245,7 @@ public final class RecordInterventions {
 		return intervene(delivery, false, ANY, new QueueException(why, null), () -> {
 			boolean isQueued = delivery.move(DeliveryState.DECIDING, DeliveryState.QUEUED);
 			if (isQueued) {
-				queue.resubmit(delivery);
+				delivery.requeue(queue);
 			}
 			return isQueued;
 		});

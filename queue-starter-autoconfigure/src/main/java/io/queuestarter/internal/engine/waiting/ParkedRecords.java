@@ -149,12 +149,7 @@ public final class ParkedRecords {
 			boolean usesPartitionQueue = isFirst || (isPaused && !isPaused(delivery.source()));
 			TaskQueue<Delivery> queue = (partitionQueue != null && usesPartitionQueue) ? partitionQueue
 					: this.retryQueue;
-			if (isFirst && delivery.waitedFor(WaitReason.SCHEDULE)) {
-				delivery.range().ranges().holdBehindBacklogOr(delivery, () -> queue.resubmit(delivery));
-			}
-			else {
-				queue.resubmit(delivery);
-			}
+			delivery.requeue(queue);
 		}
 		return !isPaused && !isPaused(delivery.source());
 	}

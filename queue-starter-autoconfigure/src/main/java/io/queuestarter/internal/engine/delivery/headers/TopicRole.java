@@ -160,6 +160,13 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	}
 
 	/**
+	 * Whether the records are read by any instance, and not by the owner of their source.
+	 */
+	public boolean isSchedule() {
+		return this.kind == Kind.SCHEDULED;
+	}
+
+	/**
 	 * Headers that the queue has added to a record.
 	 */
 	public enum AddedHeaders {

@@ -61,7 +61,11 @@ final class AwaitedBacklog {
 	}
 
 	private static boolean park(Delivery delivery) {
-		return delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN);
+		boolean isParked = delivery.park(DeliveryState.QUEUED, WaitReason.KEY, Delivery.NOT_KNOWN);
+		if (isParked) {
+			delivery.setOutOfLine(true);
+		}
+		return isParked;
 	}
 
 	/**
@@ -96,6 +100,7 @@ final class AwaitedBacklog {
 		while (!this.held.isEmpty() && this.held.getFirst().after() < offset) {
 			Delivery delivery = this.held.removeFirst().delivery();
 			if (delivery.attempt() == null && delivery.move(DeliveryState.WAITING, DeliveryState.QUEUED)) {
+				delivery.setOutOfLine(false);
 				Objects.requireNonNull(delivery.queue()).resubmit(delivery);
 			}
 		}

@@ -128,6 +128,11 @@ public final class Suspects implements RecordHolder {
 		this.chosen.set(delivery);
 	}
 
+	/** Whether a suspect starts when it is queued. Thread-safe. */
+	public boolean isAllowed(Delivery delivery) {
+		return this.chosen.get() == delivery;
+	}
+
 	/** The parked suspects that have waited longest, up to a maximum number. */
 	public List<Delivery> oldest(int maxCount) {
 		return this.parked.stream()
