@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.settle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +22,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 class StuckHandlersTests {
 
 	private final ManualLane lane = new ManualLane(4, Option.STUCK_HANDLERS, Option.ORDERED);
+
+	private int keys;
 
 	@ParameterizedTest
 	@ValueSource(strings = { "timed out", "released", "skipped" })
@@ -99,7 +102,9 @@ class StuckHandlersTests {
 	}
 
 	private List<Attempt> cancel(int count) {
-		List<Attempt> attempts = this.lane.start(count);
+		List<Attempt> attempts = IntStream.range(0, count)
+			.mapToObj((number) -> this.lane.start("key", "key-" + this.keys++))
+			.toList();
 		attempts.forEach((attempt) -> attempt.delivery().release());
 		return attempts;
 	}
