@@ -1,14 +1,17 @@
 package io.queuestarter.pairwise;
 
 import java.util.List;
+import java.util.Map;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,6 +75,31 @@ class RememberedProgressTests {
 
 		this.world.finish(10_000);
 		assertThat(this.world.started).hasSize(20);
+	}
+
+	/** Nothing tells the first owner that another has run the first version again. */
+	@ParameterizedTest
+	@ValueSource(strings = { "key", "partition" })
+	void newestVersionRunsLastAfterAnOwnerThatHasCommittedNothing(String ordering) {
+		World ordered = new Setup().with("ordering", ordering).on(2, 1).start();
+		ordered.run(12_000);
+		List<Trip> versions = ordered.send(3, (trip, number) -> trip.millis = 200);
+		ordered.runUntil(1_000, () -> !ordered.started.isEmpty());
+		int owner = (ordered.instances.get(0).sourcePartitions() > 0) ? 0 : 1;
+		Instance first = ordered.instances.get(owner);
+		Instance second = ordered.instances.get(1 - owner);
+		Map<TopicPartition, OffsetAndMetadata> commits = Map.copyOf(ordered.kafka.commits);
+		ordered.cutOff(first, 20_000);
+		ordered.runUntil(15_000, () -> versions.get(0).starts.size() == 2);
+		assertThat(ordered.started).map(versions::indexOf).containsExactly(0, 1, 2, 0);
+
+		ordered.crash(second);
+		ordered.kafka.commits.clear();
+		ordered.kafka.commits.putAll(commits);
+		ordered.reconnect(first);
+		ordered.run(20_000);
+
+		assertThat(ordered.started).map(versions::indexOf).containsExactly(0, 1, 2, 0, 0, 1, 2);
 	}
 
 	private void commitFiveRecordsWithoutMetadata() {

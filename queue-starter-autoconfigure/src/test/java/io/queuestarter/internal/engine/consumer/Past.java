@@ -18,9 +18,16 @@ final class Past {
 
 	private final Map<TopicPartition, Set<OffsetAndMetadata>> commits = new HashMap<>();
 
+	private final boolean isOrdered;
+
+	/** An ordered queue goes by the commit alone. */
+	Past(boolean isOrdered) {
+		this.isOrdered = isOrdered;
+	}
+
 	/** One of which the queue never knew what is committed tells nothing new. */
 	void add(Ownership ownership) {
-		if (!ownership.told) {
+		if (!ownership.told || this.isOrdered) {
 			return;
 		}
 		this.ownerships.put(ownership.log.partition, ownership);

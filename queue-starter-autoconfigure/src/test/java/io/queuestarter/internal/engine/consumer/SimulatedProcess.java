@@ -77,10 +77,11 @@ final class SimulatedProcess {
 
 	final List<SimulatedMember> members = new ArrayList<>();
 
-	final Past past = new Past();
+	final Past past;
 
 	SimulatedProcess(Simulation simulation, QueueSettings settings) {
 		this.simulation = simulation;
+		this.past = new Past(settings.properties().isOrdered());
 		this.timer = new ManualTimer(simulation.clock());
 		QueueRuntime runtime = ManualRuntime.withoutCluster(simulation.clock(), this.timer, this::startWorker,
 				(topic, compression) -> {

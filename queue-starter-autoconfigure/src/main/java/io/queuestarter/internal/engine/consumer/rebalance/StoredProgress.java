@@ -142,7 +142,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 			return new Progress(committed.offset(), AckedSet.EMPTY, -1);
 		}
 		Progress known = recall(partition, committed);
-		if (known != null) {
+		if (known != null && mayTrustMemory(partition)) {
 			return known;
 		}
 		Optional<AckedSetText> text = AckedSetText.read(committed.offset(), committed.metadata());
@@ -151,7 +151,17 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 					+ "is ignored", partition, committed.offset(), committed.metadata().length());
 		}
 		return new Progress(committed.offset(), text.map(AckedSetText::set).orElse(AckedSet.EMPTY),
-				committed.leaderEpoch().orElse(-1), text.map(AckedSetText::mark).orElse(CrashMark.NONE));
+				committed.leaderEpoch().orElse(-1),
+				(known != null) ? known.mark() : text.map(AckedSetText::mark).orElse(CrashMark.NONE));
+	}
+
+	/**
+	 * Another owner may have run old records again, and left no commit. So an ordered
+	 * queue repeats all that it could not commit, or an old record of a key would stay
+	 * the last.
+	 */
+	private boolean mayTrustMemory(TopicPartition partition) {
+		return !this.queue.isOrdered() || this.queue.sideTopics().isScheduleTopic(partition.topic());
 	}
 
 	/**
@@ -161,8 +171,10 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 	 */
 	Progress recallUncommitted(TopicPartition partition) {
 		PartitionMemory.Uncommitted known = this.queue.memory().takeUncommitted(partition);
-		return (known != null && this.recreatedTopics.isSameTopic(partition, known.topicId(), known.incarnation()))
-				? known.progress() : Progress.UNKNOWN;
+		// If old records are skipped, only the memory knows where the partition began.
+		return (known != null && (mayTrustMemory(partition) || this.reset.skipsOldRecords())
+				&& this.recreatedTopics.isSameTopic(partition, known.topicId(), known.incarnation())) ? known.progress()
+						: Progress.UNKNOWN;
 	}
 
 }
