@@ -5,6 +5,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,7 @@ import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -52,6 +54,29 @@ class AdoptedServiceTests {
 
 			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
 			assertThat(app.bean(Cards.class).charged).hasSize(5).endsWith("bad0");
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	@Variant(of = "OrderedMergeTests#supersededLettersStayUntilTheOperatorIncludesThem")
+	void orderThatAdoptionImpliesLeavesOutASupersededLetter(boolean hasSideTopic) {
+		RigService service = RigService.on(CompanyRig.standard());
+		service.grantAll();
+		service.send("bad", 2, (record) -> new ProducerRecord<>(record.topic(), 0, record.value(), record.value()));
+		service.send("good", 1, (record) -> new ProducerRecord<>(record.topic(), 0, "bad0", record.value()));
+
+		QueueApp.Builder builder = adopting(service.app(Cards.class));
+
+		try (QueueApp app = (hasSideTopic ? builder
+				: builder.with("kafka-queue.listeners.charges.retry.side-topic", "none"))
+			.start()) {
+			service.awaitCommitted(3);
+			app.bean(Cards.class).isRepaired = true;
+
+			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(app.bean(Cards.class).charged).containsExactly("good0", "bad1"));
 		}
 	}
 
