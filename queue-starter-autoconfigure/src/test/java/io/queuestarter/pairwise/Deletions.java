@@ -14,7 +14,33 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class Deletions {
 
+	/** Time in which a failing record ends once its deletion is imminent. */
+	private static final long REACTION_MILLIS = 10_000;
+
 	private Deletions() {
+	}
+
+	/**
+	 * Shortens the retention of a random life. Slow calls and pauses may outlast it, so
+	 * only the bad records that hold a key are judged, while nothing else disturbs.
+	 */
+	static void keepForAMinute(World world) {
+		world.sources.forEach((source) -> world.kafka.configs.put(source, Map.of("retention.ms", "60000")));
+		requireNoHeldLoss(world, world.millis());
+	}
+
+	private static void requireNoHeldLoss(World world, long calmSince) {
+		boolean isCalm = world.rules.isCalm() && world.operator.inForce().findAny().isEmpty();
+		long limit = world.millis() - REACTION_MILLIS;
+		for (Trip trip : (isCalm && calmSince < limit) ? world.trips : List.<Trip>of()) {
+			if (trip.isPoison && !trip.isFinished() && trip.lastCopy == null && !trip.starts.isEmpty()
+					&& trip.starts.get(0) < limit && world.rules.lane(trip).properties().isOrdered()) {
+				world.rules.require(trip.offset >= endOfShare(world, trip.source(), 1),
+						"Holding loses nothing: Kafka may delete %s", trip);
+			}
+		}
+		long since = isCalm ? calmSince : world.millis();
+		world.later(1_000, () -> requireNoHeldLoss(world, since));
 	}
 
 	/** No source record is unfinished once Kafka may delete it. */

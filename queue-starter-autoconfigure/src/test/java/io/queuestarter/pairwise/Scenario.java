@@ -140,6 +140,9 @@ final class Scenario {
 		if (happens(this.firstFeatures.contains(Feature.ORDERING) ? 60 : 10)) {
 			drawBlockingCalls();
 		}
+		if (this.firstFeatures.contains(Feature.ORDERING) && happens(40)) {
+			this.steps.add(0, new Step(0, "the sources keep their records for a minute", Deletions::keepForAMinute));
+		}
 		this.steps.sort(Comparator.comparingLong(Step::millis));
 	}
 
