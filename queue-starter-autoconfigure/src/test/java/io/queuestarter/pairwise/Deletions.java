@@ -30,7 +30,10 @@ final class Deletions {
 	}
 
 	private static void requireNoHeldLoss(World world, long calmSince) {
-		boolean isCalm = world.rules.isCalm() && world.operator.inForce().findAny().isEmpty();
+		// maintainers/retention.md: without reports, a clock that is behind delays
+		// letters.
+		boolean isCalm = world.rules.isCalm() && world.faults.clockErrorMillis() < REACTION_MILLIS / 5
+				&& world.operator.inForce().findAny().isEmpty();
 		long limit = world.millis() - REACTION_MILLIS;
 		for (Trip trip : (isCalm && calmSince < limit) ? world.trips : List.<Trip>of()) {
 			if (trip.isPoison && !trip.isFinished() && trip.lastCopy == null && !trip.starts.isEmpty()
@@ -65,7 +68,7 @@ final class Deletions {
 		boolean isUnknown = world.kafka.grants.containsKey(trip.topic);
 		long millis = Long.parseLong(setting(world, trip.topic, "retention.ms"));
 		world.rules.require(
-				(millis >= 0 && world.millis() - trip.sent + trip.age >= millis / 2)
+				(millis >= 0 && world.millis() + world.faults.clockErrorMillis() - trip.sent + trip.age >= millis / 2)
 						|| trip.offset < endOfShare(world, trip.source(), 0.5)
 						|| (isUnknown && world.millis() - trip.sent + trip.age >= 3_600_000)
 						|| world.trips.stream().anyMatch((other) -> isOldTombstone(world, other, 0.5))
