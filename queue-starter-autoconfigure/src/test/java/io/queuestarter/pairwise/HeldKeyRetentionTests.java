@@ -69,7 +69,8 @@ class HeldKeyRetentionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "batches", "lanes", "partition", "topics", "long limit", "deployments", "crash", "delay" })
+	@ValueSource(strings = { "batches", "lanes", "partition", "topics", "long limit", "many attempts", "deployments",
+			"crash", "delay" })
 	@Variant(of = MAIN)
 	void timeDependsOnNothingElse(String circumstance) {
 		Setup setup = switch (circumstance) {
@@ -77,6 +78,7 @@ class HeldKeyRetentionTests {
 			case "lanes" -> holding().withLanes();
 			case "partition" -> holding().with("ordering", "partition");
 			case "topics" -> holding().withPriorities();
+			case "many attempts" -> holding().with("retry.max-attempts", 1_000_000);
 			case "long limit" -> holding().with("retry.give-up-after", "30d");
 			default -> holding().on(2, 1);
 		};
@@ -398,7 +400,7 @@ class HeldKeyRetentionTests {
 	}
 
 	private static Setup holding() {
-		return new Setup().with("ordering", "key").with("retry.max-attempts", 1_000_000);
+		return new Setup().with("ordering", "key");
 	}
 
 	private void start(Setup setup, Object... settings) {

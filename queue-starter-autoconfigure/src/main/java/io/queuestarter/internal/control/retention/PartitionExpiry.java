@@ -119,7 +119,7 @@ final class PartitionExpiry {
 		if (this.knownNanos == null || now - this.knownNanos >= IF_UNKNOWN.toNanos()) {
 			threats.add(guess(IF_UNKNOWN, "its offsets or records cannot be read"));
 		}
-		return threats;
+		return List.copyOf(threats);
 	}
 
 	private List<Threat> threats() {
