@@ -169,7 +169,8 @@ final class Accounts {
 	void deadLettered(Trip trip) {
 		String reason = new String(trip.letter.headers().lastHeader(DeadLetterHeaders.REASON).value(),
 				StandardCharsets.UTF_8);
-		if (reason.equals("too_old")) {
+		trip.wasTooOld = reason.equals("too_old");
+		if (trip.wasTooOld) {
 			this.world.history.add(trip, "is dead-lettered as too old");
 			this.rules.slots.expired(trip);
 			// After lost offsets, the original of a merged letter may be read again.

@@ -113,7 +113,7 @@ final class OutcomeRules {
 	private void requireVerdict(Verdict verdict) {
 		long now = this.world.millis();
 		long letters = count((trip) -> trip.deadLettered < now - 2 * REPORTED_MILLIS);
-		Predicate<Trip> isCounted = (trip) -> trip.hasFailed
+		Predicate<Trip> isCounted = (trip) -> trip.hasFailed && !trip.wasTooOld
 				&& trip.deadLettered > Math.max(this.lastLeft, now - MINUTE + REPORTED_MILLIS)
 				&& trip.deadLettered < now - REPORTED_MILLIS;
 		long failed = count(isCounted);

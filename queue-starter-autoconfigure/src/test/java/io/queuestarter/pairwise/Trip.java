@@ -118,6 +118,9 @@ final class Trip {
 	/** Time of its latest dead letter. */
 	long deadLettered = NEVER;
 
+	/** Whether that letter is too old, which is no failure: maintainers/verdict.md. */
+	boolean wasTooOld;
+
 	/** Time of the last success that counted, and its instance. */
 	long succeeded = Long.MIN_VALUE;
 
