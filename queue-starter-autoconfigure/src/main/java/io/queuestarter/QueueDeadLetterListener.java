@@ -12,6 +12,9 @@ import java.lang.annotation.Target;
  * {@link QueueDeadLetter}, and optionally the payload. The payload parameter must be
  * {@code @Nullable}, because the payload may be unreadable.
  * <p>
+ * An ordered queue with such a method dead-letters failing records as an unordered queue
+ * does, instead of holding their keys.
+ * <p>
  * The method runs in a queue of its own, {@code <id>-letters}, and is retried until it
  * succeeds. The letter stays unresolved, so it can still be merged or purged. Once a
  * merge has run the record again, the method is not called for that letter.

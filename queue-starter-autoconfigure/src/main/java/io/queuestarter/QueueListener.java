@@ -191,13 +191,17 @@ public @interface QueueListener {
 	/**
 	 * Number of attempts before a record is dead-lettered; 1 disables retries, except
 	 * during an outage. Property: {@code retry.max-attempts}.
-	 * @return a number from 1; 10 by default
+	 * <p>
+	 * With {@link #ordering()}, there is no default, unless the queue has a
+	 * {@link QueueDeadLetterListener}: a failing record holds its key until it succeeds.
+	 * @return a number from 1; in an unordered queue, 10 by default
 	 */
 	String maxAttempts() default "";
 
 	/**
 	 * Additional exceptions that indicate an outage. After such an exception, the record
-	 * is retried for at least {@code retry.give-up-after}, one hour by default.
+	 * is retried for at least {@code retry.give-up-after}, by default an hour, or without
+	 * end in an ordered queue.
 	 * <p>
 	 * Causes are checked, too. If several types match, the most specific one applies.
 	 * Property: {@code retry.outage-for}.

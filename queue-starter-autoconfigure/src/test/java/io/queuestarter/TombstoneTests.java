@@ -50,7 +50,8 @@ class TombstoneTests {
 
 		final Map<String, Integer> calls = new ConcurrentHashMap<>();
 
-		@QueueListener(id = "strict", topics = "${topic}", groupId = "${topic}-strict", ordering = "partition")
+		@QueueListener(id = "strict", topics = "${topic}", groupId = "${topic}-strict", ordering = "partition",
+				maxAttempts = "1")
 		void strict(Trip trip) {
 			this.calls.merge("strict " + trip, 1, Integer::sum);
 		}

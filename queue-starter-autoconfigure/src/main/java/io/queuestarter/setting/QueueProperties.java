@@ -293,7 +293,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * listener. Their nine delays add up to 15 seconds, or to 10.5 with the most jitter.
 	 *
 	 * @param maxAttempts Number of attempts before a record is dead-lettered. During an
-	 * outage, retries continue until 'give-up-after'.
+	 * outage, retries continue until 'give-up-after'. An ordered queue has no default,
+	 * unless it is adopted or has a dead-letter listener, so a failing record holds its
+	 * key.
 	 * @param initialInterval Maximum delay after the first attempt. With 0, retries have
 	 * no delay.
 	 * @param multiplier Factor by which the maximum delay grows with each attempt.
@@ -301,16 +303,19 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param jitter Largest share by which a delay is shortened at random. With 0.3, a
 	 * delay is 70 to 100% of its maximum.
 	 * @param giveUpAfter Time after which a record is dead-lettered if its failures look
-	 * like an outage. Pauses of the queue do not count.
+	 * like an outage. Pauses of the queue do not count. If an ordered queue has no
+	 * 'max-attempts', this time applies to all failures. Like 'max-attempts', it has no
+	 * default there.
 	 * @param giveUpOnTenants Whether 'give-up-after' also applies while a tenant is
-	 * paused alone. Otherwise its records wait until it is back.
+	 * paused alone, by default an hour in any queue. Otherwise its records wait until it
+	 * is back.
 	 * @param outageFor Exception classes that indicate an outage, in addition to the
 	 * built-in ones.
 	 * @param dlqFor Exception classes after which a record is dead-lettered without a
 	 * retry.
 	 * @param sideTopic Name of the side topic, for unsettled records that would block a
 	 * partition. '{topic}' is replaced by the source topic, '{id}' by the queue id. With
-	 * 'none', such records are dead-lettered.
+	 * 'none', such records are dead-lettered, unless they hold their key.
 	 * @param crashSearch Whether repeated crashes start a search for a record that kills
 	 * the process. Without it, such a record runs again after each restart.
 	 * @param rule Who decides what happens to a failed record. For adopted listeners, the

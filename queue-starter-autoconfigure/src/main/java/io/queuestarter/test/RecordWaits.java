@@ -18,12 +18,16 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Says what a record waits for, in the failure of a wait that has reached its limit.
  */
 final class RecordWaits {
+
+	private static final String WHY_HELD = " (the queue is ordered, so the record " + FailureRule.HOLDS_KEY
+			+ "; for a dead letter, reject it, or set retry.max-attempts, or for an outage retry.give-up-after)";
 
 	private RecordWaits() {
 	}
@@ -105,7 +109,8 @@ final class RecordWaits {
 		WaitReason reason = OpenRecord.waitOf(delivery);
 		String error = delivery.lastError();
 		return "waits for " + ((reason != null) ? reason.text() : "the result of its handler")
-				+ ((error != null) ? ", after " + error : "");
+				+ ((error != null) ? ", after " + error : "")
+				+ (FailureRule.HOLDS_KEY.equals(delivery.lastDecision()) ? WHY_HELD : "");
 	}
 
 	private static String whyNotAdmitted(Queue queue, TopicPartition partition) {

@@ -9,6 +9,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.SpringCaches;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,6 +41,22 @@ class OrderedSettingsTests {
 			.run((context) -> assertThat(
 					settings(context).lanes().served().get("test").properties().dispatch().tenantHeader())
 				.isEqualTo(ofLane));
+	}
+
+	@ParameterizedTest
+	@Cases(value = "listeners.ledger.timeout=5s, true, none, none",
+			variants = { "defaults.retry.max-attempts=10, true, 10, none",
+					"defaults.retry.give-up-after=1h, false, none, PT1H",
+					"listeners.ledger.dlq.enabled=false, false, 10, PT1H",
+					"listeners.ledger.ordering=unordered, false, 10, PT1H" })
+	void retryLimitsHaveNoDefaultWhereKeysAreHeld(String setting, boolean holds, String attempts, String time) {
+		this.runner.withPropertyValues("kafka-queue." + setting).run((context) -> {
+			assertThat(settings(context).holdsKeys()).isEqualTo(holds);
+			assertThat(settings(context).effectiveOrigins())
+				.extractingByKeys("retry.max-attempts", "retry.give-up-after")
+				.extracting(QueueSettings.Origin::value)
+				.containsExactly(attempts, time);
+		});
 	}
 
 	private static QueueSettings settings(ApplicationContext context) {

@@ -5,14 +5,17 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
 /**
  * The rules that a record is dead-lettered after {@code max-attempts} or
- * {@code give-up-after}, and not before. They count what the handlers saw, and never ask
- * the queue for its own counts. The numbers are those of start/failures.md.
+ * {@code give-up-after}, and not before. So a key has no gap that nobody has asked for.
+ * They count what the handlers saw, and never ask the queue for its own counts. The
+ * numbers are those of start/failures.md.
  */
 final class AttemptRules {
 
@@ -51,7 +54,7 @@ final class AttemptRules {
 		Failures known = this.failures.get(trip);
 		if (known != null && known.rebalances == this.world.kafka.rebalances && trip.causesToRepeat == 0
 				&& !trip.isMerged) {
-			this.rules.require(known.countedFaults < retry(trip).maxAttempts(),
+			this.rules.require(known.countedFaults < limits(trip).attempts(),
 					"Attempts: %s runs again after %d failures", trip, known.countedFaults);
 			this.rules.require(!known.isOverdue, "Attempts: %s runs again after give-up-after", trip);
 		}
@@ -67,9 +70,14 @@ final class AttemptRules {
 	void failed(Handler.Run run, Kind kind) {
 		Trip trip = run.trip();
 		long now = this.world.millis();
-		QueueProperties.Retry retry = retry(trip);
+		Limits limits = limits(trip);
 		Failures known = this.failures.computeIfAbsent(trip, (absent) -> new Failures(now));
-		known.add(kind, retry);
+		if (trip.isUnreadable && !(holdsKey(trip) && !trip.isMerged)) {
+			// Rule 1 needs no attempts.
+			known.wasUnreadable = true;
+			return;
+		}
+		known.add(kind, limits);
 		if (kind == Kind.TIMEOUT) {
 			this.timedOut.add(trip);
 		}
@@ -93,20 +101,36 @@ final class AttemptRules {
 		}
 		if (kind != Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
 			known.countedFaults++;
+			known.isOverdue |= limits.isTimeAlone() && isPastTime(known, limits);
 		}
-		if (kind == Kind.OUTAGE) {
-			noteOutage(known, retry, exemption);
+		if (kind == Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
+			known.isOverdue = ++known.countedOutages >= limits.attemptsInOutage() && isPastTime(known, limits);
 		}
 	}
 
-	private void noteOutage(Failures known, QueueProperties.Retry retry, String exemption) {
-		// The time of an operator's pause does not count either. A second covers the
-		// steps.
-		long limit = this.world.millis() - retry.giveUpAfter().toMillis() - 1_000;
-		boolean isPastLimit = Math.max(known.countedSince, this.world.operator.lastPaused()) < limit;
-		if (this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
-			known.isOverdue = ++known.countedOutages >= retry.maxAttempts() && isPastLimit;
-		}
+	/** The time of an operator's pause does not count. A second covers the steps. */
+	private boolean isPastTime(Failures known, Limits limits) {
+		return this.world.millis() - Math.max(known.countedSince, this.world.operator.lastPaused()) - 1_000 > limits
+			.millis();
+	}
+
+	/** start/failures.md, "In an ordered queue". */
+	private boolean holdsKey(Trip trip) {
+		QueueProperties settings = this.rules.lane(trip).properties();
+		return settings.isOrdered() && settings.dlq().enabled();
+	}
+
+	/** In an ordered queue, only the limits that are set count. */
+	private Limits limits(Trip trip) {
+		QueueSettings lane = this.rules.lane(trip);
+		Predicate<String> counts = (key) -> !holdsKey(trip) || trip.isMerged || lane.isSetFor(trip.lane, key);
+		return new Limits(counts.test("retry.max-attempts") ? retry(trip).maxAttempts() : Integer.MAX_VALUE,
+				counts.test("retry.give-up-after") ? retry(trip).giveUpAfter().toMillis() : Long.MAX_VALUE);
+	}
+
+	/** Whether no number of attempts ends the failures of a bad record. */
+	boolean isHeld(Trip trip) {
+		return limits(trip).attempts() == Integer.MAX_VALUE;
 	}
 
 	/** A batch has timed out. That counts for no record, but may start a pause. */
@@ -124,14 +148,19 @@ final class AttemptRules {
 	}
 
 	void deadLettered(Trip trip, String reason) {
-		// Rule 1 needs no attempts. Accounts judges crashes and commands.
-		if (trip.isUnreadable || !this.rules.coverage.appliesUnless(Coverage.Rule.LEAST_ATTEMPTS,
+		Failures known = this.failures.getOrDefault(trip, new Failures(Trip.NEVER));
+		// Accounts judges crashes and commands.
+		if (known.wasUnreadable || !this.rules.coverage.appliesUnless(Coverage.Rule.LEAST_ATTEMPTS,
 				List.of("crash", "operator").contains(reason), reason)) {
 			return;
 		}
-		Failures known = this.failures.getOrDefault(trip, new Failures(Trip.NEVER));
-		boolean hasGivenUp = known.outages + known.timeouts >= known.leastAttempts
-				&& this.world.millis() + this.world.faults.clockErrorMillis() - known.first >= known.leastGiveUpMillis;
+		this.rules.require(
+				known.leastAttempts < Integer.MAX_VALUE || known.leastGiveUpMillis < Long.MAX_VALUE
+						|| isGivenUpWithItsTenant(trip),
+				"No gap: %s is dead-lettered as %s, although nobody has asked for that", trip, reason);
+		boolean isLate = this.world.millis() + this.world.faults.clockErrorMillis()
+				- known.first >= known.leastGiveUpMillis;
+		boolean hasGivenUp = isLate && (known.hadTimeAlone || known.outages + known.timeouts >= known.leastAttempts);
 		// operate/dead-letters.md: a merged record goes back without waiting for an
 		// outage to
 		// end.
@@ -141,11 +170,13 @@ final class AttemptRules {
 		// concepts/order.md, "When many keys fail": a pause allows few attempts.
 		boolean endsAPause = pausesForKeys(trip) && known.faults > 0
 				&& this.world.millis() - known.first >= known.leastGiveUpMillis;
-		this.rules.require(
-				reason.equals("outage") ? hasGivenUp || isGivenUpWithItsTenant(trip)
-						: faults >= known.leastAttempts || endsAnOutage || endsAPause,
-				"Attempts: %s is dead-lettered as %s after %d faults, %d timeouts and %d outages", trip, reason,
-				known.faults, known.timeouts, known.outages);
+		this.rules
+			.require(
+					reason.equals("outage") ? hasGivenUp || isGivenUpWithItsTenant(trip)
+							: faults >= known.leastAttempts || endsAnOutage || endsAPause
+									|| (isLate && known.hadTimeAlone),
+					"Attempts: %s is dead-lettered as %s after %d faults, %d timeouts and %d outages", trip, reason,
+					known.faults, known.timeouts, known.outages);
 	}
 
 	/** Whether a record has met an outage for as long as {@code give-up-after}. */
@@ -212,6 +243,19 @@ final class AttemptRules {
 
 	}
 
+	/** The retry limits that count for a record. The highest value means none. */
+	private record Limits(int attempts, long millis) {
+
+		boolean isTimeAlone() {
+			return this.attempts == Integer.MAX_VALUE && this.millis < Long.MAX_VALUE;
+		}
+
+		int attemptsInOutage() {
+			return isTimeAlone() ? 1 : this.attempts;
+		}
+
+	}
+
 	/** The failures of one record. */
 	private static final class Failures {
 
@@ -241,16 +285,23 @@ final class AttemptRules {
 
 		boolean isOverdue;
 
+		/** Whether it has failed while give-up-after was the only limit. */
+		boolean hadTimeAlone;
+
+		/** Whether it was unreadable where that is not retried. */
+		boolean wasUnreadable;
+
 		Failures(long first) {
 			this.first = first;
 		}
 
-		void add(Kind kind, QueueProperties.Retry limits) {
+		void add(Kind kind, Limits limits) {
 			this.faults += (kind == Kind.FAULT) ? 1 : 0;
 			this.outages += (kind == Kind.OUTAGE) ? 1 : 0;
 			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
-			this.leastAttempts = Math.min(this.leastAttempts, limits.maxAttempts());
-			this.leastGiveUpMillis = Math.min(this.leastGiveUpMillis, limits.giveUpAfter().toMillis());
+			this.leastAttempts = Math.min(this.leastAttempts, limits.attempts());
+			this.leastGiveUpMillis = Math.min(this.leastGiveUpMillis, limits.millis());
+			this.hadTimeAlone |= limits.isTimeAlone();
 		}
 
 		void restart(int currentRebalances, long now) {

@@ -86,7 +86,7 @@ class DefaultRetryTests {
 		Setup setup = new Setup();
 		Setup changed = switch (kind) {
 			case "batches" -> setup.withBatches(50);
-			case "ordered" -> setup.with("ordering", "key");
+			case "ordered" -> setup.with("ordering", "key").with("retry.max-attempts", 10);
 			case "lanes" -> setup.withLanes();
 			case "small window" -> setup.with("ledger.capacity", 100);
 			case "tenants" -> setup.with("dispatch.tenant-header", "tenant");

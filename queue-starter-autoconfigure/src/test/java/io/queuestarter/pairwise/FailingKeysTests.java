@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.view.report.verdict.Verdict;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +26,7 @@ class FailingKeysTests {
 	@ParameterizedTest
 	@CsvSource({ "1,plain", "2,plain", "1,batches", "1,circuit keys" })
 	void badReleaseWritesNoLetter(int instances, String feature) {
-		Setup setup = new Setup().with("ordering", "key").on(instances, 2);
+		Setup setup = ordered().on(instances, 2);
 		start(switch (feature) {
 			case "batches" -> setup.withBatches(20);
 			case "circuit keys" -> setup.with("circuit-breaker.key-header", "tenant");
@@ -116,22 +117,39 @@ class FailingKeysTests {
 		assertThat(letters()).isEqualTo(100);
 	}
 
-	@Test
-	void recordsThatAreRefusedAtOnceDoNotCount() {
+	/** Nothing succeeds after the first second, so no success ends their failures. */
+	@ParameterizedTest
+	@Cases(value = "0", variants = "100")
+	void keysThatFirstFailedBesideSuccessesStartNoPause(long millis) {
 		start(ordered());
-		this.world.send(30, (trip, number) -> {
-			trip.key = "refused-" + number;
-			trip.isUnreadable = true;
+		this.world.send(300, (trip, number) -> {
+			trip.key = "account-" + number;
+			trip.isPoison = number % 25 == 3;
+			trip.millis = trip.isPoison ? 0 : millis;
 		});
-		sendBad(1, 1);
 
 		this.world.finish(17_000);
 
-		assertThat(letters()).isEqualTo(31);
+		assertThat(letters()).isEqualTo(12);
+	}
+
+	@Test
+	void wrongDeserializerWritesNoLetter() {
+		start(ordered());
+		List<Trip> trips = this.world.send(30, (trip, number) -> {
+			trip.key = "account-" + number;
+			trip.isUnreadable = true;
+		});
+
+		this.world.run(30_000);
+		trips.forEach((trip) -> trip.isUnreadable = false);
+		this.world.finish(10_000);
+
+		assertThat(letters()).isZero();
 	}
 
 	private static Setup ordered() {
-		return new Setup().with("ordering", "key");
+		return new Setup().with("ordering", "key").with("retry.max-attempts", 10);
 	}
 
 	private void start(Setup setup) {

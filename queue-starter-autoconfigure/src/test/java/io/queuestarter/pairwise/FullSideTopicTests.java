@@ -135,7 +135,7 @@ class FullSideTopicTests {
 
 	@Test
 	void orderedQueueRunsScheduledRecordsAndMergedLettersOfOtherKeys() {
-		start(new Setup().with("ordering", "key"));
+		start(new Setup().with("ordering", "key").with("retry.max-attempts", 10));
 		Trip letter = this.world.send(1, (trip, number) -> trip.isPoison = true).get(0);
 		List<Trip> scheduled = schedule(60_000);
 		List<Trip> failing = sendFailing(40, (trip) -> {

@@ -294,7 +294,7 @@ final class Handler {
 			each.setStackTrace(TRACE);
 		}
 		this.world.history.add(run.trip(), "fails with %s", error);
-		if (!run.isOver() && !run.trip().isUnreadable) {
+		if (!run.isOver()) {
 			this.world.rules.attempts.failed(run,
 					(error instanceof IOException) ? AttemptRules.Kind.OUTAGE : AttemptRules.Kind.FAULT);
 		}

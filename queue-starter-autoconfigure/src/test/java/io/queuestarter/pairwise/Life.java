@@ -10,6 +10,9 @@ final class Life {
 
 	private static final long GIVE_UP_MILLIS = 180_000;
 
+	/** Longer than ten attempts, and than each {@code give-up-after} that is drawn. */
+	private static final long REPAIR_MILLIS = 70_000;
+
 	private static final long BACKLOG_CALL_MILLIS = 700;
 
 	final World world;
@@ -63,6 +66,7 @@ final class Life {
 			});
 		}
 		this.world.later(GIVE_UP_MILLIS, this::giveUpPaused);
+		this.world.later(REPAIR_MILLIS, this::repairHeld);
 		this.world.runUntil(LONGEST_MILLIS, this.world::isPlanOver);
 		finish();
 		if (this.scenario.endsWithBacklog) {
@@ -102,6 +106,18 @@ final class Life {
 			this.world.rules.outcomes.atRest();
 			this.world.rules.requireKept();
 		}
+	}
+
+	/** A bad record holds its key until the handler can process it. */
+	private void repairHeld() {
+		for (Trip trip : this.world.trips) {
+			if (!trip.isFinished() && this.world.rules.attempts.isHeld(trip)) {
+				trip.isPoison = false;
+				trip.isUnreadable = false;
+				trip.looksLikeOutage = false;
+			}
+		}
+		this.world.later(REPAIR_MILLIS, this::repairHeld);
 	}
 
 	/**

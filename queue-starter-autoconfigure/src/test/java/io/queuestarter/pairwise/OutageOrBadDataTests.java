@@ -27,7 +27,10 @@ class OutageOrBadDataTests {
 	@ParameterizedTest
 	@Cases(value = { "unordered", "key" }, variants = "partition")
 	void unreadableRecordsHoldUpNobody(String ordering) {
-		World world = new Setup().with("ordering", ordering).start();
+		// An ordered queue retries an unreadable record up to its limit.
+		World world = new Setup().with("ordering", ordering)
+			.with("retry.max-attempts", ordering.equals("unordered") ? 10 : 1)
+			.start();
 		world.step = 1;
 		List<Trip> bad = world.send(Effort.of(1_000, 30_000), (trip, number) -> trip.isUnreadable = true);
 		List<Trip> good = world.send(20, (trip, number) -> trip.key = "card" + number);
@@ -106,7 +109,7 @@ class OutageOrBadDataTests {
 
 	@Test
 	void recordsThatHangInEveryKeyAreDeadLettered() {
-		World world = new Setup().with("ordering", "key").start();
+		World world = new Setup().with("ordering", "key").with("retry.max-attempts", 10).start();
 		world.isWatched = false;
 		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
 		List<Trip> trips = world.send(1_200, (trip, number) -> {
@@ -122,7 +125,7 @@ class OutageOrBadDataTests {
 
 	@Test
 	void recordsThatHangOneAfterAnotherAreDeadLettered() {
-		World world = new Setup().with("ordering", "partition").start();
+		World world = new Setup().with("ordering", "partition").with("retry.max-attempts", 10).start();
 		world.isWatched = false;
 		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
 		List<Trip> trips = world.send(100, (trip, number) -> trip.service = (number < 6) ? never : null);
@@ -208,7 +211,7 @@ class OutageOrBadDataTests {
 
 	@Test
 	void recordThatFailsAloneDoesNotStopItsPartitionForGood() {
-		World world = new Setup().with("ordering", "partition").start();
+		World world = new Setup().with("ordering", "partition").with("retry.give-up-after", "1h").start();
 		world.step = 1_000;
 		world.down.add("a");
 		List<Trip> trips = world.send(3, (trip, number) -> trip.tenant = (number < 2) ? "a" : "b");

@@ -115,7 +115,7 @@ class RetryAllTests {
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void orderedQueueNeedsNoCommandAfterARestart(boolean isMerged) {
-		this.world = new Setup().with("ordering", "key").start();
+		this.world = new Setup().with("ordering", "key").with("retry.max-attempts", 4).start();
 		this.world.isWatched = false;
 		Trip trip = this.world.send(1, (sent, number) -> {
 			sent.isUnreadable = isMerged;

@@ -200,7 +200,7 @@ class ElementValidationTests {
 			take(trips.stream().map(ConsumerRecord::value).toList());
 		}
 
-		@QueueListener(id = "ordered", topics = "ordered", groupId = "ordered", ordering = "key")
+		@QueueListener(id = "ordered", topics = "ordered", groupId = "ordered", ordering = "key", maxAttempts = "1")
 		void ordered(@Valid List<Trip> trips) {
 			take(trips);
 		}

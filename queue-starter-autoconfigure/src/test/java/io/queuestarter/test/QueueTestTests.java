@@ -95,7 +95,7 @@ class QueueTestTests {
 			throw new QueueRejectException("The code is too old to send");
 		}
 
-		@QueueListener(id = "ledger", topics = "entries", groupId = "ledger", ordering = "key")
+		@QueueListener(id = "ledger", topics = "entries", groupId = "ledger", ordering = "key", maxAttempts = "2")
 		void book(Trip trip) {
 			charge(trip);
 		}

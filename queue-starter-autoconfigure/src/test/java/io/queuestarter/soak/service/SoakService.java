@@ -72,7 +72,8 @@ public class SoakService {
 		});
 	}
 
-	@QueueListener(id = Workload.ORDERED, topics = Workload.ORDERED, groupId = Workload.ORDERED, ordering = "key")
+	@QueueListener(id = Workload.ORDERED, topics = Workload.ORDERED, groupId = Workload.ORDERED, ordering = "key",
+			maxAttempts = "10")
 	void ordered(String number, QueueContext context) throws InterruptedException {
 		call(Workload.ORDERED, number, context.mergeCount(),
 				(parsed) -> failAsPlanned(Workload.ORDERED, parsed, context));

@@ -52,7 +52,7 @@ public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nulla
 				queue.figures().pollProblem(), queue.figures().commitProblem(),
 				QueueControl.of(queue).commands().pauses(), findings, queue.figures().circuitStates(),
 				queue.servedLanes().stream().map(LaneDetail::of).toList(), queue.figures().leaked(),
-				queue.settings().origins(),
+				queue.settings().effectiveOrigins(),
 				queue.partitions()
 					.stream()
 					.map((view) -> PartitionDetail.of(view, queue.state() == QueueState.PAUSED))

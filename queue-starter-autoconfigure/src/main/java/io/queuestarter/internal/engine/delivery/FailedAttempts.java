@@ -51,6 +51,9 @@ public final class FailedAttempts {
 
 	private boolean wasThrottled;
 
+	/** Volatile; read when a trial is chosen. */
+	private volatile boolean isHeld;
+
 	/** Whether the last attempt does not count. */
 	private boolean uncounted;
 
@@ -120,7 +123,8 @@ public final class FailedAttempts {
 		this.lastMessage = null;
 	}
 
-	long firstStartNanos() {
+	/** Start of the first attempt that has failed here; valid unless it is empty. */
+	public long firstStartNanos() {
 		return this.firstStartNanos;
 	}
 
@@ -147,6 +151,21 @@ public final class FailedAttempts {
 		long first = Objects.requireNonNullElse(this.firstFaultNanos, nowNanos);
 		this.firstFaultNanos = first;
 		return nowNanos - first;
+	}
+
+	/** Whether {@link #nanosSinceFirstFault} has noted an exception. */
+	public boolean hasFault() {
+		return this.firstFaultNanos != null;
+	}
+
+	/** Notes whether the record has failed so often that it may hold its key for days. */
+	public void held(boolean isHeldNow) {
+		this.isHeld = isHeldNow;
+	}
+
+	/** Whether its retries must give way to the records of other keys. */
+	public boolean isHeld() {
+		return this.isHeld;
 	}
 
 	public int faults() {

@@ -92,6 +92,15 @@ public record FailureClassifier(ExceptionTypes exceptions) {
 	}
 
 	/**
+	 * Whether the application wants a letter for the exception of an unreadable record:
+	 * its deserializer or converter has rejected the record, or {@code dlq-for} applies.
+	 */
+	boolean asksForLetter(Throwable error) {
+		return ownExceptionIn(error) instanceof QueueRejectException
+				|| this.exceptions.reasonOf(error) == DeadLetterReason.NOT_RETRYABLE;
+	}
+
+	/**
 	 * The outermost of the queue's own exceptions among the causes, or null. The search
 	 * ends at an exception in {@code dlq-for}. It also ends at a busy resource, whose
 	 * cause may be the failure of another record.

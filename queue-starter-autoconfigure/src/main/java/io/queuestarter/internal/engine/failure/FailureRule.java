@@ -17,8 +17,9 @@ import io.queuestarter.internal.engine.outage.Scope;
  * <p>
  * With 10 attempts and a {@code giveUpAfter} of an hour, an ordinary exception
  * dead-letters the record at its tenth failure, and an outage exception only after the
- * hour. Failures do not count while the service is busy, overloaded or paused. The
- * guide's page "Failures in detail" shows the rule as a picture. <em>Immutable.</em>
+ * hour. Failures do not count while the service is busy, overloaded or paused. In an
+ * ordered queue, a limit may count only if it is set; see {@link Holding}. The guide's
+ * page "Failures in detail" shows the rule as a picture. <em>Immutable.</em>
  *
  * @param maxAttempts attempts before a record is dead-lettered
  * @param giveUpAfter minimum time that a record is retried if its failures look like an
@@ -30,6 +31,14 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 
 	/** The reason of {@link Action#KEEP}. */
 	public static final String NO_DEAD_LETTER_TOPIC = "not dead-lettered: dlq.enabled is false";
+
+	/** The reason to retry a record for which no limit counts. */
+	public static final String HOLDS_KEY = "holds its key until it succeeds";
+
+	private static final String TIME_HAS_PASSED = "retry.give-up-after has passed";
+
+	/** As many as other queues allow by default. */
+	private static final int FAILURES_UNTIL_HELD = 10;
 
 	/**
 	 * If so many keys of an ordered queue hang at once, their service is assumed to be
@@ -58,30 +67,43 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		}
 		// Throttling lowers the limit. So do refusals that have lasted long enough to
 		// count as an outage, which have a scope below the lane.
-		boolean lowersLimit = failure.isThrottled() || evidence.scope() != Scope.LANE
-				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK);
+		boolean lowersLimit = !isHeld(history) && (failure.isThrottled() || evidence.scope() != Scope.LANE
+				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK));
 		if (history.isInFailedBatch()) {
 			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit,
 					"not counted: its whole batch has failed, so it runs alone");
 		}
 		Count count = countOf(failure.kind(), evidence.state());
-		String finalReason = reasonNotToRetry(failure.kind(), evidence.state());
+		// A merged letter keeps the default limits, so that its job ends.
+		Holding limits = history.isMerged() ? Holding.OFF : this.holding;
+		String finalReason = reasonNotToRetry(failure, evidence.state(), limits);
 		if (finalReason != null) {
 			return giveUp(count, lowersLimit, finalReason, hasDeadLetterTopic);
 		}
-		if (evidence.state() == State.PAUSED && evidence.keys() != null && !this.giveUpAfter.isZero()
-				&& isOverdue(evidence.keys())) {
-			return giveUp(count, lowersLimit, "retry.give-up-after has passed", hasDeadLetterTopic);
+		Evidence.Keys keys = evidence.keys();
+		if (evidence.state() == State.PAUSED && keys != null && !this.giveUpAfter.isZero() && isOverdue(keys)) {
+			return giveUp(count, lowersLimit, TIME_HAS_PASSED, hasDeadLetterTopic);
 		}
-		if (!areRetriesExhausted(count, history)) {
-			return new Decision(Action.RETRY, count, lowersLimit, reasonToRetry(count, evidence.state()));
-		}
-		if (doAllFail(evidence) || (evidence.keys() != null && isHandlerBroken(evidence.keys()))) {
+		boolean isAtLimit = isAtLimit(count, history, limits);
+		// An outage also pauses a queue that would write no letter.
+		if (((isAtLimit || isAtLimit(count, history, Holding.OFF)) && doAllFail(evidence))
+				|| (isAtLimit && keys != null && isHandlerBroken(keys))) {
 			return new Decision(Action.PAUSE, count, lowersLimit, "not dead-lettered: the other records fail, too");
 		}
-		return giveUp(count, lowersLimit,
-				(count == Count.AS_OUTAGE) ? "retry.give-up-after has passed" : "retry.max-attempts is reached",
-				hasDeadLetterTopic);
+		if (isAtLimit) {
+			return giveUp(count, lowersLimit, (count == Count.AS_FAULT && limits.limitsAttempts())
+					? "retry.max-attempts is reached" : TIME_HAS_PASSED, hasDeadLetterTopic);
+		}
+		return new Decision(Action.RETRY, count, lowersLimit, reasonToRetry(count, evidence.state(), limits));
+	}
+
+	/**
+	 * Whether a record has failed so often that it may hold its key for days. Its further
+	 * failures say nothing about the load of its service.
+	 */
+	public boolean isHeld(RecordHistory history) {
+		return history.faults() + history.outages() >= FAILURES_UNTIL_HELD && !history.isMerged()
+				&& !(this.holding.limitsAttempts() && this.holding.limitsTime());
 	}
 
 	private static Decision giveUp(Count count, boolean lowersLimit, String reason, boolean hasDeadLetterTopic) {
@@ -100,28 +122,36 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	/**
 	 * Why a record is dead-lettered at once, or null if it may be retried. In an outage
 	 * pause, even an exception that is not retryable is retried, because the outage may
-	 * have caused it.
+	 * have caused it. An unreadable record holds its key, because a schema registry or a
+	 * new release may soon make it readable.
 	 */
-	private static @Nullable String reasonNotToRetry(Kind kind, State state) {
-		return switch (kind) {
+	private @Nullable String reasonNotToRetry(AttemptFailure failure, State state, Holding limits) {
+		return switch (failure.kind()) {
 			case REJECTED -> "the handler has rejected it";
-			case UNREADABLE -> "it cannot be read";
+			case UNREADABLE ->
+				(!limits.applies() || classifier().asksForLetter(failure.error())) ? "it cannot be read" : null;
 			case NOT_RETRYABLE ->
 				(state != State.PAUSED && state != State.MAY_PAUSE) ? "its exception is not retried" : null;
 			default -> null;
 		};
 	}
 
-	private boolean areRetriesExhausted(Count count, RecordHistory history) {
+	private boolean isAtLimit(Count count, RecordHistory history, Holding limits) {
+		boolean isLate = limits.limitsTime() && history.failingFor().compareTo(this.giveUpAfter) >= 0;
 		return switch (count) {
-			case AS_FAULT -> history.faults() + 1 >= this.maxAttempts;
-			case AS_OUTAGE ->
-				history.outages() + 1 >= this.maxAttempts && history.failingFor().compareTo(this.giveUpAfter) >= 0;
+			case AS_FAULT -> limits.limitsAttempts() ? history.faults() + 1 >= this.maxAttempts : isLate;
+			case AS_OUTAGE -> isLate && (!limits.limitsAttempts() || history.outages() + 1 >= this.maxAttempts);
 			case NOT_COUNTED, NO_ATTEMPT -> false;
 		};
 	}
 
-	private static String reasonToRetry(Count count, State state) {
+	private static String reasonToRetry(Count count, State state, Holding limits) {
+		if (count == Count.AS_FAULT && !limits.limitsAttempts()) {
+			return limits.limitsTime() ? "counted towards retry.give-up-after" : HOLDS_KEY;
+		}
+		if (count == Count.AS_OUTAGE && !limits.limitsTime()) {
+			return HOLDS_KEY;
+		}
 		return switch (state) {
 			case PAUSED, WAS_PAUSED -> "not counted: it ran during an outage pause";
 			case MAY_PAUSE -> "not counted: the other records fail, too";
@@ -152,9 +182,9 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		return many != null && many.compareTo(keys.recordFailingFor().dividedBy(2)) >= 0 && !isOverdue(keys);
 	}
 
-	/** The records may be bad after all, so such a pause holds none of them for ever. */
+	/** The records may be bad after all, so such a pause ends at the time limit. */
 	private boolean isOverdue(Evidence.Keys keys) {
-		return keys.recordFailingFor().compareTo(this.giveUpAfter) >= 0;
+		return this.holding.limitsTime() && keys.recordFailingFor().compareTo(this.giveUpAfter) >= 0;
 	}
 
 }

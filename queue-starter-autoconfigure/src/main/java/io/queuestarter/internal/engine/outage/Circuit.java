@@ -78,9 +78,6 @@ public final class Circuit {
 
 	/** Reports a successful attempt. */
 	public void succeeded(@Nullable String tenant, long startedNanos, long nowNanos) {
-
-		this.failingKeys.succeeded();
-		this.context.failingKeys().succeeded();
 		this.ofAll.succeeded(startedNanos, nowNanos);
 		OutagePause own = this.ofTenants.find(tenant);
 		if (own != null) {
@@ -111,10 +108,22 @@ public final class Circuit {
 		return this.context.settings().pausesForKeys();
 	}
 
-	/** Reports the key of a record that has failed with an ordinary exception. */
-	public void keyFailed(Object orderKey, long nowNanos) {
-		this.failingKeys.failed(orderKey, laneNanos(nowNanos));
-		this.context.failingKeys().failed(orderKey, laneNanos(nowNanos));
+	/**
+	 * Reports the key of a record that has thrown its first ordinary exception. It does
+	 * not count if a later call has succeeded.
+	 * @param startNumber orders the calls that began at the same time
+	 */
+	public void keyFailed(Object orderKey, long startedNanos, long startNumber, long nowNanos) {
+		if (this.ofAll.hasNoSuccessSince(startedNanos)) {
+			this.failingKeys.failed(orderKey, startedNanos, startNumber, laneNanos(nowNanos));
+			this.context.failingKeys().failed(orderKey, startedNanos, startNumber, laneNanos(nowNanos));
+		}
+	}
+
+	/** Forgets the keys whose failed call began before one that has succeeded. */
+	public void keySucceeded(long startedNanos, long startNumber) {
+		this.failingKeys.succeeded(startedNanos, startNumber);
+		this.context.failingKeys().succeeded(startedNanos, startNumber);
 	}
 
 	/**

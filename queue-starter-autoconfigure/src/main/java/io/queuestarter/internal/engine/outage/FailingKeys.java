@@ -1,23 +1,27 @@
 package io.queuestarter.internal.engine.outage;
 
-import java.util.HashSet;
-import java.util.Set;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 /**
- * The keys of an ordered queue that have failed since the last success. Only one record
- * of each key can fail at a time, so a broken handler may never reach the 200 records of
- * a {@link FailureRow}. Retries count, too, because a call that was running when the
- * handler broke may succeed after the first failures. <em>Thread-safe.</em>
+ * The keys of an ordered queue that have begun to fail since the last success. Only one
+ * record of each key can fail at a time, so a broken handler may never reach the 200
+ * records of a {@link FailureRow}. <em>Thread-safe.</em>
+ * <p>
+ * Calls count in the order of their starts. A call that was running when the handler
+ * broke may succeed after the first failures, and so does not end them.
  */
 final class FailingKeys {
 
 	/** So many keys are unlikely to have a bad record each. */
 	private static final int MANY = 10;
 
+	/** The latest keys, because a success removes the earliest first. */
 	@GuardedBy("this")
-	private final Set<Object> keys = new HashSet<>();
+	private final Map<Object, Start> keys = new LinkedHashMap<>();
 
 	/** Volatile, so that a success needs no lock. */
 	private volatile boolean isEmpty = true;
@@ -25,13 +29,14 @@ final class FailingKeys {
 	@GuardedBy("this")
 	private long sinceNanos;
 
-	synchronized void failed(Object key, long nowNanos) {
+	synchronized void failed(Object key, long startedNanos, long startNumber, long nowNanos) {
 		if (this.keys.isEmpty()) {
 			this.sinceNanos = nowNanos;
 			this.isEmpty = false;
 		}
-		if (this.keys.size() < MANY) {
-			this.keys.add(key);
+		this.keys.put(key, new Start(startedNanos, startNumber));
+		if (this.keys.size() > MANY) {
+			this.keys.values().remove(Collections.min(this.keys.values()));
 		}
 	}
 
@@ -40,15 +45,26 @@ final class FailingKeys {
 		return (this.keys.size() >= MANY) ? nowNanos - this.sinceNanos : -1;
 	}
 
-	void succeeded() {
+	void succeeded(long startedNanos, long startNumber) {
 		if (!this.isEmpty) {
-			clear();
+			forgetBefore(new Start(startedNanos, startNumber));
 		}
 	}
 
-	private synchronized void clear() {
-		this.keys.clear();
-		this.isEmpty = true;
+	private synchronized void forgetBefore(Start success) {
+		this.keys.values().removeIf((failure) -> failure.compareTo(success) < 0);
+		this.isEmpty = this.keys.isEmpty();
+	}
+
+	/** The start of a call. The number decides if the clock has not moved. */
+	private record Start(long nanos, long number) implements Comparable<Start> {
+
+		@Override
+		public int compareTo(Start other) {
+			return (this.nanos != other.nanos) ? Long.signum(this.nanos - other.nanos)
+					: Long.compare(this.number, other.number);
+		}
+
 	}
 
 }

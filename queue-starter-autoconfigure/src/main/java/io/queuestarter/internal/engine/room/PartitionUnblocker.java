@@ -265,10 +265,11 @@ public final class PartitionUnblocker {
 		// Without a side topic, only a dead letter can free the partition. A record that
 		// is not at fault is spared: it has had no attempt, is paused, or was only
 		// refused by a busy service. So is a record whose listener's error handler
-		// decides about failures.
+		// decides about failures, and one that holds its key.
 		if (!routes.sideTopics().areConfigured()) {
-			boolean mayDeadLetter = !lane.settler().listenerDecisions().decidesFailures() && attempt != null
-					&& !attempt.outagePause().isPaused() && !lane.dispatcher().isPaused()
+			boolean mayDeadLetter = !lane.settler().listenerDecisions().decidesFailures()
+					&& !lane.settler().holding().applies() && attempt != null && !attempt.outagePause().isPaused()
+					&& !lane.dispatcher().isPaused()
 					&& !(delivery.hasFailed() && delivery.failedAttempts().isOnlyRefused());
 			return (isSource && mayDeadLetter) ? routes.deadLetter(delivery) : null;
 		}

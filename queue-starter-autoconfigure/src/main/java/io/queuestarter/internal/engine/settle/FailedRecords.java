@@ -43,6 +43,9 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 
 	private static final Duration SHORTEST_AFTER_REFUSAL = Duration.ofMillis(100);
 
+	/** Retries without a delay would take a processor for as long as a key is held. */
+	private static final Duration SHORTEST_WHILE_HELD = Duration.ofMillis(100);
+
 	private static final Duration LONGEST_FOR_RESOURCE = Duration.ofSeconds(5);
 
 	boolean canDeadLetter(Attempt attempt) {
@@ -130,7 +133,8 @@ record FailedRecords(Backoff backoff, RetryBudget budget, ParkedRecords parkedRe
 		Duration usual = (asked != null) ? asked : this.backoff.after(failuresOf(attempt));
 		RequestState request = attempt.request();
 		Duration ofEndpoint = (request != null) ? request.delay() : null;
-		return within(usual, (ofEndpoint != null) ? withinBusyLimits(ofEndpoint) : Duration.ZERO, LONGEST_DELAY);
+		Duration shortest = attempt.delivery().failedAttempts().isHeld() ? SHORTEST_WHILE_HELD : Duration.ZERO;
+		return within(usual, (ofEndpoint != null) ? withinBusyLimits(ofEndpoint) : shortest, LONGEST_DELAY);
 	}
 
 	/**

@@ -92,6 +92,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			this.listenerDecisions.retryWithoutEnd(attempt, failure);
 			return;
 		}
+		attempt.delivery().failedAttempts().held(this.rule.isHeld(history));
 		ServiceHealth.Noted noted = this.health.failed(attempt, failure, history, nowNanos);
 		Evidence evidence = this.health.evidence(attempt, failure, history, noted, nowNanos);
 		Decision decision = this.rule.decide(failure, history, evidence, this.failedRecords.canDeadLetter(attempt));

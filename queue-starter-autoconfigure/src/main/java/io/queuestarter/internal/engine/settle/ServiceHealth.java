@@ -17,6 +17,7 @@ import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.Evidence;
 import io.queuestarter.internal.engine.failure.Evidence.State;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.failure.RecordHistory;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.FailedCall;
@@ -55,7 +56,11 @@ final class ServiceHealth {
 
 	private final HangingKeys hangingOrderKeys = new HangingKeys();
 
-	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals) {
+	private final Holding holding;
+
+	ServiceHealth(Dispatcher<Delivery> dispatcher, ConcurrencyLimit concurrencyLimit, Refusals refusals,
+			Holding holding) {
+		this.holding = holding;
 		this.dispatcher = dispatcher;
 		this.concurrencyLimit = concurrencyLimit;
 		this.refusals = refusals;
@@ -65,6 +70,7 @@ final class ServiceHealth {
 		Delivery delivery = attempt.delivery();
 		this.concurrencyLimit.succeeded(attempt.startedNanos(), nowNanos);
 		attempt.circuit().succeeded(delivery.tenantOrNull(), attempt.startedNanos(), nowNanos);
+		attempt.circuit().keySucceeded(attempt.startedNanos(), delivery.startNumber());
 		this.refusals.ended(attempt, true);
 		if (delivery.hasFailed() && delivery.failedAttempts().hasTimedOut()) {
 			PartialOutage outage = attempt.circuit().partialOutage();
@@ -106,29 +112,31 @@ final class ServiceHealth {
 		if (failure.isRefusal()) {
 			return new Noted(noteRefusal(attempt, failure, nowNanos), null);
 		}
-		TimeoutCause cause = looksLikeTimeout(attempt, failure, nowNanos)
+		FailedAttempts earlier = attempt.delivery().failedAttempts();
+		TimeoutCause cause = (!earlier.isHeld() && looksLikeTimeout(attempt, failure, nowNanos))
 				? this.concurrencyLimit.noteTimeout(attempt.startedNanos(), nowNanos) : null;
 		if (!countsTowardsOutage(history)) {
 			return new Noted(Scope.LANE, cause);
 		}
 		// Throttling counts as an outage, and so do refusals after ten minutes. Both
 		// still concern only their tenant or circuit key.
-		Scope scope = (failure.isThrottled()
-				|| (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong()))
-						? this.refusals.note(attempt, nowNanos) : Scope.LANE;
+		boolean isRefused = failure.isThrottled()
+				|| (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong());
+		Scope scope = (isRefused && !earlier.isHeld()) ? this.refusals.note(attempt, nowNanos) : Scope.LANE;
 		Circuit circuit = attempt.circuit();
 		noteInBreaker(attempt, failure, nowNanos);
 		if (failure.kind() == Kind.UNREADABLE) {
 			circuit.partialOutage().notCalled(attempt.delivery().tenantOrNull());
 		}
-		if (countsForKeys(attempt, failure)) {
+		if (countsForKeys(attempt, failure) && !earlier.hasFault()) {
 			Delivery delivery = attempt.delivery();
-			circuit.keyFailed(Objects.requireNonNullElse(delivery.orderKey(), delivery.source()), nowNanos);
+			circuit.keyFailed(Objects.requireNonNullElse(delivery.orderKey(), delivery.source()),
+					attempt.startedNanos(), delivery.startNumber(), nowNanos);
 		}
 		if (failure.kind() == Kind.TIMEOUT) {
 			noteInTimeoutShares(attempt, nowNanos);
 		}
-		if (failure.kind() == Kind.OUTAGE && mayPauseAll(attempt)) {
+		if (failure.kind() == Kind.OUTAGE && mayPauseAll(attempt) && !(earlier.isHeld() && failsAlone(attempt))) {
 			circuit.pauseOfAll().withoutSuccess().failed(idOf(attempt), circuit.workingNanos(null, nowNanos));
 		}
 		if (failure.kind() == Kind.TIMEOUT && mayPauseAll(attempt)) {
@@ -169,9 +177,17 @@ final class ServiceHealth {
 
 	/**
 	 * Outages and timeouts have detectors of their own, and other kinds blame the record.
+	 * An unreadable record counts only if it is retried.
 	 */
-	private static boolean countsForKeys(Attempt attempt, AttemptFailure failure) {
-		return failure.kind() == Kind.OTHER && attempt.circuit().pausesForKeys();
+	private boolean countsForKeys(Attempt attempt, AttemptFailure failure) {
+		return (failure.kind() == Kind.OTHER || (failure.kind() == Kind.UNREADABLE && this.holding.applies()))
+				&& attempt.circuit().pausesForKeys();
+	}
+
+	/** Whether a call has succeeded that began after the record's first failed call. */
+	private static boolean failsAlone(Attempt attempt) {
+		FailedAttempts earlier = attempt.delivery().failedAttempts();
+		return !earlier.isEmpty() && !attempt.circuit().pauseOfAll().hasNoSuccessSince(earlier.firstStartNanos());
 	}
 
 	private static Evidence.Keys keysOf(Attempt attempt, long nowNanos) {

@@ -25,6 +25,7 @@ import io.queuestarter.internal.engine.delivery.attempt.RequestState;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.outage.OutagePause;
@@ -95,7 +96,7 @@ public final class Settler implements AttemptResultListener {
 				this.interventions, routes, outcomes, new FailureLog(queue, time::nanoTime), time);
 		this.listenerDecisions = new ListenerDecisions(this.applier, records, parkedRecords, outcomes);
 		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.callerLimits());
-		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals);
+		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, rule.holding());
 		this.failureHandler = new FailureHandler(rule, this.health, concurrencyLimit, this.refusals, records,
 				this.listenerDecisions, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
@@ -307,6 +308,11 @@ public final class Settler implements AttemptResultListener {
 	 */
 	public RecordInterventions interventions() {
 		return this.interventions;
+	}
+
+	/** Whether a failing record holds its key. */
+	public Holding holding() {
+		return this.failureHandler.rule().holding();
 	}
 
 	/** Records settled by their handler. */

@@ -15,7 +15,8 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * Limits the retries of timed-out records to a quarter of a lane's slots during a
  * <em>partial outage</em>, in which a service hangs for some records while others
  * succeed. Each such retry may hold its slot until the timeout, so these retries would
- * otherwise take all slots. <em>Thread-safe.</em>
+ * otherwise take all slots. Records that have long held their key share that quarter,
+ * because their number can grow for days. <em>Thread-safe.</em>
  */
 final class RetrySlots implements RecordHolder {
 
@@ -40,6 +41,9 @@ final class RetrySlots implements RecordHolder {
 	public boolean admitOrPark(StartRequest request) {
 		Delivery delivery = request.delivery();
 		Circuit circuit = request.circuit();
+		if (delivery.hasFailed() && delivery.failedAttempts().isHeld()) {
+			return this.group.admitOrPark(delivery, maxSlots());
+		}
 		// A copy from the side topic does not show how it has failed, so it is assumed
 		// to have timed out.
 		boolean mayHang = delivery.hasFailed() ? delivery.failedAttempts().hasTimedOut()

@@ -24,7 +24,8 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
  * <li>Every second trial is the newest of those. The others are spread over all of them,
  * because neighbours often call the same service.</li>
  * <li>If all have failed, the oldest failure goes first. So a retry whose delay has ended
- * does not wait for the records that have kept failing meanwhile.</li>
+ * does not wait for the records that have kept failing meanwhile. Every second trial
+ * passes over the records that have long held their key.</li>
  * </ol>
  */
 final class TrialOrder {
@@ -99,7 +100,10 @@ final class TrialOrder {
 	private static Delivery choose(List<Delivery> candidates, int number) {
 		long untried = candidates.stream().filter((each) -> !each.hasEverFailed()).count();
 		if (untried == 0) {
-			return candidates.stream()
+			List<Delivery> unheld = candidates.stream()
+				.filter((each) -> !each.hasFailed() || !each.failedAttempts().isHeld())
+				.toList();
+			return ((number % 2 == 0 && !unheld.isEmpty()) ? unheld : candidates).stream()
 				.reduce((one, other) -> (OLDEST_FAILURE.compare(one, other) < 0) ? one : other)
 				.orElseThrow();
 		}

@@ -20,12 +20,11 @@ final class OrderCheck {
 			.stream()
 			.limit(1)
 			.filter((circuit) -> queue.deadLetterPaused(true) > 0)
-			.map((circuit) -> Finding.of(Kind.KEYS_FAILING, null,
-					Objects.requireNonNullElseGet(circuit.since(), queue.time()::now),
-					"ten or more keys have failed in a row, so their records are paused instead of dead-lettered. "
-							+ "If the handler is broken, fix it; the first success ends the pause. "
-							+ "If the records are bad, dead-letter them now on the page, or with endpoint queuedlq, action give-up. "
-							+ "Otherwise that happens after retry.give-up-after"))
+			.map((circuit) -> Finding.of(Kind.KEYS_FAILING, null, Objects.requireNonNullElseGet(circuit
+				.since(), queue.time()::now), "ten or more keys have failed in a row, so their records are paused. "
+						+ "If the handler is broken, fix it; the first success ends the pause. "
+						+ "If the records are bad, dead-letter them now on the page, or with endpoint queuedlq, action give-up"
+						+ (queue.settings().holdsKeys() ? "" : ". Otherwise that happens after retry.give-up-after")))
 			.toList();
 	}
 

@@ -14,6 +14,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.StallReason;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
+import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -155,7 +156,9 @@ final class PartitionCheck {
 	private static String state(OpenRecord head) {
 		return "record is " + head.state() + ", attempt " + head.attempt()
 				+ ((head.error() != null) ? " after " + head.error() : "")
-				+ ((head.waitsFor() != null) ? "; it waits for " + head.waitsFor().text() : "");
+				+ ((head.waitsFor() != null) ? "; it waits for " + head.waitsFor().text() : "")
+				+ (FailureRule.HOLDS_KEY.equals(head.decision())
+						? ". It " + FailureRule.HOLDS_KEY + ", so fix the cause, or skip or dead-letter it" : "");
 	}
 
 }

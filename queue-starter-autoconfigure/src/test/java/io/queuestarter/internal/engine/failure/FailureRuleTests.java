@@ -111,6 +111,44 @@ class FailureRuleTests {
 		assertThat(decision.action()).isEqualTo(Action.KEEP);
 	}
 
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			# set    | failure       | failures | minutes | result      | reason
+			none     | OTHER         | 999      | 9999    | RETRY       | holds its key
+			none     | DELAYED       | 999      | 9999    | RETRY       | holds its key
+			none     | TIMEOUT       | 999      | 9999    | RETRY       | holds its key
+			none     | OUTAGE        | 999      | 9999    | RETRY       | holds its key
+			none     | UNREADABLE    | 999      | 9999    | RETRY       | holds its key
+			none     | REJECTED      | 0        | 0       | DEAD_LETTER | rejected
+			none     | NOT_RETRYABLE | 0        | 0       | DEAD_LETTER | not retried
+			attempts | UNREADABLE    | 1        | 0       | RETRY       | max-attempts
+			attempts | UNREADABLE    | 2        | 0       | DEAD_LETTER | is reached
+			attempts | TIMEOUT       | 2        | 0       | DEAD_LETTER | is reached
+			attempts | OUTAGE        | 999      | 9999    | RETRY       | holds its key
+			time     | OTHER         | 999      | 59      | RETRY       | give-up-after
+			time     | OTHER         | 1        | 60      | DEAD_LETTER | has passed
+			time     | OUTAGE        | 1        | 60      | DEAD_LETTER | has passed
+			both     | OTHER         | 2        | 0       | DEAD_LETTER | is reached
+			both     | OUTAGE        | 1        | 60      | RETRY       | as an outage
+			both     | OUTAGE        | 2        | 60      | DEAD_LETTER | has passed
+			merged   | OTHER         | 2        | 0       | DEAD_LETTER | is reached
+			merged   | UNREADABLE    | 0        | 0       | DEAD_LETTER | cannot be read
+			""")
+	void orderedQueueCountsOnlyTheLimitsThatAreSet(String set, Kind kind, int failures, int minutes, Action result,
+			String reason) {
+		FailureRule rule = new FailureRule(3, Duration.ofHours(1), RULE.exceptions(),
+				Holding.upTo(set.matches("attempts|both"), set.matches("time|both")));
+
+		Decision decision = rule
+			.decide(new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
+					new RecordHistory(failures, failures, Duration.ofMinutes(minutes), Duration.ZERO,
+							set.equals("merged"), false),
+					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0), true);
+
+		assertThat(decision.action()).isEqualTo(result);
+		assertThat(decision.reason()).contains(reason);
+	}
+
 	private static RecordHistory atItsLimit(boolean isInFailedBatch) {
 		return new RecordHistory(2, 2, Duration.ofHours(1), Duration.ZERO, false, isInFailedBatch);
 	}

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.queue.settings;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import io.queuestarter.internal.base.setting.Foreign;
 import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.setting.QueueProperties;
 
@@ -96,6 +98,20 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	/** Gives the retry limits their defaults, because a listener waits for letters. */
 	public void noteLetterListener() {
 		Stream.concat(Stream.of(this), ofEachLane()).forEach((lane) -> lane.retry().rule().holding().switchOff());
+	}
+
+	/** The origins for operators. A retry limit that does not count has no value. */
+	public Map<String, Origin> effectiveOrigins() {
+		Holding holding = this.retry.rule().holding();
+		Map<String, Origin> effective = new LinkedHashMap<>(this.origins);
+		Origin none = new Origin("none", "default for ordered queues");
+		if (!holding.limitsAttempts()) {
+			effective.put("retry.max-attempts", none);
+		}
+		if (!holding.limitsTime()) {
+			effective.put("retry.give-up-after", none);
+		}
+		return effective;
 	}
 
 	private Stream<QueueSettings> ofEachLane() {

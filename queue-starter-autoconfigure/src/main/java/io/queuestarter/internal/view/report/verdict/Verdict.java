@@ -154,7 +154,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 						.map((cause) -> " with " + ClassUtils.getShortName(cause))
 						.orElse("")
 					+ ", so their records are paused. If the handler is broken, fix it. If the records are bad, "
-					+ "dead-letter them now (action give-up), or wait for retry.give-up-after.", null));
+					+ "dead-letter them now (action give-up).", null));
 	}
 
 	/**
