@@ -32,11 +32,16 @@ class FailingKeysTests {
 			case "circuit keys" -> setup.with("circuit-breaker.key-header", "tenant");
 			default -> setup;
 		});
+		this.world.send(2, (trip, number) -> {
+			trip.key = "account-" + number;
+			trip.tenant = "provider-" + number;
+			trip.millis = 500;
+		});
+		this.world.run(200);
 		List<Trip> trips = this.world.send(500, (trip, number) -> {
 			trip.key = "account-" + number % 50;
 			trip.tenant = "provider-" + number % 10;
-			trip.isPoison = number >= 2;
-			trip.millis = (number < 2) ? 500 : 0;
+			trip.isPoison = true;
 		});
 
 		this.world.run(45_000);

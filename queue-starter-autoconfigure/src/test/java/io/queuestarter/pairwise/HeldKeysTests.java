@@ -81,11 +81,17 @@ class HeldKeysTests {
 			String name = "hanging-" + key;
 			this.world.send(101, (trip, number) -> {
 				trip.key = (number == 0) ? name : "healthy-" + number;
-				trip.millis = (number == 0) ? 5_000 : 0;
+				trip.millis = (number == 0) ? 2_000 : 0;
 			});
 			this.world.run(2_000);
 		}
-		this.world.run(60_000);
+		this.world.run(100_000);
+		// Successes give back the slots that the first ten timeouts have taken.
+		this.world.send(200, (trip, number) -> {
+			trip.key = "healthy-" + number;
+			trip.millis = 100;
+		});
+		this.world.run(40_000);
 
 		List<Trip> healthy = this.world.send(6, (trip, number) -> {
 			trip.key = "new-" + number;

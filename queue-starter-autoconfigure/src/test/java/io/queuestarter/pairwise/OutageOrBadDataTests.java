@@ -128,7 +128,10 @@ class OutageOrBadDataTests {
 		World world = new Setup().with("ordering", "partition").with("retry.max-attempts", 10).start();
 		world.isWatched = false;
 		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
-		List<Trip> trips = world.send(100, (trip, number) -> trip.service = (number < 6) ? never : null);
+		List<Trip> trips = world.send(100, (trip, number) -> {
+			trip.key = "card" + number;
+			trip.service = (number < 6) ? never : null;
+		});
 
 		// Six records, each with ten timeouts and their delays.
 		world.finish(33 * MINUTE);

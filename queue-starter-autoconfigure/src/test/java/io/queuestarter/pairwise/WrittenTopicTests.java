@@ -44,7 +44,7 @@ class WrittenTopicTests {
 	@ParameterizedTest
 	@CsvSource({ "compact, unordered", "'compact,delete', key" })
 	void noLetterGoesToACompactedTopicUntilItIsRepaired(String policy, String ordering) {
-		prepare(new Setup().with("ordering", ordering).with("retry.max-attempts", 10), LETTERS,
+		prepare(new Setup().with("ordering", ordering).with("retry.max-attempts", 1), LETTERS,
 				Map.of("cleanup.policy", policy));
 		List<Trip> bad = sendBad(20);
 		List<Trip> good = this.world.send(20, (trip, number) -> trip.key = "good");

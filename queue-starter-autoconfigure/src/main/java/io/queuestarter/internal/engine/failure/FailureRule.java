@@ -74,8 +74,10 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 					"not counted: its whole batch has failed, so it runs alone");
 		}
 		Count count = countOf(failure.kind(), evidence.state());
-		// A merged letter keeps the default limits, so that its job ends.
-		Holding limits = history.isMerged() ? Holding.OFF : this.holding;
+		// A merged letter keeps the default limits, so that its job ends. So does a
+		// timeout if attempts are limited, because a partial outage is only a guess.
+		boolean isLimitedTimeout = failure.kind() == Kind.TIMEOUT && this.holding.limitsAttempts();
+		Holding limits = (history.isMerged() || isLimitedTimeout) ? Holding.OFF : this.holding;
 		String finalReason = reasonNotToRetry(failure, evidence.state(), limits);
 		if (finalReason != null) {
 			return giveUp(count, lowersLimit, finalReason, hasDeadLetterTopic);
@@ -91,8 +93,9 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 			return new Decision(Action.PAUSE, count, lowersLimit, "not dead-lettered: the other records fail, too");
 		}
 		if (isAtLimit) {
-			return giveUp(count, lowersLimit, (count == Count.AS_FAULT && limits.limitsAttempts())
-					? "retry.max-attempts is reached" : TIME_HAS_PASSED, hasDeadLetterTopic);
+			boolean isByAttempts = (count == Count.AS_FAULT && limits.limitsAttempts()) || !this.holding.limitsTime();
+			return giveUp(count, lowersLimit, isByAttempts ? "retry.max-attempts is reached" : TIME_HAS_PASSED,
+					hasDeadLetterTopic);
 		}
 		return new Decision(Action.RETRY, count, lowersLimit, reasonToRetry(count, evidence.state(), limits));
 	}

@@ -90,8 +90,16 @@ final class SlotGroup {
 	 */
 	synchronized int usedSlots() {
 		this.admitted.keySet()
-			.removeIf((delivery) -> !isAboutToRun(delivery) && delivery.state() != DeliveryState.IN_FLIGHT);
+			.removeIf((delivery) -> !isAboutToRun(delivery) && delivery.state() != DeliveryState.IN_FLIGHT
+					&& !isHeldAndKeepsItsSlot(delivery));
 		return this.admitted.size();
+	}
+
+	/** The cancelled calls of held records could otherwise fill all slots. */
+	private static boolean isHeldAndKeepsItsSlot(Delivery delivery) {
+		Attempt attempt = delivery.attempt();
+		return attempt != null && delivery.hasFailed() && delivery.failedAttempts().isHeld() && !attempt.hasLeft()
+				&& !attempt.isSlotClaimed();
 	}
 
 	/** Whether a record was admitted, has not started since, and can still start. */

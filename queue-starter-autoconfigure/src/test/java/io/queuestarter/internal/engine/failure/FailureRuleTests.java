@@ -149,6 +149,19 @@ class FailureRuleTests {
 		assertThat(decision.reason()).contains(reason);
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "true, 59, RETRY", "true, 60, DEAD_LETTER", "false, 9999, RETRY" })
+	void partialOutageDelaysTheLetterForATimeoutByAnHour(boolean limitsAttempts, int minutes, Action result) {
+		FailureRule rule = new FailureRule(3, Duration.ofHours(1), RULE.exceptions(),
+				Holding.upTo(limitsAttempts, false));
+
+		assertThat(rule
+			.decide(new AttemptFailure(Kind.TIMEOUT, DeadLetterReason.TIMEOUT, new Exception(), null, true, false),
+					new RecordHistory(0, 20, Duration.ofMinutes(minutes), Duration.ZERO, false, false),
+					new Evidence(State.HANGS_FOR_SOME, Scope.LANE, null, Duration.ZERO, 0), true)
+			.action()).isEqualTo(result);
+	}
+
 	private static RecordHistory atItsLimit(boolean isInFailedBatch) {
 		return new RecordHistory(2, 2, Duration.ofHours(1), Duration.ZERO, false, isInFailedBatch);
 	}
