@@ -248,8 +248,11 @@ class NewestWinsTests {
 		assertThat(waiting).allMatch(Trip::isFinished);
 	}
 
+	/**
+	 * A second failure becomes a letter, instead of holding its key or starting a pause.
+	 */
 	private static Setup ordered() {
-		return new Setup().with("ordering", "key");
+		return new Setup().with("ordering", "key").with("retry.max-attempts", 2).with("retry.give-up-after", "0s");
 	}
 
 	private void start(Setup setup) {
