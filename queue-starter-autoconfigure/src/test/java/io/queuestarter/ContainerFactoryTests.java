@@ -4,14 +4,11 @@ import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -99,28 +96,6 @@ class ContainerFactoryTests {
 		assertThatException()
 			.isThrownBy(app(Billing.class).with("factory", FACTORY).with("kafka-queue.enabled", false)::start)
 			.withStackTraceContaining(QueueListener.CONTAINER_FACTORY);
-	}
-
-	@Test
-	void offsetsOfAPlainConsumerAreReportedAtTheFirstStartAlone() {
-		commitAsPlainConsumer(this.topic + "-new");
-
-		try (QueueApp app = app(Billing.class).start()) {
-			QueueApp.eventually().untilAsserted(() -> assertThat(warnings(app)).contains("'ordering' is not set"));
-		}
-		Broker.send(this.topic, null, "next");
-		try (QueueApp app = app(Billing.class).start()) {
-			awaitCommit(2);
-			assertThat(warnings(app)).doesNotContain("'ordering'", " ignore ");
-		}
-	}
-
-	private void commitAsPlainConsumer(String group) {
-		Broker.send(this.topic, null, "old");
-		Broker.await(Broker.admin()
-			.alterConsumerGroupOffsets(group,
-					Map.of(new TopicPartition(this.topic, 0), new OffsetAndMetadata(1, Optional.of(0), "")))
-			.all());
 	}
 
 	private QueueApp.Builder app(Class<?>... beans) {

@@ -20,6 +20,7 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ConsumerGroupListing;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
 import org.apache.kafka.clients.admin.DeleteConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
@@ -87,8 +88,10 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 					: result(DescribeTopicsResult.class, null, each((Collection<String>) first, this::describe));
 			case "describeConfigs" ->
 				result(DescribeConfigsResult.class, each((Collection<ConfigResource>) first, this::config));
-			case "createTopics" -> result(CreateTopicsResult.class, ((Collection<NewTopic>) first).stream()
-				.collect(Collectors.toMap(NewTopic::name, (topic) -> answer(() -> create(topic)))));
+			case "createTopics" -> result(CreateTopicsResult.class,
+					((Collection<NewTopic>) first).stream()
+						.collect(Collectors.toMap(NewTopic::name,
+								(topic) -> answer(() -> create(topic, (CreateTopicsOptions) args[1])))));
 			case "listOffsets" -> offsets((Map<TopicPartition, OffsetSpec>) first);
 			case "describeLogDirs" -> result(DescribeLogDirsResult.class, Map.of(BROKER.id(), answer(this::sizes)));
 			case "listConsumerGroups" ->
@@ -140,9 +143,12 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 				values.entrySet().stream().map((entry) -> new ConfigEntry(entry.getKey(), entry.getValue())).toList());
 	}
 
-	private Object create(NewTopic topic) {
+	private Object create(NewTopic topic, CreateTopicsOptions options) {
+		require(!this.kafka.isCreateDenied, Errors.TOPIC_AUTHORIZATION_FAILED);
 		require(!this.kafka.ids.containsKey(topic.name()), Errors.TOPIC_ALREADY_EXISTS);
-		this.kafka.onCreate.run();
+		if (options.shouldValidateOnly()) {
+			return null;
+		}
 		this.kafka.create(topic.name(), topic.numPartitions());
 		this.kafka.configs.put(topic.name(), topic.configs());
 		return null;
@@ -200,7 +206,8 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 			.filter((member) -> name.equals(World.GROUP))
 			.map(this::member)
 			.toList();
-		return new ConsumerGroupDescription(name, false, members, "sticky",
+		return new ConsumerGroupDescription(name, !name.equals(World.GROUP) || !this.kafka.hasHadMembers, members,
+				"sticky",
 				members.isEmpty() ? ConsumerGroupState.EMPTY
 						: this.kafka.awaitsMember ? ConsumerGroupState.PREPARING_REBALANCE : ConsumerGroupState.STABLE,
 				BROKER);

@@ -96,9 +96,11 @@ final class FakeKafka {
 	/** Whether no further consumer can be created. */
 	boolean isUnresolvable;
 
-	/** Runs while a client creates a topic. */
-	Runnable onCreate = () -> {
-	};
+	/** Whether the application may create no topic. */
+	boolean isCreateDenied;
+
+	/** Whether a consumer has ever joined the group. */
+	boolean hasHadMembers;
 
 	/** A group whose commits cannot be read, or null. */
 	String silentGroup;
@@ -248,6 +250,7 @@ final class FakeKafka {
 	}
 
 	void rebalance() {
+		this.hasHadMembers |= !this.members.isEmpty();
 		this.targets.entrySet()
 			.removeIf((target) -> !this.members.contains(target.getValue())
 					|| !target.getValue().subscription.contains(target.getKey().topic()));

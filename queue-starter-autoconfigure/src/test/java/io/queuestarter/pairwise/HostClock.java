@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
 
@@ -12,6 +13,10 @@ final class HostClock implements TimeSource {
 
 	/** By how much it is ahead. */
 	long offsetMillis;
+
+	/** Runs instead of a wait. */
+	Runnable onSleep = () -> {
+	};
 
 	/** The highest time that it showed before a jump. */
 	private Instant highest = Instant.MIN;
@@ -42,6 +47,11 @@ final class HostClock implements TimeSource {
 	@Override
 	public long nanoTime() {
 		return this.world.nanoTime();
+	}
+
+	@Override
+	public void sleep(Duration duration) {
+		this.onSleep.run();
 	}
 
 	@Override

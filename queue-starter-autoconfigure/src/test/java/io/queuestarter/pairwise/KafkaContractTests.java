@@ -70,6 +70,7 @@ class KafkaContractTests {
 	@EnumSource
 	void topicIsCreatedOnceWithItsSettings(Side side) {
 		KafkaCluster cluster = connect(side);
+		assertThat(cluster.topics().mayCreate(this.topic)).isTrue();
 		assertThat(cluster.topics().state(this.topic).exists()).isFalse();
 		assertThat(cluster.topics().names()).doesNotContain(this.topic);
 
@@ -166,6 +167,8 @@ class KafkaContractTests {
 		create(side);
 		String group = (side == Side.FAKE) ? World.GROUP : this.topic;
 		Map<TopicPartition, OffsetAndMetadata> commit = Map.of(this.first, new OffsetAndMetadata(3, "settled"));
+		cluster.groups().commit(group, commit);
+		assertThat(cluster.groups().description(group).orElseThrow().isSimpleConsumerGroup()).isTrue();
 		try (Consumer<byte[], byte[]> member = cluster.newConsumer(Map.of("group.id", group))) {
 			member.subscribe(List.of(this.topic), new ConsumerAwareRebalanceListener() {
 			});
@@ -183,6 +186,7 @@ class KafkaContractTests {
 			assertThatExceptionOfType(ClusterException.class).isThrownBy(() -> cluster.groups().commit(group, commit))
 				.withCauseInstanceOf(UnknownMemberIdException.class);
 		}
+		assertThat(cluster.groups().description(group).orElseThrow().isSimpleConsumerGroup()).isFalse();
 	}
 
 	@ParameterizedTest

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -61,6 +62,11 @@ public final class GroupAdmin {
 		return new GroupAdmin(this.requests.withTimeout(timeout));
 	}
 
+	/** Describes a group. Newer brokers return nothing if it does not exist. */
+	public Optional<ConsumerGroupDescription> description(String group) {
+		return requestDescriptions(Set.of(group)).apply(group);
+	}
+
 	/** Returns the members of a group; none if the group does not exist. */
 	public Collection<MemberDescription> members(String group) {
 		return requestMembers(Set.of(group)).apply(group);
@@ -72,6 +78,11 @@ public final class GroupAdmin {
 	 * if it has failed
 	 */
 	public Function<String, Collection<MemberDescription>> requestMembers(Set<String> groups) {
+		return requestDescriptions(groups)
+			.andThen((found) -> found.map(ConsumerGroupDescription::members).orElse(List.of()));
+	}
+
+	private Function<String, Optional<ConsumerGroupDescription>> requestDescriptions(Set<String> groups) {
 		DenialBackoff denials = this.requests.denials("group");
 		Map<String, ClusterException> denied = new HashMap<>();
 		if (this.requests.hasDenialBackoff()) {
@@ -89,9 +100,7 @@ public final class GroupAdmin {
 			if (answer == null) {
 				throw Objects.requireNonNull(denied.get(group));
 			}
-			return denials.sendAndTrack(group, () -> this.requests.find("describe group '" + group + "'", answer))
-				.map(ConsumerGroupDescription::members)
-				.orElse(List.of());
+			return denials.sendAndTrack(group, () -> this.requests.find("describe group '" + group + "'", answer));
 		};
 	}
 

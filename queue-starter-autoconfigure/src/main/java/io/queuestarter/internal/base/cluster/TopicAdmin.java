@@ -326,6 +326,25 @@ public final class TopicAdmin {
 		return offsets;
 	}
 
+	/** Whether the cluster would create a topic with its defaults. Creates nothing. */
+	public boolean mayCreate(String topic) {
+		try {
+			this.requests
+				.sendAndAwait("validate topic '" + topic + "'",
+						(admin) -> admin.createTopics(List.of(new NewTopic(topic, Optional.empty(), Optional.empty())),
+								new CreateTopicsOptions().validateOnly(true).timeoutMs(this.requests.timeoutMillis()))
+							.all());
+			return true;
+		}
+		catch (ClusterException ex) {
+			if (ex.isUnanswered()) {
+				throw ex;
+			}
+			LOGGER.debug("Topic '{}' could not be created", topic, ex);
+			return false;
+		}
+	}
+
 	/** Creates a topic. Returns false if it exists already. */
 	boolean create(NewTopic topic) {
 

@@ -22,9 +22,8 @@ import io.queuestarter.internal.engine.queue.Queue;
  * Runs the recurring checks of one queue's topics, and reports their findings. The main
  * check is the {@link TopicSurvey}, which creates side and dead-letter topics in advance,
  * and checks permissions. The others search for topics and copies that an earlier
- * version, configuration or group has left, and for mistakes in replacing a plain
- * listener. <em>Confined to its task</em>, except {@link #searchSoon()} and
- * {@link #startsFrom}.
+ * version, configuration or group has left. <em>Confined to its task</em>, except
+ * {@link #searchSoon()} and {@link #startsFrom}.
  */
 public final class TopicMonitor {
 
@@ -43,8 +42,6 @@ public final class TopicMonitor {
 	private final Queue queue;
 
 	private final FormerTopics formerTopics;
-
-	private final TakeoverCheck takeover;
 
 	private final StrandedCopies strandedCopies;
 
@@ -70,7 +67,6 @@ public final class TopicMonitor {
 	public TopicMonitor(Queue queue, TopicCatalog catalog, Commands commands, Runnable onPrepared) {
 		this.queue = queue;
 		this.formerTopics = new FormerTopics(queue, queue.topics(), catalog);
-		this.takeover = new TakeoverCheck(queue);
 		this.strandedCopies = new StrandedCopies(queue, catalog);
 		this.missingCopies = new MissingCopies(queue, commands);
 		this.onPrepared = onPrepared;
@@ -81,9 +77,8 @@ public final class TopicMonitor {
 	 * Returns whether a survey should run at once.
 	 */
 	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
-		boolean areFirst = this.takeover.startsFrom(partitions, commits);
 		boolean lacksCopies = this.missingCopies.startsFrom(commits);
-		return this.strandedCopies.startsFrom(commits) || areFirst || lacksCopies;
+		return this.strandedCopies.startsFrom(commits) || lacksCopies;
 	}
 
 	/**
@@ -101,13 +96,13 @@ public final class TopicMonitor {
 	 * permission needs no check
 	 */
 	public Duration survey(BooleanSupplier maySkip, boolean readsCommands) {
-		if (this.lastPermissionText.isEmpty() && !isUrgent() && !this.takeover.isDue() && maySkip.getAsBoolean()) {
+		if (this.lastPermissionText.isEmpty() && !isUrgent() && maySkip.getAsBoolean()) {
 			return INTERVAL;
 		}
 		KafkaCluster cluster = this.queue.cluster();
 		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.formerTopics, this.queue.group());
 		try {
-			survey.prepare(this.takeover.awaitsSurvey());
+			survey.prepare();
 			this.onPrepared.run();
 			survey.findRecords();
 			survey.commits().ifPresent(this.missingCopies::check);
@@ -123,10 +118,6 @@ public final class TopicMonitor {
 		catch (QueueException ex) {
 			return failed(ex);
 		}
-		finally {
-			survey.earliestCommits().ifPresent((commits) -> this.takeover.surveyed(commits, survey.lackedTopics()));
-		}
-		this.takeover.checkIfDue();
 		this.hasFailed = false;
 		List<Finding> found = new ArrayList<>(survey.findings());
 		String missing = survey.grants().text(cluster.scripts());

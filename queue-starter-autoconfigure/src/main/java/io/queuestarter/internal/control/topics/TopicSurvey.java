@@ -69,10 +69,6 @@ final class TopicSurvey {
 
 	private final List<Finding> findings = new ArrayList<>();
 
-	private boolean lackedTopics;
-
-	private Optional<Map<TopicPartition, OffsetAndMetadata>> earliestCommits = Optional.empty();
-
 	private Optional<Map<TopicPartition, OffsetAndMetadata>> commits = Optional.empty();
 
 	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics formerTopics, String group) {
@@ -85,27 +81,21 @@ final class TopicSurvey {
 
 	/**
 	 * Finds out which topics can be used, and creates those that are needed in advance.
-	 * @param wantsEarliestCommits whether {@link #earliestCommits()} will be called
 	 * @throws ClusterException if the cluster does not answer
 	 */
-	void prepare(boolean wantsEarliestCommits) {
+	void prepare() {
 		this.sources.addAll(this.topics.sources());
 		this.targets.forEach((target) -> this.sources.addAll(target.sources()));
 		this.states.putAll(this.cluster.writtenTopics()
 			.withDenialBackoff()
 			.states(Stream.concat(this.sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.removeIf(this::isUnneeded);
-		this.lackedTopics = lacksOwnTopics();
-		if (this.lackedTopics && wantsEarliestCommits) {
-			// While the topics are created, another new instance may commit.
-			this.earliestCommits = commitsOf(this.group, NOT_PROCESSED);
-		}
 		this.targets.forEach(this::prepare);
 	}
 
 	/**
 	 * Makes the queue read the topics in which its records wait. Follows
-	 * {@link #prepare(boolean)}.
+	 * {@link #prepare()}.
 	 */
 	void findRecords() {
 		this.targets.forEach(this::checkPermissions);
@@ -131,30 +121,6 @@ final class TopicSurvey {
 			commitsOf(Resolved.group(this.group), NOT_BROWSED).ifPresent(this::checkResolved);
 		}
 		compareWithSources();
-	}
-
-	/**
-	 * Whether all side topics are missing. Dead-letter topics are checked only if the
-	 * queue has no side topics, because another service may have created them.
-	 */
-	private boolean lacksOwnTopics() {
-		Destination.Kind kind = this.topics.sideTopics().areConfigured() ? Destination.Kind.SIDE
-				: Destination.Kind.DEAD_LETTER;
-		List<TargetTopic> own = this.targets.stream().filter((target) -> target.kind() == kind).toList();
-		return !own.isEmpty() && own.stream().allMatch((target) -> state(target.name()).description() == null);
-	}
-
-	/**
-	 * Whether the topics that a queue creates were all missing, which suggests its first
-	 * start.
-	 */
-	boolean lackedTopics() {
-		return this.lackedTopics;
-	}
-
-	/** The group's commits from before this survey created topics, if they were read. */
-	Optional<Map<TopicPartition, OffsetAndMetadata>> earliestCommits() {
-		return this.earliestCommits.or(() -> this.commits);
 	}
 
 	/** The commits of the queue's group, unless they are denied. */

@@ -22,6 +22,13 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 
 	private static final Pattern NEWER = Pattern.compile("qs([3-9]|[1-9][0-9])");
 
+	private static final Pattern ANY_VERSION = Pattern.compile("qs[0-9]");
+
+	/** Whether a queue of any version has written metadata, for whatever offset. */
+	public static boolean isOfQueue(String metadata) {
+		return ANY_VERSION.matcher(metadata).lookingAt();
+	}
+
 	/** Whether metadata has a higher prefix than {@code qs2}. */
 	public static boolean isNewer(String metadata) {
 		return NEWER.matcher(metadata).lookingAt();

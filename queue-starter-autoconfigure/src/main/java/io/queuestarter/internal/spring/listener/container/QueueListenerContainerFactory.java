@@ -36,7 +36,7 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.control.topics.GroupChangeCheck;
+import io.queuestarter.internal.control.topics.FirstStartCheck;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
@@ -86,7 +86,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	/** The value of {@code spring.kafka.listener.auto-startup}. */
 	private final boolean listenersStart;
 
-	private final GroupChangeCheck groupChanges = new GroupChangeCheck();
+	private final FirstStartCheck firstStarts = new FirstStartCheck();
 
 	/**
 	 * The converter that was set on this factory, or null. It replaces the application's
@@ -188,9 +188,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			this.builder
 				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), needsBytes),
 						beans, (factory != null) ? factory.interceptor() : null), container);
-			if (!namesGroup) {
-				((QueueMessageListenerContainer) container).checkBeforeFirstStart(() -> this.groupChanges.check(queue));
-			}
+			((QueueMessageListenerContainer) container)
+				.checkBeforeFirstStart(() -> this.firstStarts.check(queue, namesGroup));
 			return container;
 		}
 		finally {
