@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
@@ -432,7 +433,9 @@ class DeadlyRecordTests {
 		assertThat(instance.member.commitCount - commits).isLessThanOrEqualTo(10);
 		assertThat(instance.queue.figures().inFlight()).isEqualTo(250);
 		world.finish(MINUTE);
-		assertThat(world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata).containsOnly("");
+		assertThat(world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata)
+			.isNotEmpty()
+			.allMatch(AckedSetText::isIdleMark);
 	}
 
 	private static World start(Setup setup) {

@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -124,10 +125,17 @@ final class Faults {
 	 * instance runs.
 	 */
 	void resetToEarliest() {
-		this.world.history.add("the offsets of all topics are reset to the earliest");
+		resetToEarliest(false);
+	}
+
+	/** With a leader epoch, that is {@code rpk group seek --to start}. */
+	void resetToEarliest(boolean withEpoch) {
+		this.world.history
+			.add("the offsets of all topics are reset to the earliest" + (withEpoch ? ", with a leader epoch" : ""));
 		expectEachCopyAgain((trip) -> true);
 		restart(OffsetReset.BY_CLIENT, () -> {
-			this.world.kafka.commits.replaceAll((partition, commit) -> new OffsetAndMetadata(0));
+			this.world.kafka.commits.replaceAll(
+					(partition, commit) -> new OffsetAndMetadata(0, withEpoch ? Optional.of(0) : Optional.empty(), ""));
 			this.world.trips.forEach((trip) -> trip.isMergedBeforeReset = trip.isMerged);
 		});
 	}

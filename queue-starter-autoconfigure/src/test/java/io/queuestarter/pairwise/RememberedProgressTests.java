@@ -13,6 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -37,8 +40,8 @@ class RememberedProgressTests {
 		send(10);
 		this.world.runUntil(1_000, () -> !this.world.started.isEmpty());
 		// With clients before Kafka 4.0, the start of the empty partition is committed.
-		assertThat(this.world.kafka.commits.values())
-			.containsExactlyElementsOf(FakeConsumer.RETURNS_POSITIONS ? List.of() : List.of(new OffsetAndMetadata(0)));
+		assertThat(this.world.kafka.commits.values()).containsExactlyElementsOf(FakeConsumer.RETURNS_POSITIONS
+				? List.of() : List.of(new OffsetAndMetadata(0, new AckedSetCodec().idleMark(0))));
 
 		reconnectTo(cluster, hasOtherId ? new Uuid(2, 1) : this.world.kafka.ids.get(World.TOPIC));
 
@@ -112,7 +115,9 @@ class RememberedProgressTests {
 		this.world.started.clear();
 		send(10);
 		this.world.runUntil(1_000, () -> !this.world.started.isEmpty());
-		assertThat(this.world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata).containsExactly("");
+		assertThat(this.world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata)
+			.singleElement()
+			.matches(AckedSetText::isIdleMark);
 	}
 
 	/** The instance loses its session, and then finds this cluster. */

@@ -195,10 +195,11 @@ final class Scenario {
 	 */
 	private Consumer<World> drawReset() {
 		long crashMillis = oneOf(0, 300, 1_500);
+		boolean withEpoch = happens(50);
 		Function<World, Instance> choice = anyInstance();
 		return (world) -> {
 			world.runUntil(MILLIS * 10, world.rules::isCalm);
-			world.faults.resetToEarliest();
+			world.faults.resetToEarliest(withEpoch);
 			if (crashMillis > 0) {
 				world.run(crashMillis);
 				world.kill(choice.apply(world));

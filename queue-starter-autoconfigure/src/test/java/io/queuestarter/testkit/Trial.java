@@ -16,6 +16,7 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.queue.Queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -147,10 +148,10 @@ public final class Trial implements AutoCloseable {
 		return Broker.committedOffset(this.topic, this.topic, partition);
 	}
 
-	/** Metadata that the group has committed for a partition. */
+	/** Metadata that the group has committed for a partition, unless it says nothing. */
 	public String metadata(int partition) {
 		OffsetAndMetadata committed = Broker.committed(this.topic, this.topic, partition);
-		return (committed != null) ? committed.metadata() : "";
+		return (committed != null && !AckedSetText.isIdleMark(committed.metadata())) ? committed.metadata() : "";
 	}
 
 	/** Waits until so many records ended well, and as many offsets are committed. */

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -13,6 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.commands.MarkNotes;
 import io.queuestarter.internal.control.jobs.order.OwnerCheck;
 import io.queuestarter.internal.control.retention.RetentionWatch;
 import io.queuestarter.internal.control.topics.OldCopies;
@@ -114,16 +114,12 @@ public final class QueueControl implements QueueEvents {
 
 	@Override
 	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
-		this.commands.keyCommands()
-			.offsetsWereReset(partitions.stream()
-				.filter((partition) -> Optional.ofNullable(commits.get(partition))
-					.map(ResetPartitions::isOfTool)
-					.orElse(true))
-				.toList());
+		Set<TopicPartition> resets = MarkNotes.resets(this.queue, partitions, commits);
+		this.commands.keyCommands().offsetsWereReset(resets);
 		if (this.commands.startsFrom(commits.values())) {
 			this.readCommands.wake();
 		}
-		if (this.topicMonitor.startsFrom(partitions, commits)) {
+		if (this.topicMonitor.startsFrom(commits, resets)) {
 			this.surveyTopics.wake();
 		}
 	}

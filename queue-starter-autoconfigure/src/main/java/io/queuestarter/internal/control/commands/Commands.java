@@ -65,6 +65,9 @@ public final class Commands {
 	/** Used under the lock of the store. */
 	private final CommandMigration migration;
 
+	/** Used under the lock of the store. */
+	private final MarkNotes markNotes;
+
 	private final BooleanSupplier isIdle;
 
 	/** Volatile; the last known commands. Some may have expired. */
@@ -114,6 +117,7 @@ public final class Commands {
 				this::partitionOfTarget, queue::cluster);
 		this.store = new CommandStore(queue.group(), commandPartitions, this.time, queue.randomness());
 		this.announcer = new SideTopicAnnouncer(topics, commandPartitions);
+		this.markNotes = new MarkNotes(queue, commandPartitions);
 		this.migration = new CommandMigration(this.store, commandPartitions, this.time);
 	}
 
@@ -307,6 +311,7 @@ public final class Commands {
 			markRequestAnswered(request);
 			this.store.repair();
 			this.announcer.announceNew(this.store);
+			this.markNotes.addOwn(this.store);
 			return true;
 		}
 		catch (QueueException ex) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -54,6 +55,9 @@ final class MergedCopySearch {
 
 	private final ResetPartitions reset;
 
+	/** The sources that are known to be reset. The others may continue as usual. */
+	private final Set<TopicPartition> known;
+
 	private final Deadline deadline;
 
 	/** The copies that may be skipped if their originals are found. */
@@ -73,9 +77,10 @@ final class MergedCopySearch {
 
 	private boolean isComplete = true;
 
-	MergedCopySearch(Queue queue, ResetPartitions reset, Duration limit) {
+	MergedCopySearch(Queue queue, ResetPartitions reset, Set<TopicPartition> known, Duration limit) {
 		this.queue = queue;
 		this.reset = reset;
+		this.known = known;
 		this.deadline = new Deadline(limit, queue.time()::nanoTime);
 	}
 
@@ -165,8 +170,9 @@ final class MergedCopySearch {
 				&& this.reset.sources().contains(new TopicPartition(source, original.partition()))) {
 			// Only its reader may commit a side partition, which a narrow topic gives to
 			// another owner.
-			note(copy, original, CopyFormat.isReadable(copy) && !this.reset.isStarted().test(side)
-					&& this.reset.sources().contains(new TopicPartition(source, side.partition())));
+			note(new TopicPartition(source, original.partition()), copy, original,
+					CopyFormat.isReadable(copy) && !this.reset.isStarted().test(side)
+							&& this.reset.sources().contains(new TopicPartition(source, side.partition())));
 		}
 	}
 
@@ -184,14 +190,19 @@ final class MergedCopySearch {
 			Provenance provenance = Provenance.of(record, false);
 			Origin original = provenance.origin();
 			if (provenance.merges() > 0 && original.topic().equals(record.topic())) {
-				note(record, original,
+				note(read.partition(), record, original,
 						original.partition() == record.partition() && original.offset() < record.offset());
 			}
 			return ScanDecision.NEXT;
 		});
 	}
 
-	private void note(ConsumerRecord<byte[], byte[]> copy, Origin original, boolean canBeSkipped) {
+	private void note(TopicPartition source, ConsumerRecord<byte[], byte[]> copy, Origin original,
+			boolean canBeSkipped) {
+		if (!this.known.contains(source) && original.offset() < this.reset.startOf(source)) {
+			// Nothing shows that this is more than a merge that has not run yet.
+			return;
+		}
 		this.found++;
 		if (canBeSkipped && copy.headers().lastHeader(Edit.EDITED_FROM) == null && reachesHandler(copy, original)
 				&& this.candidates.size() < MAX_COPIES) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -16,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.commands.MarkNotes;
 import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -52,7 +54,9 @@ public final class RepeatedMerges {
 	 * for the broker.
 	 */
 	public Map<TopicPartition, OffsetAndMetadata> skip(ResetPartitions reset) {
-		MergedCopySearch search = new MergedCopySearch(this.queue, reset, CopyScanner.limitForConsumer(this.queue));
+		Set<TopicPartition> known = MarkNotes.resets(this.queue, reset.sources(), reset.commits());
+		MergedCopySearch search = new MergedCopySearch(this.queue, reset, known,
+				CopyScanner.limitForConsumer(this.queue));
 		try {
 			Map<TopicPartition, OffsetAndMetadata> commits = search.commits();
 			if (!commits.isEmpty()) {
@@ -60,7 +64,7 @@ public final class RepeatedMerges {
 				LOGGER.info("Queue '{}' skips {} merged dead letters, because their originals in {} run again",
 						this.queue.id(), search.skipped(), reset.sources());
 			}
-			if (search.found() > search.skipped() || !search.isComplete()) {
+			if (search.found() > search.skipped() || (!search.isComplete() && !known.isEmpty())) {
 				report(search.found() - search.skipped(),
 						search.isComplete() ? "They were edited, or their originals may not run again"
 								: "Not all could be checked within shutdown.drain-timeout, so there may be more");
@@ -71,12 +75,12 @@ public final class RepeatedMerges {
 			throw ex;
 		}
 		catch (KafkaException | QueueException ex) {
-			if (reset.hasCommits() || search.found() > 0) {
+			if ((reset.hasCommits() && !known.isEmpty()) || search.found() > 0) {
 				report(search.found(), "They could not be checked, so there may be more: " + ex);
 			}
 			else {
 				LOGGER.info(
-						"Queue '{}' starts {} without offsets, and could not check them for merged dead letters: {}",
+						"Queue '{}' starts {} without offsets of its own, and could not check them for merged dead letters: {}",
 						this.queue.id(), reset.sources(), ex.toString());
 			}
 			return Map.of();

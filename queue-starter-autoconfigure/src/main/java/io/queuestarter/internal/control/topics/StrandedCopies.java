@@ -97,20 +97,24 @@ final class StrandedCopies {
 
 	/**
 	 * Notes the commits of newly assigned partitions, and returns whether any may come
-	 * from a reset. Kafka's tools commit neither settled offsets nor a leader epoch,
-	 * whereas a queue that has moved a record commits its epoch.
+	 * from a reset. After one by Kafka's tools, the queue's own commits lack a leader
+	 * epoch until it has read a record, so the next owner reports it, too.
+	 * @param known the partitions whose offsets are known to be reset or lost
 	 */
-	boolean startsFrom(Map<TopicPartition, OffsetAndMetadata> commits) {
+	boolean startsFrom(Map<TopicPartition, OffsetAndMetadata> commits, Set<TopicPartition> known) {
 		commits.forEach((partition, commit) -> {
-			if (commit != null && commit.offset() > 0
-					&& AckedSetCodec.decode(commit.offset(), commit.metadata())
-						.filter((set) -> set.settled().isEmpty())
-						.isPresent()
-					&& commit.leaderEpoch().isEmpty() && this.queue.topics().isSource(partition.topic())) {
+			if (commit != null && commit.offset() > 0 && this.queue.topics().isSource(partition.topic())
+					&& (known.contains(partition) || hasReadNothing(commit))) {
 				this.resets.put(partition, commit.offset());
 			}
 		});
 		return !Collections.disjoint(this.resets.keySet(), commits.keySet());
+	}
+
+	private static boolean hasReadNothing(OffsetAndMetadata commit) {
+		return commit.leaderEpoch().isEmpty() && AckedSetCodec.decode(commit.offset(), commit.metadata())
+			.filter((set) -> set.settled().isEmpty())
+			.isPresent();
 	}
 
 	boolean hasFailed() {

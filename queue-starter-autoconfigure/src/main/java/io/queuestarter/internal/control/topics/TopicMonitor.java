@@ -2,9 +2,9 @@ package io.queuestarter.internal.control.topics;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -75,10 +75,11 @@ public final class TopicMonitor {
 	/**
 	 * Notes the commits of newly assigned partitions, before the queue changes them.
 	 * Returns whether a survey should run at once.
+	 * @param resets the partitions whose offsets are known to be reset or lost
 	 */
-	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
+	public boolean startsFrom(Map<TopicPartition, OffsetAndMetadata> commits, Set<TopicPartition> resets) {
 		boolean lacksCopies = this.missingCopies.startsFrom(commits);
-		return this.strandedCopies.startsFrom(commits) || lacksCopies;
+		return this.strandedCopies.startsFrom(commits, resets) || lacksCopies;
 	}
 
 	/**

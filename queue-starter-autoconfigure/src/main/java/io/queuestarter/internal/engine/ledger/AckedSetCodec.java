@@ -54,6 +54,9 @@ import java.util.zip.CRC32C;
  * to the front. If the records without a key are deferred, the prefix is {@code qs6},
  * because a reader of {@code qs5} would take those for finished. The layout is the same.
  * <p>
+ * If there is nothing to say, the commit of a source has the {@link #idleMark}, because a
+ * tool that resets offsets leaves the metadata empty.
+ * <p>
  * Tools that translate offsets between clusters may copy the text next to another offset.
  * The checksum includes the watermark, so it then fails. If the offset stays the same,
  * the {@link PartitionStamp}, a hash of topic id and partition, reveals the copy.
@@ -252,6 +255,16 @@ public final class AckedSetCodec {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
 		return encodeRanges(watermark, set.startedEnd(), set.gapEnds(), stampIfNeeded(stamp, mark), mark, copies);
+	}
+
+	/**
+	 * The shortest text, which says only that a queue has committed the watermark. It is
+	 * empty if the broker allows too little.
+	 */
+	public String idleMark(long watermark) {
+		this.ranges.clear();
+		return encodeRanges(new Header(0, CrashMark.NONE, watermark, watermark, List.of()), List.of(), CopyMark.NONE)
+			.text();
 	}
 
 	private PartitionStamp stampIfNeeded(PartitionStamp stamp, OwnerMark mark) {

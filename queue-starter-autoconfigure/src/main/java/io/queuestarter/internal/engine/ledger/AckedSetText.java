@@ -24,6 +24,14 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 
 	private static final Pattern ANY_VERSION = Pattern.compile("qs[0-9]");
 
+	/** Any checksum of 32 bits, and the number 0. */
+	private static final Pattern IDLE_MARK = Pattern.compile("qs2[rb][\\w-]{5}[AQgw]A");
+
+	/** Whether metadata is the {@link AckedSetCodec#idleMark} of whatever offset. */
+	public static boolean isIdleMark(String metadata) {
+		return IDLE_MARK.matcher(metadata).matches();
+	}
+
 	/** Whether a queue of any version has written metadata, for whatever offset. */
 	public static boolean isOfQueue(String metadata) {
 		return ANY_VERSION.matcher(metadata).lookingAt();

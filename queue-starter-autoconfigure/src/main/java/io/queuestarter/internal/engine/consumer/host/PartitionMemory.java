@@ -78,6 +78,13 @@ public final class PartitionMemory {
 							.orElse(CrashMark.NONE));
 	}
 
+	/** Forgets a partition's progress, so that only its commit counts. */
+	void forget(TopicPartition partition) {
+		this.uncommitted.remove(partition);
+		this.memories.computeIfPresent(partition,
+				(key, known) -> new Memory(Set.of(), known.progress, known.topicId, known.incarnation, known.isLost));
+	}
+
 	/** Whether this instance lost the partition when it last owned it. */
 	public boolean wasLost(TopicPartition partition) {
 		Memory memory = this.memories.get(partition);

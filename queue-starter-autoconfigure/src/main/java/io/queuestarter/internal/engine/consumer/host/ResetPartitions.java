@@ -17,16 +17,12 @@ import org.apache.kafka.common.TopicPartition;
  * @param consumer their owner
  * @param isStarted whether that consumer already reads a side partition, and so would
  * overwrite a commit for it
+ * @param memory has what this instance has settled without committing it
  */
 public record ResetPartitions(List<TopicPartition> sources, Map<TopicPartition, OffsetAndMetadata> commits,
-		Consumer<?, ?> consumer, Predicate<TopicPartition> isStarted) {
+		Consumer<?, ?> consumer, Predicate<TopicPartition> isStarted, PartitionMemory memory) {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-	/** Kafka's tools commit neither metadata nor a leader epoch. */
-	public static boolean isOfTool(OffsetAndMetadata commit) {
-		return commit.metadata().isEmpty() && commit.leaderEpoch().isEmpty();
-	}
 
 	/** Whether any of them has a commit, so that this is not the group's first start. */
 	public boolean hasCommits() {
@@ -39,8 +35,12 @@ public record ResetPartitions(List<TopicPartition> sources, Map<TopicPartition, 
 		return (commit != null) ? commit.offset() : this.consumer.position(source, TIMEOUT);
 	}
 
-	/** Stores commits as a member of the group, so that a former owner cannot. */
+	/**
+	 * Stores commits that skip copies, as a member of the group, so that a former owner
+	 * cannot. Their originals must then run, even if this instance has settled them.
+	 */
 	public void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+		this.sources.forEach(this.memory::forget);
 		this.consumer.commitSync(offsets, TIMEOUT);
 	}
 

@@ -27,6 +27,7 @@ import org.slf4j.event.Level;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.host.CommitAuthor;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
@@ -235,7 +236,9 @@ public final class PartitionStarter {
 
 	/**
 	 * After a reset, the merged copies of an ordered queue would run after the newer
-	 * records of their keys. Returns the commits, with those that skip such copies.
+	 * records of their keys. A copy is skipped only if its original runs again, so that
+	 * is also safe for a commit that may be no reset. Returns the commits, with those
+	 * that skip such copies.
 	 */
 	private Map<TopicPartition, OffsetAndMetadata> skipMergedCopies(Collection<TopicPartition> partitions,
 			Map<TopicPartition, OffsetAndMetadata> found) {
@@ -245,15 +248,15 @@ public final class PartitionStarter {
 		// Without a commit, a source that starts at its end runs no original again.
 		List<TopicPartition> sources = partitions.stream()
 			.filter((partition) -> this.queue.sideTopics().role(partition.topic()).allowsSkipping())
-			.filter((partition) -> (found.get(partition) != null) ? ResetPartitions.isOfTool(found.get(partition))
-					: !this.reset.isLatest())
+			.filter((partition) -> (found.get(partition) != null)
+					? CommitAuthor.of(found.get(partition)) != CommitAuthor.QUEUE : !this.reset.isLatest())
 			.toList();
 		if (sources.isEmpty()) {
 			return found;
 		}
 		Map<TopicPartition, OffsetAndMetadata> all = new HashMap<>(found);
-		all.putAll(this.queue.skipMergedCopies(
-				new ResetPartitions(sources, found, this.consumer, (side) -> this.intake.partition(side) != null)));
+		all.putAll(this.queue.skipMergedCopies(new ResetPartitions(sources, found, this.consumer,
+				(side) -> this.intake.partition(side) != null, this.queue.memory())));
 		return all;
 	}
 
@@ -364,6 +367,9 @@ public final class PartitionStarter {
 		OwnedPartition owned = this.intake.begin(partition,
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
 				this.recreatedTopics.incarnationOf(partition));
+		if (owned.role().allowsSkipping()) {
+			owned.ranges().markIdleCommits();
+		}
 		if (committed != null) {
 			// With the next stamp, a mark that a mirror has copied would count as ours.
 			AckedSetText.read(committed.offset(), committed.metadata())

@@ -146,7 +146,7 @@ record StoredProgress(ConsumerHost queue, Consumer<?, ?> consumer, RecreatedTopi
 			return known;
 		}
 		Optional<AckedSetText> text = AckedSetText.read(committed.offset(), committed.metadata());
-		if (text.isEmpty()) {
+		if (text.isEmpty() && !AckedSetText.isIdleMark(committed.metadata())) {
 			LOGGER.warn("Commit metadata of '{}' at {} ({} characters) was not written by a queue of this version and "
 					+ "is ignored", partition, committed.offset(), committed.metadata().length());
 		}

@@ -105,6 +105,8 @@ public final class PartitionRanges implements RecordHolder {
 	/** The marks of the last commit. They stay while the pauses in force are unknown. */
 	private List<PauseMark> pauses = List.of();
 
+	private boolean marksIdleCommits;
+
 	private boolean isTruncated;
 
 	private boolean isFreshFirst;
@@ -436,7 +438,9 @@ public final class PartitionRanges implements RecordHolder {
 		}
 		this.isTruncated = metadata.truncated();
 		int epoch = leaderEpoch();
-		return new OffsetAndMetadata(watermark, (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), metadata.text());
+		String text = (metadata.text().isEmpty() && this.marksIdleCommits) ? this.codec.idleMark(watermark)
+				: metadata.text();
+		return new OffsetAndMetadata(watermark, (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), text);
 	}
 
 	/**
@@ -483,6 +487,11 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	public void markPausesWith(Supplier<@Nullable List<PauseMark>> inForce) {
 		this.pausesInForce = inForce;
+	}
+
+	/** Gives each commit metadata, so that it differs from that of a tool. */
+	public void markIdleCommits() {
+		this.marksIdleCommits = true;
 	}
 
 	/** Sets the marks of the commit from which the partition starts. */
