@@ -195,7 +195,7 @@ final class LetterLoop {
 				return false;
 			}
 			reason = this.order.isSuperseded(letter) ? SkipReason.SUPERSEDED : null;
-			DeadLetter earlier = (reason == null) ? this.order.earlierThan(letter) : null;
+			DeadLetter earlier = (reason != null) ? null : this.order.earlierThan(letter);
 			if (earlier != null) {
 				return takeEarly(earlier, this.order);
 			}
