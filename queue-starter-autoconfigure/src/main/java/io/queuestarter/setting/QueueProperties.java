@@ -41,7 +41,8 @@ import io.queuestarter.internal.base.setting.TooLarge;
  * @param freshFirst Precedence of new records over a backlog.
  * @param timeout Maximum duration of an attempt. After that, the attempt has failed.
  * @param maxTimeout Maximum duration of an attempt whose handler asks for more time with
- * 'QueueContext.extend'.
+ * 'QueueContext.extend'. An ordered queue also waits this long for a Mono, an
+ * acknowledgment or the answer to a push request.
  * @param retry Retries of failed records.
  * @param ledger Tracking and committing of settled records.
  * @param dlq Dead-letter topic for failed records.
