@@ -148,10 +148,33 @@ class StuckCallTests {
 		this.world.isWatched = false;
 
 		this.world.run(58_000);
-		assertThat(stuckFindings()).singleElement().asString().contains("1 key waits", "trips-0@0", "skip");
+		assertThat(stuckFindings()).singleElement()
+			.asString()
+			.contains("1 key waits", "ignores its interrupt", "trips-0@0", "skip");
 		this.world.run(40_000);
 
 		assertThat(stuckFindings()).isEmpty();
+	}
+
+	@Test
+	@Variant(of = "findingNamesTheCallUntilItReturns")
+	void findingNamesAMissingAcknowledgmentInsteadOfAnInterrupt() {
+		this.world = ordered().withReports().start();
+		this.world.isWatched = false;
+		this.world.run(1_000);
+		this.account = this.world.send(1, (trip, number) -> {
+			trip.key = "acct-7";
+			trip.hangs = true;
+		});
+		this.world.run(5_000);
+		unfinished().get(0).attempt().awaitAcknowledgment();
+
+		this.world.run(55_000);
+
+		assertThat(stuckFindings()).singleElement()
+			.asString()
+			.contains("1 key waits", "acknowledgment", "nack", "trips-0@0", "skip")
+			.doesNotContain("interrupt");
 	}
 
 	@ParameterizedTest

@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.StuckHandlers.Blockage;
 import io.queuestarter.internal.engine.settle.StuckHandlers.HeldKey;
@@ -15,7 +16,8 @@ import io.queuestarter.internal.engine.settle.StuckHandlers.HeldKey;
  * Reports a finding if stuck handlers block slots or keys. A handler is stuck if it
  * ignores the interrupt of its cancelled attempt. The queue normally releases its slot
  * anyway, but only up to a maximum number of extra threads. Further stuck handlers keep
- * their slots. In an ordered queue, each keeps its key.
+ * their slots. In an ordered queue, each keeps its key, and so does the asynchronous work
+ * of a cancelled attempt.
  */
 final class StuckHandlerCheck {
 
@@ -36,16 +38,22 @@ final class StuckHandlerCheck {
 					+ ". The page shows their stacks; give these calls a timeout. Restarting the application frees the slots.");
 		}
 		if (!keys.isEmpty()) {
-			String oldest = keys.get(0).call().delivery().toString();
-			texts.add(((keys.size() == 1) ? "1 key waits for a call that ignores its interrupt, that for "
-					: keys.size() + " keys wait for calls that ignore their interrupt, the oldest for ") + oldest
-					+ ". Give such calls a timeout. The action skip for that record frees its key, but the call may then overwrite later records.");
+			texts.add(describe(keys.size(), keys.get(0).call()));
 		}
 		return Stream.concat(lanes.stream().map(Blockage::since), keys.stream().map(HeldKey::since))
 			.min(Comparator.naturalOrder())
 			.map((since) -> new Finding(Kind.HANDLERS_STUCK, null, null, null, since, String.join(" ", texts)))
 			.stream()
 			.toList();
+	}
+
+	private static String describe(int keys, Attempt oldest) {
+		return ((keys == 1) ? "1 key waits for the call for " : keys + " keys wait for calls, the oldest of them for ")
+				+ oldest.delivery()
+				+ (oldest.hasLeft()
+						? ", whose asynchronous result or acknowledgment is outstanding. Give such work a timeout, and if the handler takes an Acknowledgment, always call acknowledge or nack."
+						: ", which ignores its interrupt. Give such calls a timeout.")
+				+ " The action skip for that record frees its key, but the call may then overwrite later records.";
 	}
 
 }
