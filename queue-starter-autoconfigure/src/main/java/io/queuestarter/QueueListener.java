@@ -159,7 +159,8 @@ public @interface QueueListener {
 	String batchSize() default "";
 
 	/**
-	 * Which records run in parallel, see {@link Ordering}. Property: {@code ordering}.
+	 * Which records run in parallel, see {@link Ordering}. Property: {@code ordering}. A
+	 * queue that takes over the offsets of a plain listener starts only if this is set.
 	 * @return the ordering, {@code unordered} by default
 	 */
 	String ordering() default "";
