@@ -487,8 +487,8 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public int run() {
-		return this.lanes.run();
+	public int runNumber() {
+		return this.lanes.runNumber();
 	}
 
 	@Override

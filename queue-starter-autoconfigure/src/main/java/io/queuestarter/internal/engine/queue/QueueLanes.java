@@ -220,7 +220,7 @@ public final class QueueLanes {
 	}
 
 	/** A number that rises with each start, and when the lanes are closed. */
-	int run() {
+	int runNumber() {
 		return this.run.get();
 	}
 

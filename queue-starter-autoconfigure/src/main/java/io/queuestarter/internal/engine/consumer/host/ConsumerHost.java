@@ -102,7 +102,7 @@ public interface ConsumerHost {
 	}
 
 	/** A number that rises whenever the queue is started or closed. */
-	default int run() {
+	default int runNumber() {
 		return 0;
 	}
 

@@ -60,7 +60,7 @@ public final class LateCalls {
 		this.time = time;
 		this.signal = signal;
 		this.whileWaiting = whileWaiting;
-		this.run = queue.run();
+		this.run = queue.runNumber();
 	}
 
 	/**
@@ -112,7 +112,7 @@ public final class LateCalls {
 	}
 
 	private boolean isSuperseded() {
-		return this.queue.run() != this.run;
+		return this.queue.runNumber() != this.run;
 	}
 
 	private List<Attempt> callsOf(Set<TopicPartition> partitions) {
