@@ -16,6 +16,7 @@ import io.queuestarter.internal.control.browse.resolved.MergeNotes;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
+import io.queuestarter.internal.control.browse.scan.ReadAccess;
 import io.queuestarter.internal.control.jobs.resolved.NoteStore;
 import io.queuestarter.internal.engine.delivery.headers.MergeTicket;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
@@ -46,10 +47,11 @@ public final class OwnerAnswers implements AutoCloseable {
 
 	private final Map<TopicPartition, MergeNotes> notes = new HashMap<>();
 
-	public OwnerAnswers(Queue queue, String job, LetterScanner scanner) {
+	public OwnerAnswers(Queue queue, String job) {
 		this.queue = queue;
 		this.job = job;
-		this.scanner = scanner;
+		// An open transaction of another writer must not hide a note.
+		this.scanner = LetterScanner.open(ReadAccess.toOwnTopics(queue.cluster()), queue.time()::nanoTime);
 		this.store = new NoteStore(LetterSource.of(queue));
 	}
 
@@ -156,6 +158,7 @@ public final class OwnerAnswers implements AutoCloseable {
 
 	@Override
 	public void close() {
+		this.scanner.close();
 		this.store.close();
 	}
 

@@ -93,8 +93,15 @@ public final class OwnerCheck {
 			this.queue.findings().report(CHECK, List.of());
 			return UNTIL_WOKEN;
 		}
-		try (LetterScanner reader = LetterScanner.openRecurring(ReadAccess.of(this.queue))) {
-			check(reader);
+		try {
+			List<LetterTurn> superseded;
+			try (LetterScanner reader = LetterScanner.openRecurring(ReadAccess.of(this.queue))) {
+				superseded = check(reader);
+			}
+			if (!superseded.isEmpty()) {
+				giveBack(superseded);
+			}
+			this.turns.clear();
 			this.queue.findings().report(CHECK, List.of());
 			return UNTIL_WOKEN;
 		}
@@ -106,7 +113,8 @@ public final class OwnerCheck {
 		}
 	}
 
-	private void check(LetterScanner reader) {
+	/** Lets the letters run that are not superseded, and returns the others. */
+	private List<LetterTurn> check(LetterScanner reader) {
 		Map<TopicPartition, Progress> committed = this.turns.stream()
 			.allMatch((turn) -> turn.progress()
 				.keySet()
@@ -127,10 +135,7 @@ public final class OwnerCheck {
 				.forEach((turn) -> turn.holder().clear(turn.delivery()));
 			this.turns.removeIf((turn) -> turn.delivery().isTurnChecked());
 		});
-		if (!superseded.isEmpty()) {
-			giveBack(superseded, reader);
-		}
-		this.turns.clear();
+		return superseded;
 	}
 
 	/** The dead-letter topic is read only if a later record is settled, which is rare. */
@@ -208,11 +213,13 @@ public final class OwnerCheck {
 		}
 	}
 
-	private void giveBack(List<LetterTurn> superseded, LetterScanner reader) {
+	private void giveBack(List<LetterTurn> superseded) {
 		Map<TopicPartition, List<LetterTurn>> byPartition = superseded.stream()
 			.collect(Collectors.groupingBy((turn) -> turn.ticket().letters(), LinkedHashMap::new, Collectors.toList()));
 		List<TopicPartition> existing = this.queue.cluster().topics().partitions(this.queue.topics().deadLetters());
-		try (NoteStore notes = new NoteStore(LetterSource.of(this.queue))) {
+		// An open transaction of another writer must not hide a note.
+		try (NoteStore notes = new NoteStore(LetterSource.of(this.queue));
+				LetterScanner reader = LetterScanner.openRecurring(this.queue.cluster())) {
 			byPartition.forEach((partition, letters) -> {
 				if (existing.contains(partition)) {
 					giveBack(partition, letters, notes, reader);

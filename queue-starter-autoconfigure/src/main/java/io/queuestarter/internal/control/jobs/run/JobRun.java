@@ -215,7 +215,7 @@ public final class JobRun implements Runnable {
 					(letter) -> !resolved.of(letter.partition()).contains(letter.offset()) && this.source.owns(letter)
 							&& this.job.request().filter().mayMatch(letter) && selector.skipReason(letter) == null)
 					: null;
-			try (Mover mover = mover(redelivery, order, scanner)) {
+			try (Mover mover = mover(redelivery, order)) {
 				run(new LetterLoop(this.job, batch(order != null), guard::check, feed, resolved, mover, selector,
 						listener, JobJournal.of(this.job, this.queue.journal()),
 						new FirstLetters(this.job, this.queue, this.results, redelivery::stores), order));
@@ -274,7 +274,7 @@ public final class JobRun implements Runnable {
 		return starts;
 	}
 
-	private Mover mover(Redelivery redelivery, @Nullable SupersededLetters order, LetterScanner scanner) {
+	private Mover mover(Redelivery redelivery, @Nullable SupersededLetters order) {
 		JobRequest request = this.job.request();
 		if (request.action() == JobAction.PURGE) {
 			return new ResolveOnlyMover();
@@ -282,14 +282,14 @@ public final class JobRun implements Runnable {
 		boolean isForHandler = request.target().kind() == JobTarget.Kind.HANDLER;
 		Mover mover = isForHandler ? new HandlerMover(redelivery, request.edit(), this.job.time())
 				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), this.queue.time());
-		if (isForHandler && order != null) {
-			mover = new TicketMover(mover, order::ticketFor, new OwnerAnswers(this.queue, this.job.id(), scanner),
-					redelivery::stores, this.job.time());
-		}
 		String topic = request.target().topic();
 		// In a topic that the queue does not read, the record stays a failure for it.
-		return (topic != null && !this.queue.topics().consumes(topic)) ? mover
-				: new AnnouncingMover(mover, this.job, this.source, new ListenerProgress(this.queue));
+		if (topic == null || this.queue.topics().consumes(topic)) {
+			mover = new AnnouncingMover(mover, this.job, this.source, new ListenerProgress(this.queue));
+		}
+		// A ticket says how far its letter was checked, so no wait may lie between both.
+		return (isForHandler && order != null) ? new TicketMover(mover, order::ticketFor,
+				new OwnerAnswers(this.queue, this.job.id()), redelivery::stores, this.job.time()) : mover;
 	}
 
 	/**

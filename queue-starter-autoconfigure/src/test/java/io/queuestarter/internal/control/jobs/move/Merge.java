@@ -62,8 +62,8 @@ public final class Merge {
 		if (!this.later.advance(scanner, new Deadline(Duration.ofMinutes(1), queue.time()::nanoTime))) {
 			throw new AssertionError("The check has not ended");
 		}
-		this.mover = new TicketMover(handler, this::ticketFor, new OwnerAnswers(queue, this.id, scanner),
-				redelivery::stores, queue.time());
+		this.mover = new TicketMover(handler, this::ticketFor, new OwnerAnswers(queue, this.id), redelivery::stores,
+				queue.time());
 	}
 
 	private MergeTicket ticketFor(DeadLetter letter) {
