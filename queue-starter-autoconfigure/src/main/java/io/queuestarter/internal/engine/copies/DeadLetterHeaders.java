@@ -156,7 +156,9 @@ public final class DeadLetterHeaders {
 	 */
 	private static Map<String, byte[]> originHeaders(List<Header> kept, CopyDetails details, String group) {
 		Map<String, byte[]> queueHeaders = new HashMap<>();
-		putPosition(details.record(), queueHeaders);
+		ConsumerRecord<?, ?> record = details.record();
+		putPosition(details.isFromOwnTopic() ? Origin.ofCopy(record) : Origin.at(record), record.timestampType(),
+				queueHeaders);
 		if (details.isFromOwnTopic()) {
 			Map<String, byte[]> before = removeQueueHeaders(kept);
 			before.keySet().removeIf((name) -> !queueHeaders.containsKey(name) && !name.equals(Origin.TOPIC_ID));
@@ -238,15 +240,15 @@ public final class DeadLetterHeaders {
 		return HeaderHistory.number(letter, DROPPED_BYTES) > 0;
 	}
 
-	private static void putPosition(ConsumerRecord<?, ?> record, Map<String, byte[]> queueHeaders) {
-		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TOPIC, text(record.topic()));
+	private static void putPosition(Origin origin, TimestampType type, Map<String, byte[]> queueHeaders) {
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TOPIC, text(origin.topic()));
 		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_PARTITION,
-				ByteBuffer.allocate(Integer.BYTES).putInt(record.partition()).array());
+				ByteBuffer.allocate(Integer.BYTES).putInt(origin.partition()).array());
 		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_OFFSET,
-				ByteBuffer.allocate(Long.BYTES).putLong(record.offset()).array());
+				ByteBuffer.allocate(Long.BYTES).putLong(origin.offset()).array());
 		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
-				ByteBuffer.allocate(Long.BYTES).putLong(record.timestamp()).array());
-		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, text(record.timestampType().toString()));
+				ByteBuffer.allocate(Long.BYTES).putLong(origin.timestamp()).array());
+		queueHeaders.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, text(type.toString()));
 	}
 
 	/**

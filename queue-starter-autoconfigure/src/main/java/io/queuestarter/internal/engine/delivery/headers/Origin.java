@@ -90,19 +90,29 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	}
 
 	/**
-	 * Reads the origin from the headers that the queue wrote when it copied the record.
-	 * Without valid headers, the result is the record's own position.
+	 * Reads the origin from the headers that the queue wrote when it copied the record,
+	 * or from those of Spring Kafka's retry topics. Without valid headers, the result is
+	 * the record's own position.
 	 */
 	public static Origin ofCopy(ConsumerRecord<?, ?> record) {
-		ByteBuffer partition = number(record, KafkaHeaders.DLT_ORIGINAL_PARTITION, Integer.BYTES);
-		ByteBuffer offset = number(record, KafkaHeaders.DLT_ORIGINAL_OFFSET, Long.BYTES);
-		ByteBuffer timestamp = number(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, Long.BYTES);
+		return (value(record, KafkaHeaders.DLT_ORIGINAL_TOPIC) != null)
+				? read(record, KafkaHeaders.DLT_ORIGINAL_TOPIC, KafkaHeaders.DLT_ORIGINAL_PARTITION,
+						KafkaHeaders.DLT_ORIGINAL_OFFSET, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)
+				: read(record, KafkaHeaders.ORIGINAL_TOPIC, KafkaHeaders.ORIGINAL_PARTITION,
+						KafkaHeaders.ORIGINAL_OFFSET, KafkaHeaders.ORIGINAL_TIMESTAMP);
+	}
+
+	private static Origin read(ConsumerRecord<?, ?> record, String topicHeader, String partitionHeader,
+			String offsetHeader, String timestampHeader) {
+		ByteBuffer partition = number(record, partitionHeader, Integer.BYTES);
+		ByteBuffer offset = number(record, offsetHeader, Long.BYTES);
+		ByteBuffer timestamp = number(record, timestampHeader, Long.BYTES);
 		if (partition == null || offset == null || timestamp == null || partition.getInt(0) < 0
 				|| offset.getLong(0) < 0) {
 			return at(record);
 		}
-		return new Origin(text(record, KafkaHeaders.DLT_ORIGINAL_TOPIC), partition.getInt(), offset.getLong(),
-				timestamp.getLong(), text(record, TOPIC_ID));
+		return new Origin(text(record, topicHeader), partition.getInt(), offset.getLong(), timestamp.getLong(),
+				text(record, TOPIC_ID));
 	}
 
 	/**
