@@ -3,6 +3,8 @@ package io.queuestarter.pairwise;
 import java.util.List;
 import java.util.function.Consumer;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +80,48 @@ class SupersededLetterTests {
 
 		assertThat(letter.successes).isEqualTo(runs ? 1 : 0);
 		assertThat(letter.letter == null).isEqualTo(runs);
+	}
+
+	/** Compaction removes a tombstone after a day, even if it is the last of its key. */
+	@ParameterizedTest
+	@CsvSource({ "other,true", "row,false" })
+	void compactedTombstoneRunsIfItsKeyHasNoRecord(String laterKey, boolean runs) {
+		start(new Setup().with("ordering", "key"));
+		// The log still begins before the tombstone.
+		send("first", GOOD);
+		Trip tombstone = send("row", REJECTED.andThen((trip) -> trip.bytes = 0));
+		send(laterKey, REJECTED);
+		this.world.finish(10_000);
+		this.world.kafka.removed.add(this.world.kafka.log(tombstone.source()).get(1));
+
+		merge(tombstone);
+		this.world.run(5_000);
+
+		assertThat(tombstone.successes).isEqualTo(runs ? 1 : 0);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "other,true", "row,false" })
+	void letterOfSpringsRetryTopicsIsComparedByItsOrigin(String laterKey, boolean runs) {
+		start(new Setup().with("ordering", "key"));
+		Trip letter = send("row", REJECTED);
+		send(laterKey, GOOD);
+		this.world.finish(10_000);
+		ConsumerRecord<byte[], byte[]> stored = letter.letter;
+		for (Header header : stored.headers().toArray()) {
+			if (header.key().matches("kafka_queue-.*|kafka_dlt-original-(topic|partition|offset|timestamp.*)")) {
+				stored.headers().remove(header.key());
+			}
+			if (header.key().matches("kafka_dlt-original-(topic|partition|offset|timestamp.*)")) {
+				stored.headers().add(header.key().replace("dlt-", ""), header.value());
+			}
+		}
+
+		merge(letter);
+		this.world.run(5_000);
+
+		assertThat(letter.successes).isEqualTo(runs ? 1 : 0);
+		assertThat(this.world.instances.get(0).merges).isEmpty();
 	}
 
 	@Test

@@ -11,15 +11,21 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.QueueDeadLetter;
+import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Hold;
@@ -126,6 +132,75 @@ class OrderedMergeTests {
 		}
 	}
 
+	@Test
+	@Variant(of = "supersededLettersStayUntilTheOperatorIncludesThem")
+	void openTransactionsHideNeitherNotesNorLaterRecords() {
+		try (QueueApp app = Checkout.exposed(QueueApp.of(Table.class))
+			.with("topic", this.topic)
+			.with("spring.kafka.consumer.isolation-level", "read_committed")
+			.start();
+				KafkaProducer<String, String> other = new KafkaProducer<>(
+						Map.of("bootstrap.servers", Broker.bootstrap(), "transactional.id", this.topic),
+						new StringSerializer(), new StringSerializer())) {
+			Table table = app.bean(Table.class);
+			Http http = Http.actuator(app);
+			Stream.of("running", "hidden", "last").forEach((row) -> Broker.send(this.topic, row, "1"));
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 3);
+			table.isRepaired = true;
+			Broker.send(this.topic, "running", "slow");
+			table.slow.awaitArrived(1);
+			other.initTransactions();
+			other.beginTransaction();
+			Broker.await(other.send(new ProducerRecord<>(this.topic + "-dlq", "of another service")));
+			Broker.await(other.send(new ProducerRecord<>(this.topic, "hidden", "2")));
+
+			Http.Answer toSource = plan(http, "target", "source");
+			String job = http.post("queuedlq/table", Map.of("action", "merge", "offsets", "0@0", "dryRun", "false"))
+				.at("/job/id");
+			RigService.patiently().until(() -> Broker.records(this.topic + "-table-retry").size() == 1);
+			table.slow.release();
+			Http.Answer ended = RigService.patiently()
+				.until(() -> http.get("queuejobs/" + job), (answer) -> !answer.at("/ended").isEmpty());
+			other.abortTransaction();
+
+			assertThat(List.of(toSource.at("/plan/toMove"), ended.at("/moved"), ended.at("/skipped/superseded")))
+				.containsExactly("1", "0", "1");
+			assertThat(Broker.records(this.topic + "-dlq"))
+				.filteredOn((letter) -> DeadLetter.of(letter).originTopic() != null)
+				.hasSize(3);
+			assertThat(plan(http, "target", "source").at("/plan/toMove")).isEqualTo("2");
+		}
+	}
+
+	@Test
+	@Variant(of = "supersededLettersStayUntilTheOperatorIncludesThem")
+	void laggingListenerGetsTheLetterThatItsOwnerHasReturned() {
+		try (QueueApp app = Checkout.exposed(QueueApp.of(Table.class, Alerts.class))
+			.with("topic", this.topic)
+			.start()) {
+			Table table = app.bean(Table.class);
+			Alerts alerts = app.bean(Alerts.class);
+			Http http = Http.actuator(app);
+			Stream.of("merged", "running").forEach((row) -> Broker.send(this.topic, row, "1"));
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 2);
+			table.isRepaired = true;
+			Broker.send(this.topic, "running", "slow");
+			table.slow.awaitArrived(1);
+
+			String job = http.post("queuedlq/table", Map.of("action", "merge", "offsets", "0@0-1", "dryRun", "false"))
+				.at("/job/id");
+			RigService.patiently().until(() -> Broker.records(this.topic + "-table-retry").size() == 2);
+			table.slow.release();
+			Http.Answer ended = RigService.patiently()
+				.until(() -> http.get("queuejobs/" + job), (answer) -> !answer.at("/ended").isEmpty());
+			alerts.hold.release();
+
+			assertThat(List.of(ended.at("/moved"), ended.at("/skipped/superseded"))).containsExactly("1", "1");
+			assertThat(table.versions).isEqualTo(Map.of("merged", List.of("1"), "running", List.of("slow")));
+			RigService.patiently().until(() -> alerts.keys.contains("running"));
+		}
+	}
+
 	private static Http.Answer plan(Http http, String name, String value) {
 		return http.post("queuedlq/table", Map.of("action", "merge", name, value));
 	}
@@ -153,6 +228,20 @@ class OrderedMergeTests {
 		RigService.patiently()
 			.until(() -> Broker.committedSum(this.topic, this.topic) == 2 * ROWS + 1
 					&& Broker.committedSum(this.topic, this.topic + "-table-retry") == 11);
+	}
+
+	static class Alerts {
+
+		final List<String> keys = new CopyOnWriteArrayList<>();
+
+		final Hold hold = new Hold();
+
+		@QueueDeadLetterListener(queue = "table")
+		void alert(QueueDeadLetter letter) throws InterruptedException {
+			this.hold.await();
+			this.keys.add(letter.key());
+		}
+
 	}
 
 	static class Table {

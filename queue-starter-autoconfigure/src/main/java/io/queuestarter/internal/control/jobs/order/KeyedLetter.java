@@ -12,8 +12,9 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
  * @param version the place of its record in the order of its key
  * @param digest stands for its key
  * @param lane each lane has its own order; empty if lanes make no difference
+ * @param isTombstone whether it has no value
  */
-public record KeyedLetter(Origin version, long digest, String lane) {
+public record KeyedLetter(Origin version, long digest, String lane, boolean isTombstone) {
 
 	/**
 	 * Describes a record.
@@ -22,7 +23,8 @@ public record KeyedLetter(Origin version, long digest, String lane) {
 	 */
 	static @Nullable KeyedLetter of(ConsumerRecord<byte[], byte[]> record, boolean isCopy, String lane) {
 		byte[] key = record.key();
-		return (key != null) ? new KeyedLetter(versionOf(record, isCopy), Digests.ofKey(key), lane) : null;
+		return (key != null)
+				? new KeyedLetter(versionOf(record, isCopy), Digests.ofKey(key), lane, record.value() == null) : null;
 	}
 
 	/**

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * A letter is also superseded if the source no longer has its original. Retention and
  * compaction both remove the records of a key from the oldest on, so while the original
  * is there, all later ones are. In a recreated or mirrored topic, it is not found either.
+ * Only a tombstone whose key has no record left still runs: the last one was a tombstone.
  */
 public final class LaterRecords {
 
@@ -71,11 +73,17 @@ public final class LaterRecords {
 	/** The letters whose original is certainly not in the source. */
 	private final Set<KeyedLetter> gone = new HashSet<>();
 
+	/** The digests of the tombstones' keys of which no record has been read. */
+	private final Set<Long> deletedKeys = new HashSet<>();
+
 	private final LogCursor deadLetters = new LogCursor();
 
 	private final LogCursor copies = new LogCursor();
 
 	private final LogCursor sources = new LogCursor();
+
+	/** The records of the sources that an open transaction hides from the queue. */
+	private final LogCursor hidden = new LogCursor();
 
 	private @Nullable ResolvedLetters resolved;
 
@@ -108,6 +116,9 @@ public final class LaterRecords {
 		this.letters.add(letter);
 		this.unseen.add(originalOf(letter));
 		this.histories.watch(letter, 0);
+		if (letter.isTombstone()) {
+			this.deletedKeys.add(letter.digest());
+		}
 	}
 
 	public boolean contains(KeyedLetter letter) {
@@ -115,7 +126,7 @@ public final class LaterRecords {
 	}
 
 	private static KeyedLetter originalOf(KeyedLetter letter) {
-		return new KeyedLetter(letter.version().withTopicId(""), letter.digest(), "");
+		return new KeyedLetter(letter.version().withTopicId(""), letter.digest(), "", false);
 	}
 
 	/**
@@ -144,7 +155,16 @@ public final class LaterRecords {
 	private boolean read(LetterScanner scanner, Deadline deadline) {
 		return this.deadLetters.read(scanner, deadline, this::readLetter)
 				&& this.copies.read(scanner, deadline, this.histories::addCopy)
-				&& this.sources.read(scanner, deadline, this::readSource);
+				&& this.sources.read(scanner, deadline, this::readSource) && readHidden(deadline);
+	}
+
+	private boolean readHidden(Deadline deadline) {
+		if (this.hidden.left() == 0) {
+			return true;
+		}
+		try (LetterScanner uncommitted = LetterScanner.openRecurring(this.queue.cluster())) {
+			return this.hidden.read(uncommitted, deadline, this::readSource);
+		}
 	}
 
 	private void readLetter(DeadLetter letter) {
@@ -157,7 +177,8 @@ public final class LaterRecords {
 		ConsumerRecord<byte[], byte[]> record = found.record();
 		KeyedLetter own = this.histories.addSource(record);
 		if (own != null) {
-			this.unseen.remove(new KeyedLetter(Origin.at(record), own.digest(), ""));
+			this.unseen.remove(new KeyedLetter(Origin.at(record), own.digest(), "", false));
+			this.deletedKeys.remove(own.digest());
 		}
 	}
 
@@ -198,6 +219,19 @@ public final class LaterRecords {
 		this.sources.extend(spans, scanner, since, originals);
 		if (!this.countsAnyRecord) {
 			extendCopies(scanner, topics.keySet(), Instant.ofEpochMilli(Math.max(0, earliest - SKEW.toMillis())));
+		}
+		else if (this.queue.isolation() == IsolationLevel.READ_COMMITTED) {
+			extendHidden(spans);
+		}
+	}
+
+	/** A copy in the source would lie behind these records, too. */
+	private void extendHidden(Map<TopicPartition, LogSpan> visible) {
+		try (LetterScanner uncommitted = LetterScanner.openRecurring(this.queue.cluster())) {
+			uncommitted.spans(visible.keySet(), TIMEOUT).forEach((partition, log) -> {
+				long from = Math.min(Objects.requireNonNull(visible.get(partition)).end(), log.end());
+				this.hidden.extend(partition, from, new LogSpan(from, log.end()));
+			});
 		}
 	}
 
@@ -240,7 +274,8 @@ public final class LaterRecords {
 	public boolean isSuperseded(KeyedLetter letter) {
 		return this.gone.contains(letter) || this.histories.hasLaterFinished(letter)
 				|| (this.sources.position(KeyHistories.partitionOf(letter.version())) > letter.version().offset()
-						&& this.unseen.contains(originalOf(letter)));
+						&& this.unseen.contains(originalOf(letter))
+						&& !(letter.isTombstone() && this.deletedKeys.contains(letter.digest())));
 	}
 
 	/**
