@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.view.report.verdict.Verdict;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,16 +34,11 @@ class FailingKeysTests {
 			case "circuit keys" -> setup.with("circuit-breaker.key-header", "tenant");
 			default -> setup;
 		});
-		this.world.send(2, (trip, number) -> {
-			trip.key = "account-" + number;
-			trip.tenant = "provider-" + number;
-			trip.millis = 500;
-		});
-		this.world.run(200);
 		List<Trip> trips = this.world.send(500, (trip, number) -> {
 			trip.key = "account-" + number % 50;
 			trip.tenant = "provider-" + number % 10;
-			trip.isPoison = true;
+			trip.isPoison = number >= 2;
+			trip.millis = (number < 2) ? 500 : 0;
 		});
 
 		this.world.run(45_000);
@@ -124,18 +121,35 @@ class FailingKeysTests {
 
 	/** Nothing succeeds after the first second, so no success ends their failures. */
 	@ParameterizedTest
-	@Cases(value = "0", variants = "100")
-	void keysThatFirstFailedBesideSuccessesStartNoPause(long millis) {
+	@Cases(value = { "3, 25, 0, 31", "288, 1, 0, 300" },
+			variants = { "3, 25, 100, 300", "0, 1, 0, 300", "0, 1, 100, 30", "288, 1, 100, 300", "288, 1, 100, 30" })
+	void keysThatFirstFailedBesideSuccessesStartNoPause(int first, int distance, long millis, int accounts) {
 		start(ordered());
+		List<Integer> invalid = IntStream.range(0, 12).mapToObj((count) -> first + count * distance).toList();
 		this.world.send(300, (trip, number) -> {
-			trip.key = "account-" + number;
-			trip.isPoison = number % 25 == 3;
+			trip.key = "account-" + number % accounts;
+			trip.isPoison = invalid.contains(number);
 			trip.millis = trip.isPoison ? 0 : millis;
 		});
 
-		this.world.finish(17_000);
+		this.world.finish(19_000);
 
 		assertThat(letters()).isEqualTo(12);
+	}
+
+	@ParameterizedTest
+	@Variant(of = "badReleaseWritesNoLetter")
+	@ValueSource(strings = { "in a backlog", "between records" })
+	void handlerThatBreaksAfterSuccessesWritesNoLetter(String when) {
+		start(ordered());
+		this.world.send(300, (trip, number) -> trip.key = "account-" + number % 12);
+		boolean isInBacklog = when.equals("in a backlog");
+		this.world.run(isInBacklog ? 0 : 500);
+		sendBad(isInBacklog ? 120 : 12, 12);
+
+		this.world.run(45_000);
+
+		assertThat(letters()).isZero();
 	}
 
 	@Test

@@ -107,10 +107,10 @@ public final class Delivery extends DeliveryHistory {
 		}
 		FailedAttempts failed = failedAttemptsOrNull();
 		int number = attempts() + ((failed != null && failed.takeUncounted()) ? 0 : 1);
-		if (before == null && this.forgottenAttempt == 0) {
-			assignStartNumbers(circuit.partialOutage());
-		}
 		Attempt next = new Attempt(this, current, number, resultListener, slot, time, timeout.toNanos(), circuit);
+		if (before == null && this.forgottenAttempt == 0) {
+			assignStartNumbers(circuit.partialOutage(), next.startedNanos());
+		}
 		this.attempt = next;
 		if (!changeState(DeliveryState.QUEUED, next)) {
 			// An operator may have queued the record twice; the other attempt runs.

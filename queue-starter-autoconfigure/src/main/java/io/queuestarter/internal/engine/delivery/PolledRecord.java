@@ -71,6 +71,9 @@ public abstract class PolledRecord {
 	private long startNumber;
 
 	/** Set before the first attempt starts. */
+	private long firstStartNanos;
+
+	/** Set before the first attempt starts. */
 	private long tenantStartNumber;
 
 	/** Volatile; null once the record has ended, and while it is dropped. */
@@ -306,7 +309,8 @@ public abstract class PolledRecord {
 	 * Numbers the first attempt. The numbers show which share of the recently started
 	 * records times out.
 	 */
-	final void assignStartNumbers(PartialOutage outage) {
+	final void assignStartNumbers(PartialOutage outage, long nowNanos) {
+		this.firstStartNanos = nowNanos;
 		this.startNumber = outage.ofAll().started();
 		this.tenantStartNumber = (this.tenant != null) ? outage.of(this.tenant).started() : 0;
 	}
@@ -317,6 +321,11 @@ public abstract class PolledRecord {
 	 */
 	public long startNumber() {
 		return this.startNumber;
+	}
+
+	/** When its first attempt began here. It is valid once an attempt has started. */
+	public long firstStartNanos() {
+		return this.firstStartNanos;
 	}
 
 	/**

@@ -111,28 +111,36 @@ public final class Circuit {
 	/**
 	 * Reports the key of a record that has thrown its first ordinary exception. It does
 	 * not count if a later call has succeeded.
-	 * @param startNumber orders the calls that began at the same time
+	 * @param startedNanos when the failed call began
 	 */
-	public void keyFailed(Object orderKey, long startedNanos, long startNumber, long nowNanos) {
+	public void keyFailed(Object orderKey, RecordStart start, long startedNanos, long nowNanos) {
 		if (this.ofAll.hasNoSuccessSince(startedNanos)) {
-			this.failingKeys.failed(orderKey, startedNanos, startNumber, laneNanos(nowNanos));
-			this.context.failingKeys().failed(orderKey, startedNanos, startNumber, laneNanos(nowNanos));
+			this.failingKeys.failed(orderKey, start, laneNanos(nowNanos));
+			this.context.failingKeys().failed(orderKey, start, laneNanos(nowNanos));
 		}
 	}
 
-	/** Forgets the keys whose failed call began before one that has succeeded. */
-	public void keySucceeded(long startedNanos, long startNumber) {
-		this.failingKeys.succeeded(startedNanos, startNumber);
-		this.context.failingKeys().succeeded(startedNanos, startNumber);
+	/** Forgets the keys whose failed record began before one that has succeeded. */
+	public void keySucceeded(RecordStart start, long nowNanos) {
+		this.failingKeys.succeeded(start, nowNanos);
+		this.context.failingKeys().succeeded(start, nowNanos);
+	}
+
+	/** Reports that the record of such a key has reached its limit without a pause. */
+	public void keyGivenUp() {
+		this.failingKeys.givenUp();
+		this.context.failingKeys().givenUp();
 	}
 
 	/**
 	 * For how long keys have failed without a success, in this circuit or in the whole
 	 * lane; null unless there are many.
+	 * @param followers number of the lane's records that wait for a key
 	 */
-	public @Nullable Duration keysFailingFor(long nowNanos) {
-		long now = laneNanos(nowNanos);
-		long nanos = Math.max(this.failingKeys.failingNanos(now), this.context.failingKeys().failingNanos(now));
+	public @Nullable Duration keysFailingFor(int followers, long nowNanos) {
+		long lane = laneNanos(nowNanos);
+		long nanos = Math.max(this.failingKeys.failingNanos(followers, lane, nowNanos),
+				this.context.failingKeys().failingNanos(followers, lane, nowNanos));
 		return (nanos >= 0) ? Duration.ofNanos(nanos) : null;
 	}
 

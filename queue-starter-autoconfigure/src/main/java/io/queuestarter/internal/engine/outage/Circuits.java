@@ -271,9 +271,12 @@ public final class Circuits {
 		return all().flatMap((circuit) -> Stream.ofNullable(circuit.pauseOfAll().failedInARow()));
 	}
 
-	/** The state of each circuit that is paused after many keys have failed in a row. */
+	/**
+	 * The state of each circuit that is paused after many keys have failed in a row,
+	 * however few records wait behind them.
+	 */
 	public Stream<CircuitState> pausedByFailingKeys() {
-		return all().filter((circuit) -> circuit.keysFailingFor(this.time.nanoTime()) != null)
+		return all().filter((circuit) -> circuit.keysFailingFor(Integer.MAX_VALUE, this.time.nanoTime()) != null)
 			.map(Circuit::state)
 			.filter(CircuitState::paused);
 	}

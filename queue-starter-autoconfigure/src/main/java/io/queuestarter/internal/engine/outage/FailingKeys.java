@@ -11,60 +11,91 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
  * record of each key can fail at a time, so a broken handler may never reach the 200
  * records of a {@link FailureRow}. <em>Thread-safe.</em>
  * <p>
- * Calls count in the order of their starts. A call that was running when the handler
+ * Records count in the order of their first starts. One that had started when the handler
  * broke may succeed after the first failures, and so does not end them.
+ * <p>
+ * No later record can speak for the bad ones at the end of a burst. So keys that were
+ * read before the last success count only if many records wait for a key, as they soon do
+ * if a handler breaks in a backlog.
+ * <p>
+ * A success speaks for only four keys. If 50 more have failed, they count anyway.
  */
 final class FailingKeys {
 
 	/** So many keys are unlikely to have a bad record each. */
 	private static final int MANY = 10;
 
+	private static final int KEYS_PER_SUCCESS = 4;
+
+	private static final int OVERWHELMING = 50;
+
+	/** Bounds the successes that it takes to forget a broken handler. */
+	private static final int MAX_EXCESS = 200;
+
+	private static final long NEVER = Long.MIN_VALUE;
+
 	/** The latest keys, because a success removes the earliest first. */
 	@GuardedBy("this")
-	private final Map<Object, Start> keys = new LinkedHashMap<>();
+	private final Map<Object, RecordStart> keys = new LinkedHashMap<>();
+
+	/** The failed keys for which no success speaks. */
+	@GuardedBy("this")
+	private int excess;
 
 	/** Volatile, so that a success needs no lock. */
 	private volatile boolean isEmpty = true;
 
+	/** Volatile; end of the last successful call. Threads may race to set it. */
+	private volatile long successNanos = NEVER;
+
+	/** By the lane's clock. */
 	@GuardedBy("this")
 	private long sinceNanos;
 
-	synchronized void failed(Object key, long startedNanos, long startNumber, long nowNanos) {
-		if (this.keys.isEmpty()) {
-			this.sinceNanos = nowNanos;
+	synchronized void failed(Object key, RecordStart start, long laneNanos) {
+		if (this.isEmpty) {
+			this.sinceNanos = laneNanos;
 			this.isEmpty = false;
 		}
-		this.keys.put(key, new Start(startedNanos, startNumber));
+		if (this.keys.put(key, start) == null) {
+			this.excess = Math.min(MAX_EXCESS, this.excess + 1);
+		}
 		if (this.keys.size() > MANY) {
-			this.keys.values().remove(Collections.min(this.keys.values()));
+			this.keys.values().remove(Collections.min(this.keys.values(), RecordStart::compareStart));
 		}
 	}
 
-	/** The time since the first failure, or -1 while fewer than ten keys have failed. */
-	synchronized long failingNanos(long nowNanos) {
-		return (this.keys.size() >= MANY) ? nowNanos - this.sinceNanos : -1;
+	/**
+	 * The time since the first failure or the last success, whichever is later; -1 while
+	 * fewer than ten keys count.
+	 * @param followers number of records that wait for a key
+	 */
+	synchronized long failingNanos(int followers, long laneNanos, long nowNanos) {
+		long success = this.successNanos;
+		boolean isEndOfBurst = success != NEVER && followers < MANY
+				&& this.keys.values().stream().anyMatch((start) -> start.admittedNanos() - success <= 0);
+		if (this.excess < OVERWHELMING && (this.keys.size() < MANY || isEndOfBurst)) {
+			return -1;
+		}
+		return Math.min(laneNanos - this.sinceNanos, (success != NEVER) ? nowNanos - success : Long.MAX_VALUE);
 	}
 
-	void succeeded(long startedNanos, long startNumber) {
+	/** A record was taken for bad, so the excess must not pause later ones. */
+	synchronized void givenUp() {
+		this.excess = 0;
+	}
+
+	void succeeded(RecordStart start, long nowNanos) {
+		this.successNanos = nowNanos;
 		if (!this.isEmpty) {
-			forgetBefore(new Start(startedNanos, startNumber));
+			forgetUpTo(start);
 		}
 	}
 
-	private synchronized void forgetBefore(Start success) {
-		this.keys.values().removeIf((failure) -> failure.compareTo(success) < 0);
-		this.isEmpty = this.keys.isEmpty();
-	}
-
-	/** The start of a call. The number decides if the clock has not moved. */
-	private record Start(long nanos, long number) implements Comparable<Start> {
-
-		@Override
-		public int compareTo(Start other) {
-			return (this.nanos != other.nanos) ? Long.signum(this.nanos - other.nanos)
-					: Long.compare(this.number, other.number);
-		}
-
+	private synchronized void forgetUpTo(RecordStart success) {
+		this.keys.values().removeIf((failure) -> failure.compareStart(success) <= 0);
+		this.excess = Math.max(0, this.excess - KEYS_PER_SUCCESS);
+		this.isEmpty = this.keys.isEmpty() && this.excess == 0;
 	}
 
 }

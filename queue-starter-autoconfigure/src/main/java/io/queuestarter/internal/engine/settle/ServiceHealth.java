@@ -22,6 +22,7 @@ import io.queuestarter.internal.engine.failure.RecordHistory;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.FailedCall;
 import io.queuestarter.internal.engine.outage.PartialOutage;
+import io.queuestarter.internal.engine.outage.RecordStart;
 import io.queuestarter.internal.engine.outage.Scope;
 import io.queuestarter.internal.engine.outage.TimeWithoutSuccess;
 import io.queuestarter.internal.engine.outage.TimeoutShare;
@@ -70,7 +71,9 @@ final class ServiceHealth {
 		Delivery delivery = attempt.delivery();
 		this.concurrencyLimit.succeeded(attempt.startedNanos(), nowNanos);
 		attempt.circuit().succeeded(delivery.tenantOrNull(), attempt.startedNanos(), nowNanos);
-		attempt.circuit().keySucceeded(attempt.startedNanos(), delivery.startNumber());
+		if (attempt.circuit().pausesForKeys()) {
+			attempt.circuit().keySucceeded(startOf(delivery), nowNanos);
+		}
 		this.refusals.ended(attempt, true);
 		if (delivery.hasFailed() && delivery.failedAttempts().hasTimedOut()) {
 			PartialOutage outage = attempt.circuit().partialOutage();
@@ -130,8 +133,8 @@ final class ServiceHealth {
 		}
 		if (countsForKeys(attempt, failure) && !earlier.hasFault()) {
 			Delivery delivery = attempt.delivery();
-			circuit.keyFailed(Objects.requireNonNullElse(delivery.orderKey(), delivery.source()),
-					attempt.startedNanos(), delivery.startNumber(), nowNanos);
+			circuit.keyFailed(Objects.requireNonNullElse(delivery.orderKey(), delivery.source()), startOf(delivery),
+					attempt.startedNanos(), nowNanos);
 		}
 		if (failure.kind() == Kind.TIMEOUT) {
 			noteInTimeoutShares(attempt, nowNanos);
@@ -190,9 +193,14 @@ final class ServiceHealth {
 		return !earlier.isEmpty() && !attempt.circuit().pauseOfAll().hasNoSuccessSince(earlier.firstStartNanos());
 	}
 
-	private static Evidence.Keys keysOf(Attempt attempt, long nowNanos) {
+	private static RecordStart startOf(Delivery delivery) {
+		return new RecordStart(delivery.admittedNanos(), delivery.firstStartNanos(), delivery.startNumber());
+	}
+
+	private Evidence.Keys keysOf(Attempt attempt, long nowNanos) {
 		Circuit circuit = attempt.circuit();
-		return new Evidence.Keys(mayPauseAll(attempt) ? circuit.keysFailingFor(nowNanos) : null, Duration
+		Duration many = mayPauseAll(attempt) ? circuit.keysFailingFor(this.dispatcher.waitingForKey(), nowNanos) : null;
+		return new Evidence.Keys(many, Duration
 			.ofNanos(attempt.delivery().failedAttempts().nanosSinceFirstFault(circuit.laneNanos(nowNanos))));
 	}
 
@@ -220,6 +228,9 @@ final class ServiceHealth {
 		else if (failure.kind() == Kind.TIMEOUT) {
 			attempt.circuit().pauseOfAll().withoutSuccess().addUnanswered(-1);
 			this.hangingOrderKeys.deadLettered(orderKey(attempt), nowNanos);
+		}
+		else if (countsForKeys(attempt, failure)) {
+			attempt.circuit().keyGivenUp();
 		}
 	}
 
