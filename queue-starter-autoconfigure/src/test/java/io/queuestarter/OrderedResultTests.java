@@ -16,9 +16,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -106,6 +109,15 @@ class OrderedResultTests {
 		this.gate.complete(null);
 
 		awaitWritten("1", "2", "3");
+	}
+
+	@Test
+	void acknowledgmentThatIsRolledBackIsRetriedWithoutAWait() {
+		send("rollback", "account");
+
+		this.queues.advance(Duration.ofSeconds(1));
+
+		assertThat(this.accounts.written).containsExactly("1", "2", "3");
 	}
 
 	@Test
@@ -249,6 +261,20 @@ class OrderedResultTests {
 		@QueueListener(id = "acknowledgment", topics = "acknowledgment", groupId = "accounts", ordering = "key")
 		void acknowledge(String value, Acknowledgment acknowledgment) {
 			write(nextGate(value), value).thenRun(acknowledgment::acknowledge);
+		}
+
+		@QueueListener(id = "rollback", topics = "rollback", groupId = "accounts", ordering = "key")
+		void rollBackOnce(String value, Acknowledgment acknowledgment) {
+			new TransactionTemplate(new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")))
+				.executeWithoutResult((transaction) -> {
+					acknowledgment.acknowledge();
+					if (nextGate(value).isDone()) {
+						this.written.add(value);
+					}
+					else {
+						transaction.setRollbackOnly();
+					}
+				});
 		}
 
 		@QueueListener(id = "batches", topics = "batches", groupId = "accounts", ordering = "key")

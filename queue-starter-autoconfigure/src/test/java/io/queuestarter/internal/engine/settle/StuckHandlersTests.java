@@ -1,8 +1,10 @@
 package io.queuestarter.internal.engine.settle;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
@@ -12,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.CallSends;
 import io.queuestarter.internal.engine.settle.ManualLane.Option;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -61,6 +64,29 @@ class StuckHandlersTests {
 		assertThat(attempt.delivery().waitsFor()).isEqualTo(WaitReason.CALL);
 		attempt.leaveBatch();
 		this.lane.dispatcher.release(attempt.slot());
+
+		assertThat(ManualLane.running(attempt.delivery()).attempt()).isEqualTo(2);
+	}
+
+	/** The handler acknowledges in a callback of the send, which is never called. */
+	@Test
+	void sendThatFailsAfterTheTimeoutEndsTheWaitForAnAcknowledgment() {
+		Attempt attempt = this.lane.start("key", "a");
+		attempt.setMaxTimeout(Duration.ofHours(1));
+		CompletableFuture<String> send = new CompletableFuture<>();
+		attempt.sends().enter();
+		CallSends.track("A send", () -> send).thenRun(attempt::acknowledge);
+		attempt.sends().leave();
+		attempt.awaitAcknowledgment();
+		attempt.sends().then(List.of(attempt), () -> {
+		});
+		attempt.leaveBatch();
+		this.lane.timeOut();
+		this.lane.pass(Duration.ofSeconds(90));
+		assertThat(attempt.delivery().waitsFor()).isEqualTo(WaitReason.CALL);
+
+		send.completeExceptionally(new IOException("Kafka is down"));
+		this.lane.pass(Duration.ZERO);
 
 		assertThat(ManualLane.running(attempt.delivery()).attempt()).isEqualTo(2);
 	}

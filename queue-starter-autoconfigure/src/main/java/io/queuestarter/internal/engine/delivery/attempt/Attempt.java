@@ -475,6 +475,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private void rolledBack() {
 		if (isRunByCaller()) {
 			this.rolledBack = true;
+			markAnswered();
 		}
 		else {
 			failed(new RolledBackException());
