@@ -96,13 +96,15 @@ public final class Schedule {
 
 	/**
 	 * Checks a header of a record that is about to run.
+	 * @param retriedNanos time since the record's first attempt. A time that was too far
+	 * ahead then stays invalid, or a retry would run the record weeks early
 	 * @throws ConversionException if it is the schedule header, and is not valid
 	 */
-	public static void check(Header header, QueueContext attempt) {
+	public static void check(Header header, QueueContext attempt, long retriedNanos) {
 		// A record that is due in more than 30 days runs at once, in order to be
 		// rejected here. Comparing with half of that limit allows for clock differences.
-		if (LenientHeaders.isNamed(header.key(), QueueSchedule.HEADER)
-				&& DueTime.read(header.value()) > attempt.deadline().toEpochMilli() + MAX_DELAY_MILLIS / 2) {
+		if (LenientHeaders.isNamed(header.key(), QueueSchedule.HEADER) && DueTime
+			.read(header.value()) > attempt.deadline().minusNanos(retriedNanos).toEpochMilli() + MAX_DELAY_MILLIS / 2) {
 			throw DueTime.invalid(header.value(), "at most 30 days ahead", null);
 		}
 	}

@@ -68,8 +68,9 @@ public final class RecordDecoder {
 	public ConsumerRecord<Object, Object> decode(ConsumerRecord<byte[], byte[]> record, @Nullable Attempt attempt) {
 		Headers headers = Clones.of(record.headers());
 		if (attempt != null) {
+			long retriedNanos = attempt.startedNanos() - attempt.delivery().firstStartNanos();
 			for (Header header : headers.toArray()) {
-				Schedule.check(header, attempt);
+				Schedule.check(header, attempt, retriedNanos);
 			}
 		}
 		if (!this.allowsTrailingText) {
