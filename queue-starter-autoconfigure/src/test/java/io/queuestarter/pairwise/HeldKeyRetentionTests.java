@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +55,7 @@ class HeldKeyRetentionTests {
 		run(25_000);
 		List<Trip> young = sendKey("young", 2, 1);
 
-		run(14_000);
+		run(4_000);
 		assertThat(letters()).isEmpty();
 		assertThat(findings()).isEmpty();
 		run(3_000);
@@ -65,7 +66,9 @@ class HeldKeyRetentionTests {
 		assertThat(header(old.get(0), DeadLetterHeaders.REASON)).isEqualTo("retention");
 		assertThat(header(old.get(0), "kafka_dlt-exception-message")).contains("retention.ms is 60000",
 				"IllegalStateException");
-		assertThat(findings()).singleElement().asString().contains("'trips-dlq'", "retention.ms is 60000");
+		assertThat(findings()).singleElement()
+			.asString()
+			.contains("'trips-dlq'", "retention.ms is 60000", "do not purge");
 	}
 
 	@ParameterizedTest
@@ -89,14 +92,40 @@ class HeldKeyRetentionTests {
 			this.world.later(millis, () -> this.world.deploy(setup));
 		}
 		if (circumstance.equals("crash")) {
-			this.world.later(93_000, () -> List.copyOf(this.world.instances).forEach(this.world::kill));
+			this.world.later(57_000, () -> List.copyOf(this.world.instances).forEach(this.world::kill));
 		}
 
-		run(95_000);
+		run(59_000);
 		assertThat(letters()).isEmpty();
-		run(30_000);
+		run(66_000);
 
 		assertThat(letters()).containsExactly(trips.get(0));
+	}
+
+	/**
+	 * After a crash, the partitions of an ordered queue have no owner for 45 seconds.
+	 */
+	@Test
+	@Variant(of = MAIN)
+	void marginOutlastsATakeover() {
+		start(holding(), "retention.ms", 150_000);
+		List<Trip> trips = new ArrayList<>();
+		for (int second = 0; second < 200; second++) {
+			if (second == 150) {
+				List.copyOf(this.world.instances).forEach(this.world::leave);
+				this.world.later(45_000, this.world::join);
+			}
+			trips.addAll(this.world.send(1, (trip, number) -> {
+				trip.key = "a";
+				trip.isPoison = true;
+			}));
+			run(1_000);
+		}
+
+		run(10_000);
+
+		assertThat(letters()).startsWith(trips.subList(0, 60).toArray(Trip[]::new));
+		assertThat(trips.subList(140, 200)).noneMatch(Trip::isFinished);
 	}
 
 	@Test
@@ -125,9 +154,9 @@ class HeldKeyRetentionTests {
 		run(40_000);
 		sendKey("a", 2, 0);
 
-		run(90_000);
+		run(55_000);
 		assertThat(letters()).isEmpty();
-		run(35_000);
+		run(70_000);
 
 		assertThat(letters()).isEqualTo(scheduled);
 	}
@@ -235,12 +264,12 @@ class HeldKeyRetentionTests {
 			trip.key = "k" + number % keys;
 			trip.bytes = bytes;
 			trip.isPoison = trouble.equals("poison");
-			trip.age = 3 * MINUTE;
+			trip.age = 2 * MINUTE;
 		});
 
 		run(55_000);
 		assertThat(letters()).isEmpty();
-		run(66_000);
+		run(126_000);
 
 		assertThat(letters().stream().collect(Collectors.groupingBy((trip) -> trip.key)))
 			.isEqualTo(trips.stream().collect(Collectors.groupingBy((trip) -> trip.key)));
@@ -269,7 +298,7 @@ class HeldKeyRetentionTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "100000,1", "130000,3" })
+	@CsvSource({ "85000,1", "130000,3" })
 	@Variant(of = BACKLOG)
 	void recordsBehindAStuckCallWaitUntilTheirDeletionIsImminent(long callMillis, int letters) {
 		start(holding(), "retention.ms", 2 * MINUTE);

@@ -47,8 +47,12 @@ final class PartitionExpiry {
 	/** About the time of ten attempts with the default delays. */
 	static final Duration MAX_PATIENCE = Duration.ofSeconds(15);
 
-	/** A short retention gets this margin, but at most half of itself. */
-	static final Duration MIN_MARGIN = Duration.ofSeconds(20);
+	/**
+	 * A short retention gets this margin, but at most half of itself. A record may wait
+	 * until half of the margin is left, which must outlast the 45 seconds in which the
+	 * partitions of a crashed instance have no owner.
+	 */
+	static final Duration MIN_MARGIN = Duration.ofMinutes(2);
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionExpiry.class);
 

@@ -216,11 +216,12 @@ public final class RetentionWatch {
 
 	private void report() {
 		List<Finding> findings = new ArrayList<>();
-		this.lastLetters.forEach((partition,
-				letter) -> findings.add(new Finding(Finding.Kind.RETENTION, partition.topic(), partition.partition(),
-						null, this.queue.time().now(),
-						"records that held their key were dead-lettered to '" + letter.topic()
-								+ "' with the reason retention, so their keys have a gap. " + letter.cause())));
+		this.lastLetters.forEach((partition, letter) -> findings.add(new Finding(Finding.Kind.RETENTION,
+				partition.topic(), partition.partition(), null, this.queue.time().now(),
+				"records that held their key were dead-lettered to '" + letter.topic()
+						+ "' with the reason retention, so their keys have a gap. " + letter.cause()
+						+ ". Fix what fails, and do not purge these letters unchecked: a merge counts one as superseded"
+						+ " once Kafka has deleted its original, even if no later record has run")));
 		this.queue.findings().report("retention", findings);
 	}
 
