@@ -80,7 +80,8 @@ public final class LateCalls {
 		if (!calls.isEmpty() && limit > QUIET_NANOS) {
 			LOGGER
 				.warn("Queue '{}' keeps {} for up to {} more seconds, because the calls for {} have not returned, and their keys must stay in order. "
-						+ "Its consumer fetches nothing meanwhile; the action skip for such a record ends the wait for it",
+						+ "Its consumer fetches nothing meanwhile; the action skip for such a record ends the wait for it. "
+						+ "A shutdown waits no longer than spring.lifecycle.timeout-per-shutdown-phase",
 						this.queue.id(), partitions, Duration.ofNanos(limit - QUIET_NANOS).toSeconds(), namesOf(calls));
 			calls = awaitUntil(partitions, start + limit, true);
 			if (calls.isEmpty()) {
