@@ -26,6 +26,7 @@ import io.queuestarter.internal.engine.delivery.RecordHolder;
 import io.queuestarter.internal.engine.delivery.StartRequest;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.MergeTicket;
+import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.Progress;
@@ -104,11 +105,21 @@ public final class LetterTurns implements RecordHolder {
 			}
 		}
 		keys.forEach((range, held) -> range.ledger().forEachOutstanding((other) -> {
-			if (other.goesBeforeWaiting() && other.state() == DeliveryState.QUEUED && held.contains(keyOf(other))) {
+			if (other.goesBeforeWaiting() && other.state() == DeliveryState.QUEUED && held.contains(keyOf(other))
+					&& isInPlace(other)) {
 				letters.add(other);
 			}
 		}));
 		return turnsOf(letters, owned);
+	}
+
+	/**
+	 * A record that was merged to its source lies behind newer ones there. So the letters
+	 * that run before it may still supersede it.
+	 */
+	private static boolean isInPlace(Delivery letter) {
+		ConsumerRecord<byte[], byte[]> record = letter.record();
+		return record != null && Provenance.of(record, true).merges() == 0;
 	}
 
 	private List<Object> keyOf(Delivery letter) {

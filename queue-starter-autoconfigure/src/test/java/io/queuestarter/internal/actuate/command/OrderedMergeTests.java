@@ -201,6 +201,28 @@ class OrderedMergeTests {
 		}
 	}
 
+	@Test
+	@Variant(of = "supersededLettersStayUntilTheOperatorIncludesThem")
+	void letterThatHasFailedAgainInTheSourceStaysOlderThanTheNextOne() {
+		try (QueueApp app = Checkout.exposed(QueueApp.of(Table.class)).with("topic", this.topic).start()) {
+			Table table = app.bean(Table.class);
+			Http http = Http.actuator(app);
+			Stream.of("1", "2").forEach((version) -> Broker.send(this.topic, "row", version));
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 2);
+			http.runJob("table",
+					Map.of("action", "merge", "offsets", "0@0", "target", "source", "includeSuperseded", "true"));
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == 3);
+			table.isRepaired = true;
+
+			http.post("queues/table", Map.of("action", "pause", "reason", "INC-7"));
+			assertThat(http.runJob("table", Map.of("action", "merge", "confirm", this.topic + "-dlq"))).isEqualTo(2);
+			http.post("queues/table", Map.of("action", "resume", "reason", "INC-7"));
+			RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic + "-table-retry") == 2);
+
+			assertThat(table.versions.get("row")).endsWith("2");
+		}
+	}
+
 	private static Http.Answer plan(Http http, String name, String value) {
 		return http.post("queuedlq/table", Map.of("action", "merge", name, value));
 	}
