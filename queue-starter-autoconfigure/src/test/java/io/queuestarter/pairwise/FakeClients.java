@@ -59,7 +59,7 @@ final class FakeClients extends ClientFactory {
 	@SuppressWarnings("unchecked")
 	protected Consumer<byte[], byte[]> consumer(Map<String, Object> properties) {
 		this.readers++;
-		FakeConsumer reader = new FakeConsumer(this.kafka);
+		FakeConsumer reader = new FakeConsumer(this.kafka, properties);
 		AtomicBoolean isWoken = new AtomicBoolean();
 		return proxy(Consumer.class, (proxy, method, args) -> {
 			isWoken.compareAndSet(false, method.getName().equals("wakeup"));

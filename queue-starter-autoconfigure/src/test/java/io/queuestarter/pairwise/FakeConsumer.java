@@ -91,6 +91,8 @@ final class FakeConsumer implements InvocationHandler {
 
 	private final FakeKafka kafka;
 
+	private final FakeFetcher fetcher;
+
 	private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
 
 	private final Set<TopicPartition> paused = new HashSet<>();
@@ -104,7 +106,12 @@ final class FakeConsumer implements InvocationHandler {
 	private double heartbeats;
 
 	FakeConsumer(FakeKafka kafka) {
+		this(kafka, Map.of());
+	}
+
+	FakeConsumer(FakeKafka kafka, Map<String, ?> properties) {
 		this.kafka = kafka;
+		this.fetcher = new FakeFetcher(kafka, properties);
 	}
 
 	/** Acts as Kafka's client does with the consumer protocol. */
@@ -128,12 +135,12 @@ final class FakeConsumer implements InvocationHandler {
 			case "assign" -> assign((Collection<TopicPartition>) first);
 			case "pause" -> this.paused.addAll(assigned(first));
 			case "resume" -> this.paused.removeAll(assigned(first));
-			case "seek" -> this.positions.put(assigned(List.of(first)).iterator().next(),
-					(args[1] instanceof OffsetAndMetadata offset) ? validated((TopicPartition) first, offset)
-							: (long) args[1]);
-			case "seekToBeginning" -> assigned(first).forEach((partition) -> this.positions.put(partition, 0L));
-			case "seekToEnd" -> assigned(first)
-				.forEach((partition) -> this.positions.put(partition, (long) this.kafka.log(partition).size()));
+			case "seek" ->
+				seek(assigned(List.of(first)).iterator().next(), (args[1] instanceof OffsetAndMetadata offset)
+						? validated((TopicPartition) first, offset) : (long) args[1]);
+			case "seekToBeginning" -> assigned(first).forEach((partition) -> seek(partition, 0));
+			case "seekToEnd" ->
+				assigned(first).forEach((partition) -> seek(partition, this.kafka.log(partition).size()));
 			case "wakeup" -> {
 				// No call blocks.
 			}
@@ -149,7 +156,7 @@ final class FakeConsumer implements InvocationHandler {
 	@SuppressWarnings({ "unchecked", "removal" })
 	private Object answer(String question, Object first) {
 		return switch (question) {
-			case "poll" -> poll();
+			case "poll" -> poll((Duration) first);
 			case "assignment" -> OrderedCopy.of(this.positions.keySet());
 			case "subscription" -> this.subscription;
 			case "paused" -> OrderedCopy.of(this.paused);
@@ -231,6 +238,11 @@ final class FakeConsumer implements InvocationHandler {
 					.orElse(offset.offset());
 	}
 
+	private void seek(TopicPartition partition, long offset) {
+		this.positions.put(partition, offset);
+		this.fetcher.discard(partition);
+	}
+
 	private long position(TopicPartition partition) {
 		Long position = this.positions.get(partition);
 		if (position == null) {
@@ -251,7 +263,9 @@ final class FakeConsumer implements InvocationHandler {
 	private void assign(Collection<TopicPartition> partitions) {
 		this.positions.keySet().retainAll(partitions);
 		this.paused.retainAll(partitions);
-		partitions.forEach((partition) -> this.positions.putIfAbsent(partition, 0L));
+		partitions.stream()
+			.filter(Predicate.not(this.positions::containsKey))
+			.forEach((partition) -> seek(partition, 0));
 	}
 
 	private void leave() {
@@ -269,7 +283,7 @@ final class FakeConsumer implements InvocationHandler {
 	}
 
 	@SuppressWarnings("deprecation")
-	private ConsumerRecords<byte[], byte[]> poll() {
+	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
 		if (!this.freezeInPoll.isZero()) {
 			this.blocks.accept(this.freezeInPoll);
 			this.freezeInPoll = Duration.ZERO;
@@ -291,6 +305,10 @@ final class FakeConsumer implements InvocationHandler {
 		}
 		List<TopicPartition> partitions = new ArrayList<>(this.positions.keySet());
 		partitions.removeAll(this.paused);
+		if (this.kafka.tier.isInUse()) {
+			// The simulation itself lets time pass between the polls of a member.
+			this.fetcher.await(positionsOf(partitions), (this.listener != null) ? Duration.ZERO : timeout);
+		}
 		Collections.rotate(partitions, this.turn++);
 		Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> records = new LinkedHashMap<>();
 		Map<TopicPartition, OffsetAndMetadata> next = new HashMap<>();
@@ -299,7 +317,7 @@ final class FakeConsumer implements InvocationHandler {
 			List<ConsumerRecord<byte[], byte[]>> log = this.kafka.log(partition);
 			// The queue always lets the client reset to the oldest record.
 			int from = (position(partition) > log.size()) ? 0 : (int) position(partition);
-			int to = Math.min(log.size(), from + room);
+			int to = (int) Math.min(Math.min(log.size(), from + room), this.fetcher.end(partition));
 			if (to > from) {
 				records.put(partition,
 						log.subList(from, to).stream().filter(Predicate.not(this.kafka.removed::contains)).toList());
@@ -308,8 +326,17 @@ final class FakeConsumer implements InvocationHandler {
 				room -= to - from;
 			}
 		}
+		if (this.kafka.tier.isInUse()) {
+			this.fetcher.send(positionsOf(partitions));
+		}
 		records.values().removeIf(List::isEmpty);
 		return RETURNS_POSITIONS ? new ConsumerRecords<>(records, next) : new ConsumerRecords<>(records);
+	}
+
+	private Map<TopicPartition, Long> positionsOf(List<TopicPartition> partitions) {
+		Map<TopicPartition, Long> some = new LinkedHashMap<>(this.positions);
+		some.keySet().retainAll(partitions);
+		return some;
 	}
 
 	private void losePartitions() {
@@ -331,8 +358,7 @@ final class FakeConsumer implements InvocationHandler {
 		List<TopicPartition> added = new ArrayList<>();
 		this.kafka.targets.forEach((partition, target) -> {
 			if (target == this && this.kafka.owners.putIfAbsent(partition, this) == null) {
-				this.positions.put(partition,
-						this.kafka.commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset());
+				seek(partition, this.kafka.commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset());
 				added.add(partition);
 			}
 		});

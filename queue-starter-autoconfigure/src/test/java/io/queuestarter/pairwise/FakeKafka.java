@@ -131,9 +131,11 @@ final class FakeKafka {
 	/** Records that compaction has removed. */
 	final Set<ConsumerRecord<byte[], byte[]>> removed = new HashSet<>();
 
-	private final Map<String, List<List<ConsumerRecord<byte[], byte[]>>>> topics = new HashMap<>();
+	final FakeTier tier = new FakeTier();
 
-	private final TimeSource time;
+	final TimeSource time;
+
+	private final Map<String, List<List<ConsumerRecord<byte[], byte[]>>>> topics = new HashMap<>();
 
 	private int createdTopics;
 
@@ -180,11 +182,11 @@ final class FakeKafka {
 		return this.topics.getOrDefault(topic, List.of()).stream().allMatch(List::isEmpty);
 	}
 
-	Consumer<byte[], byte[]> reader() {
+	Consumer<byte[], byte[]> reader(Map<String, ?> properties) {
 		if (this.isUnresolvable) {
 			throw new KafkaException("Failed to construct kafka consumer");
 		}
-		FakeConsumer reader = new FakeConsumer(this);
+		FakeConsumer reader = new FakeConsumer(this, properties);
 		this.readers.add(reader);
 		return reader.proxy();
 	}

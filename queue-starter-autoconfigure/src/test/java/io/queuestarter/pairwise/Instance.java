@@ -188,8 +188,8 @@ final class Instance {
 		this.waits = 0;
 		this.member.isDraining = false;
 		this.member.standsStill = this.clock.standstill();
-		return this.queue.add(this.member.proxy(), (purpose) -> this.world.kafka.reader(), new Signal(),
-				this.world.offsetReset);
+		return this.queue.add(this.member.proxy(), (purpose) -> this.world.kafka.reader(purpose.properties()),
+				new Signal(), this.world.offsetReset);
 	}
 
 	private void startView(BackgroundTasks tasks) {

@@ -164,6 +164,7 @@ final class World implements TimeSource {
 			.stream()
 			.collect(Collectors.toMap((commit) -> commit.getKey().toString(), Map.Entry::getValue))));
 		this.kafka.onAppend = this::appended;
+		this.kafka.tier.blocks = this.clock::advance;
 		this.sources = setup.topics;
 		this.hasReports = setup.hasReports;
 		this.otherQueues = setup.otherQueues;
