@@ -102,7 +102,7 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 		Object first = (args != null && args.length > 0) ? args[0] : null;
 		if (this.awaitsSuccessor && IGNORED_WHILE_CLOSED.contains(method.getName())) {
 			if (method.getName().equals("close")) {
-				this.queueConsumer.endKeptCalls();
+				parts().rebalances().endKeptCalls();
 			}
 			return null;
 		}
@@ -120,27 +120,26 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 				return poll((first instanceof Duration timeout) ? timeout : Duration.ZERO);
 			}
 			case "pause" -> {
-				this.queueConsumer.pauses().pause(partitionsIn(first));
+				parts().pauses().pause(partitionsIn(first));
 				return null;
 			}
 			case "resume" -> {
-				this.queueConsumer.pauses().resume(partitionsIn(first));
+				parts().pauses().resume(partitionsIn(first));
 				return null;
 			}
 			case "assignment" -> {
 				return this.rebalanceRelay.assignment();
 			}
 			case "paused" -> {
-				return this.queueConsumer.pauses().byContainer();
+				return parts().pauses().byContainer();
 			}
-			case "commitSync", "commitAsync" ->
-				throw new IllegalStateException("Queue '" + this.queueConsumer.queue().id()
-						+ "' commits its offsets itself; use ack() of QueueContext to settle a record");
-			case "wakeup" -> this.queueConsumer.signal().raise();
+			case "commitSync", "commitAsync" -> throw new IllegalStateException("Queue '" + parts().queue().id()
+					+ "' commits its offsets itself; use ack() of QueueContext to settle a record");
+			case "wakeup" -> parts().signal().raise();
 			case "subscribe" -> {
 				this.subscribe = method;
 				this.subscription = args;
-				this.orphans = this.queueConsumer.queue().sideTopics().orphans();
+				this.orphans = parts().queue().sideTopics().orphans();
 			}
 			case "unsubscribe" -> this.rebalanceRelay.leave();
 			case "close" -> {
@@ -155,7 +154,7 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 		// After a seek by the application, the partition's ledger no longer matches its
 		// position.
 		if (method.getName().startsWith("seek")) {
-			this.queueConsumer.rebalances().restart(partitionsIn(first));
+			parts().rebalances().restart(partitionsIn(first));
 		}
 		return result;
 	}
@@ -167,10 +166,10 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 	 */
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
 		if (this.awaitsSuccessor || this.queueConsumer.isRetired()
-				|| this.queueConsumer.isBeyondRecovery(this.earlierProblem)) {
+				|| this.queueConsumer.membership().isBeyondRecovery(this.earlierProblem)) {
 			replace();
 		}
-		Set<String> current = this.queueConsumer.queue().sideTopics().orphans();
+		Set<String> current = parts().queue().sideTopics().orphans();
 		if (!current.equals(this.orphans) && this.subscribe != null) {
 			this.orphans = current;
 			invokeOnMember(this.subscribe, this.subscription);
@@ -183,7 +182,7 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 		}
 		catch (RuntimeException ex) {
 			if (ex instanceof InvalidSessionTimeoutException && !this.hasFallenBack
-					&& this.queueConsumer.queue().sessionPolicy().fallBack()) {
+					&& parts().queue().sessionPolicy().fallBack()) {
 				this.hasFallenBack = true;
 				this.queueConsumer.retire();
 			}
@@ -208,7 +207,7 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 			this.queueConsumer = this.consumerFactory.get();
 		}
 		catch (RuntimeException ex) {
-			this.queueConsumer.queue().awaitsSuccessor(ex.toString());
+			parts().queue().awaitsSuccessor(ex.toString());
 			throw ex;
 		}
 		this.rebalanceRelay = new RebalanceRelay(this.queueConsumer);
@@ -221,10 +220,10 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 	private void noteFailure() {
 		String problem = this.queueConsumer.pollProblem();
 		if (problem != null && !this.queueConsumer.isRetired()) {
-			LOGGER.warn("Queue '{}' replaces a Kafka consumer that does not recover: {}",
-					this.queueConsumer.queue().id(), problem);
+			LOGGER.warn("Queue '{}' replaces a Kafka consumer that does not recover: {}", parts().queue().id(),
+					problem);
 			this.earlierProblem = problem;
-			this.queueConsumer.queue().awaitsSuccessor(problem);
+			parts().queue().awaitsSuccessor(problem);
 		}
 	}
 
@@ -233,15 +232,14 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 			return invokeOnMember(method, args);
 		}
 		finally {
-			this.queueConsumer.endKeptCalls();
+			parts().rebalances().endKeptCalls();
 			this.queueConsumer.closed();
 		}
 	}
 
 	private @Nullable Object invokeOnMember(Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		try {
-			return method.invoke(this.queueConsumer.member(),
-					adaptArguments(method.getName().equals("subscribe"), args));
+			return method.invoke(parts().member(), adaptArguments(method.getName().equals("subscribe"), args));
 		}
 		catch (InvocationTargetException ex) {
 			throw ex.getTargetException();
@@ -279,6 +277,10 @@ public final class ConsumerProxyHandler implements InvocationHandler {
 		}
 		return (argument instanceof Collection<?> partitions)
 				? partitions.stream().map(TopicPartition.class::cast).toList() : List.of();
+	}
+
+	private ConsumerParts parts() {
+		return this.queueConsumer.parts();
 	}
 
 }

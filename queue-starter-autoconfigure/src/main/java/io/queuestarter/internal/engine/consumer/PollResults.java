@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
+import io.queuestarter.internal.engine.consumer.rebalance.PartitionRevoker;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 
 /**
@@ -42,25 +43,31 @@ final class PollResults {
 
 	private final RecreatedTopicDetector recreatedTopics;
 
+	private final PartitionRevoker revoker;
+
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> awaitingListener;
 
 	PollResults(Consumer<?, ?> consumer, Intake intake, Positions positions, RetentionLoss retentionLoss,
-			RecreatedTopicDetector recreatedTopics) {
+			RecreatedTopicDetector recreatedTopics, PartitionRevoker revoker) {
 		this.consumer = consumer;
 		this.intake = intake;
 		this.positions = positions;
 		this.retentionLoss = retentionLoss;
 		this.recreatedTopics = recreatedTopics;
+		this.revoker = revoker;
 	}
 
-	void polled(ConsumerRecords<byte[], byte[]> records) {
+	/** Notes the result of a poll, and returns the records for the container. */
+	ConsumerRecords<byte[], byte[]> polled(ConsumerRecords<byte[], byte[]> polled) {
+		ConsumerRecords<byte[], byte[]> records = this.revoker.withoutLostPartitions(polled);
 		if (records.isEmpty()) {
 			this.intake.flowControl().reached(this.positions.after(records));
 		}
 		else {
 			this.awaitingListener = records;
 		}
+		return records;
 	}
 
 	/**

@@ -48,12 +48,12 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	}
 
 	Set<TopicPartition> assignment() {
-		return (this.assignment != null) ? this.assignment : this.queueConsumer.member().assignment();
+		return (this.assignment != null) ? this.assignment : parts().member().assignment();
 	}
 
 	@Override
 	public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-		this.assignment = this.queueConsumer.member().assignment();
+		this.assignment = parts().member().assignment();
 		this.queueConsumer.assigned(partitions);
 		notifyContainer((container) -> container.onPartitionsAssigned(partitions));
 	}
@@ -61,8 +61,8 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	@Override
 	public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
 		this.assignment = null;
-		RebalanceHandler rebalances = this.queueConsumer.rebalances();
-		if (this.queueConsumer.queue().revokesBeforeCommit()) {
+		RebalanceHandler rebalances = parts().rebalances();
+		if (parts().queue().revokesBeforeCommit()) {
 			rebalances.revoked(partitions, () -> revokeBeforeCommit(partitions));
 		}
 		else {
@@ -74,7 +74,7 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	@Override
 	public void onPartitionsLost(Collection<TopicPartition> partitions) {
 		this.assignment = null;
-		this.queueConsumer.rebalances().lost(partitions);
+		parts().rebalances().lost(partitions);
 		notifyContainer((container) -> container.onPartitionsLost(partitions));
 	}
 
@@ -82,15 +82,14 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 * Ends all partitions and closes a consumer that is being replaced, without throwing.
 	 */
 	void discard() {
-		QueueConsumer old = this.queueConsumer;
 		// A broken client may throw in each step.
 		for (Runnable step : List.<Runnable>of(this::revokeOrLoseAll, () -> this.listener = null, this::leave,
-				() -> Consumers.close(old.member(), CLOSE_TIMEOUT), old::closed)) {
+				() -> Consumers.close(parts().member(), CLOSE_TIMEOUT), this.queueConsumer::closed)) {
 			try {
 				step.run();
 			}
 			catch (RuntimeException ex) {
-				LOGGER.info("The old consumer of queue '{}' did not close cleanly: {}", old.queue().id(),
+				LOGGER.info("The old consumer of queue '{}' did not close cleanly: {}", parts().queue().id(),
 						ex.toString());
 			}
 		}
@@ -103,11 +102,11 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 * Otherwise they count as lost.
 	 */
 	private void revokeOrLoseAll() {
-		List<TopicPartition> assigned = List.copyOf(this.queueConsumer.member().assignment());
+		List<TopicPartition> assigned = List.copyOf(parts().member().assignment());
 		if (assigned.isEmpty()) {
 			return;
 		}
-		if (this.queueConsumer.isMember()) {
+		if (this.queueConsumer.membership().isMember()) {
 			onPartitionsRevoked(assigned);
 		}
 		else {
@@ -122,8 +121,8 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 	 */
 	void leave() {
 		this.queueConsumer.leave(() -> {
-			if (this.queueConsumer.queue().revokesBeforeCommit() && this.listener != null) {
-				List<TopicPartition> assigned = List.copyOf(this.queueConsumer.member().assignment());
+			if (parts().queue().revokesBeforeCommit() && this.listener != null) {
+				List<TopicPartition> assigned = List.copyOf(parts().member().assignment());
 				if (!assigned.isEmpty()) {
 					revokeBeforeCommit(assigned);
 				}
@@ -140,7 +139,7 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 		catch (RuntimeException ex) {
 			LOGGER.error(
 					"The rebalance listener of queue '{}' failed for the revoked partitions {}; records that it has not acknowledged run again",
-					this.queueConsumer.queue().id(), partitions, ex);
+					parts().queue().id(), partitions, ex);
 		}
 	}
 
@@ -148,6 +147,10 @@ final class RebalanceRelay implements ConsumerRebalanceListener {
 		if (this.listener != null) {
 			callback.accept(this.listener);
 		}
+	}
+
+	private ConsumerParts parts() {
+		return this.queueConsumer.parts();
 	}
 
 }

@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.delivery.handover.KeptCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OwnerMark;
+import io.queuestarter.internal.engine.step.PollStep;
 
 /**
  * Searches the partitions of one consumer for a record that kills the process. Such a
@@ -39,7 +40,7 @@ import io.queuestarter.internal.engine.ledger.OwnerMark;
  * If an owner completes its step without a crash, the count of crashes starts again.
  * <em>Consumer thread only.</em>
  */
-public final class CrashSearch {
+public final class CrashSearch implements PollStep {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
 
@@ -129,7 +130,8 @@ public final class CrashSearch {
 	 * Lets the phase of each watched partition take its next step. Call it between two
 	 * polls.
 	 */
-	public void advanceIfDue(long nowNanos) {
+	@Override
+	public void run(long nowNanos) {
 		this.isPostponed = nowNanos - this.checkedNanos < TimeUnit.MILLISECONDS
 			.toNanos(this.watches.size() / WATCHES_PER_MILLI) && !this.watches.isEmpty();
 		if (!this.isPostponed) {
@@ -249,8 +251,14 @@ public final class CrashSearch {
 	}
 
 	/** Ends all watches. */
+	@Override
 	public void close() {
 		this.watches.keySet().stream().toList().forEach(this::end);
+	}
+
+	@Override
+	public long nanosUntilDue(long nowNanos) {
+		return needsShortPoll() ? SOON_NANOS : NO_DEADLINE;
 	}
 
 	/**

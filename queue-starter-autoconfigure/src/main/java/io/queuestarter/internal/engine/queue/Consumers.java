@@ -31,6 +31,7 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.admission.LetterTurn;
 import io.queuestarter.internal.engine.admission.LetterTurns;
+import io.queuestarter.internal.engine.consumer.ConsumerWiring;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.PollBudget;
@@ -198,7 +199,7 @@ final class Consumers implements ConsumerHost {
 		intake
 			.markPausesWith((partition) -> this.pauses.marksOf(partition, roleOf(partition.topic()).allowsSkipping()));
 		intake.setDeferring(this.settings.deferring());
-		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
+		QueueConsumer added = ConsumerWiring.wire(this, consumer, readers, this.time, signal, intake, unblocker, reset);
 		BooleanSupplier awaitsOtherQueues = this.runtime.addConsumer(this.settings);
 		long createdNanos = this.time.nanoTime();
 		added.delayFirstPollWhile(() -> awaitsApplication() || awaitsOtherQueues.getAsBoolean()
@@ -256,7 +257,7 @@ final class Consumers implements ConsumerHost {
 	 * again.
 	 */
 	void wakeAll() {
-		this.all.forEach((consumer) -> consumer.signal().raise());
+		this.all.forEach((consumer) -> consumer.parts().signal().raise());
 	}
 
 	/**
@@ -266,7 +267,7 @@ final class Consumers implements ConsumerHost {
 	void renewCommits() {
 		this.topicIds.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
 				Duration.ofSeconds(3));
-		this.all.forEach(QueueConsumer::renewCommits);
+		this.all.forEach((consumer) -> consumer.parts().committer().renew());
 	}
 
 	/** Has each Kafka consumer replaced before its next poll. */
@@ -283,12 +284,12 @@ final class Consumers implements ConsumerHost {
 	}
 
 	List<PartitionView> partitions() {
-		return this.all.stream().flatMap((consumer) -> consumer.views().stream()).toList();
+		return this.all.stream().flatMap((consumer) -> consumer.parts().views().latest().stream()).toList();
 	}
 
 	/** Polled and unsettled records, by partition. */
 	List<OpenRecords> records() {
-		return this.all.stream().flatMap((consumer) -> consumer.records().stream()).toList();
+		return this.all.stream().flatMap((consumer) -> consumer.parts().views().records().stream()).toList();
 	}
 
 	/** Part of the group's partitions that this instance reads, from 0 to 1. */
@@ -301,7 +302,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	int partitionsPerConsumer() {
-		return this.all.stream().mapToInt((consumer) -> consumer.views().size()).max().orElse(0);
+		return this.all.stream().mapToInt((consumer) -> consumer.parts().views().latest().size()).max().orElse(0);
 	}
 
 	Map<String, Integer> partitionCounts() {
@@ -678,7 +679,7 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public void closed(ConsumerSignal signal) {
-		this.all.removeIf((consumer) -> consumer.signal() == signal);
+		this.all.removeIf((consumer) -> consumer.parts().signal() == signal);
 	}
 
 	/** What the consumers need from the rest of their queue. */

@@ -119,7 +119,7 @@ final class SimulatedMember {
 		boolean unchanged = before.equals(List.copyOf(this.kafka.owned.values())) && begunBefore.equals(begun());
 		// Others go on also while the poll asks for committed offsets.
 		if (asleep && unchanged && this.signals == signalsBefore) {
-			assertThat(this.queue.intake().flowControl().isAllPaused())
+			assertThat(this.queue.parts().intake().flowControl().isAllPaused())
 				.as("%s goes on without a signal", this.kafka.name)
 				.isTrue();
 		}
@@ -208,7 +208,7 @@ final class SimulatedMember {
 	/** Fetched is what neither the queue nor the container wants paused. */
 	private void checkPaused(Set<TopicPartition> paused) {
 		if (!this.leaving) {
-			Set<TopicPartition> wanted = this.queue.pauses().paused();
+			Set<TopicPartition> wanted = this.queue.parts().pauses().paused();
 			wanted.addAll(this.pausedByContainer);
 			assertThat(paused).as("%s pauses", this.kafka.name).isEqualTo(wanted);
 		}
@@ -216,8 +216,8 @@ final class SimulatedMember {
 
 	/** Compares all partitions with the model. */
 	void check() {
-		Intake intake = this.queue.intake();
-		Set<TopicPartition> begunOrHeld = this.queue.pauses().paused();
+		Intake intake = this.queue.parts().intake();
+		Set<TopicPartition> begunOrHeld = this.queue.parts().pauses().paused();
 		begunOrHeld.addAll(begun());
 		assertThat(begunOrHeld).isEqualTo(Set.copyOf(this.kafka.owned.keySet()));
 		for (PartitionRange range : intake.ranges()) {
@@ -244,7 +244,7 @@ final class SimulatedMember {
 	/** Now the watermark is exact, and a pause has a reason. */
 	private void checkAccepted() {
 		int outstanding = 0;
-		for (PartitionRange range : this.queue.intake().ranges()) {
+		for (PartitionRange range : this.queue.parts().intake().ranges()) {
 			PartitionLedger<Delivery> ledger = range.ledger();
 			outstanding += range.outstanding();
 			Ownership ownership = Objects.requireNonNull(this.kafka.owned.get(range.partition()));
@@ -254,8 +254,8 @@ final class SimulatedMember {
 			}
 		}
 		if (outstanding == 0 && !isHeldBack()) {
-			assertThat(
-					this.simulation.outstandingElsewhere(this) ? List.of() : this.queue.intake().flowControl().paused())
+			assertThat(this.simulation.outstandingElsewhere(this) ? List.of()
+					: this.queue.parts().intake().flowControl().paused())
 				.as("%s is paused though nothing is outstanding", this.kafka.name)
 				.isEmpty();
 		}
@@ -265,13 +265,13 @@ final class SimulatedMember {
 	 * Such records wait for a commit. They are pending, so they may pause others, too.
 	 */
 	private boolean isHeldBack() {
-		return this.queue.intake().flowControl().readers().stream().anyMatch(RangeReader::isHeldByCrashSearch);
+		return this.queue.parts().intake().flowControl().readers().stream().anyMatch(RangeReader::isHeldByCrashSearch);
 	}
 
 	/** An assignment that is drained has left the intake, and still runs. */
 	@Nullable Ownership ownership(PartitionRange range) {
 		Ownership now = this.kafka.owned.get(range.partition());
-		OwnedPartition partition = this.queue.intake().partition(range.partition());
+		OwnedPartition partition = this.queue.parts().intake().partition(range.partition());
 		if (now != null && partition != null && partition.reader().range() == range) {
 			this.ownerships.put(range, now);
 		}
@@ -279,11 +279,12 @@ final class SimulatedMember {
 	}
 
 	private Set<TopicPartition> begun() {
-		return this.queue.intake().partitions().stream().map(OwnedPartition::id).collect(Collectors.toSet());
+		return this.queue.parts().intake().partitions().stream().map(OwnedPartition::id).collect(Collectors.toSet());
 	}
 
 	int outstanding() {
-		return this.queue.intake()
+		return this.queue.parts()
+			.intake()
 			.partitions()
 			.stream()
 			.mapToInt((partition) -> partition.reader().range().outstanding())
@@ -292,7 +293,7 @@ final class SimulatedMember {
 
 	List<Delivery> convicted() {
 		List<Delivery> convicted = new ArrayList<>();
-		for (PartitionRange range : this.queue.intake().ranges()) {
+		for (PartitionRange range : this.queue.parts().intake().ranges()) {
 			CrashMark verdict = range.suspects().mark().crash();
 			Delivery suspect = range.suspects().first((offset) -> offset == verdict.offset());
 			if (suspect != null && verdict.crashes() >= CRASHES_BEFORE_VERDICT) {
@@ -321,8 +322,8 @@ final class SimulatedMember {
 				member.simulation.elsewhere();
 			}
 			// An overflow ends after a time, a hold with a commit; neither by a signal.
-			member.waited = !before && !member.raised && member.queue.intake().flowControl().isAllPaused()
-					&& !member.queue.intake().flowControl().isBlockedByPending() && !member.isHeldBack();
+			member.waited = !before && !member.raised && member.queue.parts().intake().flowControl().isAllPaused()
+					&& !member.queue.parts().intake().flowControl().isBlockedByPending() && !member.isHeldBack();
 			member.raised = false;
 		}
 

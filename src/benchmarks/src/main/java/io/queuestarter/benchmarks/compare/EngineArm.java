@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.consumer.ConsumerProxyHandler;
+import io.queuestarter.internal.engine.consumer.ConsumerWiring;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
-import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
@@ -90,7 +90,7 @@ final class EngineArm implements Arm {
 			PartitionUnblocker unblocker = new PartitionUnblocker(List.of(), false, Refetcher.none(TimeSource.SYSTEM),
 					new LogLimit(System::nanoTime), 0);
 			this.consumer = new ConsumerProxyHandler(
-					() -> new QueueConsumer(this, kafka, Readers.NONE, TimeSource.SYSTEM, signal,
+					() -> ConsumerWiring.wire(this, kafka, Readers.NONE, TimeSource.SYSTEM, signal,
 							this.stages.intake(BYTES, signal::raise), unblocker, OffsetReset.BY_CLIENT))
 				.proxy();
 		}

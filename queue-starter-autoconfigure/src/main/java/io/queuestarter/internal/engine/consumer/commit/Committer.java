@@ -24,6 +24,7 @@ import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.topicid.IdRequest;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
+import io.queuestarter.internal.engine.step.PollStep;
 
 /**
  * Sends the regular, asynchronous commits of one consumer when its {@link CommitSchedule}
@@ -36,7 +37,7 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
  * offset of a deleted topic from a valid one, or from one that a mirror has translated.
  * So each regular commit waits until the broker has confirmed the ids of its topics.
  */
-public final class Committer {
+public final class Committer implements PollStep {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Committer.class);
 
@@ -113,7 +114,18 @@ public final class Committer {
 		return false;
 	}
 
-	public void commitIfDue(long now) {
+	@Override
+	public long nanosUntilDue(long nowNanos) {
+		if (!hasUncommitted()) {
+			return NO_DEADLINE;
+		}
+		long interval = this.queue.commitInterval().toNanos();
+		return Math.max(Math.min(this.schedule.nanosUntilDue(nowNanos), interval), SHORTEST_NANOS);
+	}
+
+	/** Commits if that is due. */
+	@Override
+	public void run(long now) {
 		if (this.schedule.nanosUntilDue(now) > 0) {
 			return;
 		}

@@ -176,6 +176,15 @@ public final class RebalanceHandler {
 		}
 	}
 
+	/** Ends the calls that still run for partitions that were handed over. */
+	public void endKeptCalls() {
+		boolean interrupted = Thread.interrupted();
+		this.revoker.endKeptCalls();
+		if (interrupted) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
 	private List<OwnedPartition> close(Collection<TopicPartition> partitions) {
 		return partitions.stream().map(this.intake::close).filter(Objects::nonNull).toList();
 	}

@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -22,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.consumer.commit.CommitSchedule;
+import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
@@ -35,6 +34,7 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
+import io.queuestarter.internal.engine.step.PollStep;
 
 /**
  * Takes snapshots of one consumer's partitions, at most every 200 ms unless the
@@ -43,7 +43,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
  * or its ledgers. <em>Consumer thread only</em>, except {@link #latest()} and
  * {@link #records()}.
  */
-public final class PartitionViews {
+public final class PartitionViews implements PollStep {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionViews.class);
 
@@ -65,7 +65,7 @@ public final class PartitionViews {
 
 	private final Intake intake;
 
-	private final CommitSchedule commits;
+	private final Committer committer;
 
 	private final FreshFirst freshFirst;
 
@@ -88,11 +88,11 @@ public final class PartitionViews {
 	 */
 	private final Map<OwnedPartition, Instant> lastWithoutFault = new WeakHashMap<>();
 
-	public PartitionViews(Consumer<?, ?> consumer, Intake intake, CommitSchedule commits, FreshFirst freshFirst,
+	public PartitionViews(Consumer<?, ?> consumer, Intake intake, Committer committer, FreshFirst freshFirst,
 			ConsumerHost queue, TimeSource time) {
 		this.consumer = consumer;
 		this.intake = intake;
-		this.commits = commits;
+		this.committer = committer;
 		this.freshFirst = freshFirst;
 		this.queue = queue;
 		this.time = time;
@@ -109,16 +109,21 @@ public final class PartitionViews {
 	}
 
 	/**
-	 * Takes a snapshot if it is due.
-	 * @param pollsAgainSoon if not, the usual interval applies, because an outdated
-	 * snapshot would stay for seconds
+	 * Takes a snapshot if it is due. Without uncommitted work the usual interval applies,
+	 * because the next poll is long, and an outdated snapshot would stay for seconds.
 	 */
-	public void takeIfDue(BooleanSupplier pollsAgainSoon) {
-		long age = this.time.nanoTime() - this.takenNanos;
+	@Override
+	public void run(long nowNanos) {
+		long age = nowNanos - this.takenNanos;
 		long busyInterval = Math.min(LONGEST_INTERVAL_NANOS, NANOS_PER_QUEUE * this.queue.queueCount());
-		if (age >= INTERVAL_NANOS && (age >= busyInterval || !pollsAgainSoon.getAsBoolean())) {
+		if (age >= INTERVAL_NANOS && (age >= busyInterval || !this.committer.hasUncommitted())) {
 			take();
 		}
+	}
+
+	/** Makes the next snapshot due. */
+	public void outdate() {
+		this.takenNanos = this.time.nanoTime() - LONGEST_INTERVAL_NANOS;
 	}
 
 	public void take() {
@@ -140,7 +145,7 @@ public final class PartitionViews {
 		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
 		boolean isBehind = tracked > 0 || !ranges.deferred().isEmpty() || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), ranges.isTruncated(),
-				this.commits.failingSince());
+				this.committer.schedule().failingSince());
 		OpenRecord head = headOf(ranges.first());
 		boolean isFetchLimited = isPaused(partition);
 		boolean isPaused = ranges.last().queues().isPaused();

@@ -323,7 +323,7 @@ class CommitterTests {
 	private @Nullable Map<TopicPartition, OffsetAndMetadata> commitAfter(Duration wait) {
 		this.clock.advance(wait);
 		this.partition.ranges().advance();
-		this.committer.commitIfDue(this.clock.nanoTime());
+		this.committer.run(this.clock.nanoTime());
 		return this.consumer.sent.poll();
 	}
 

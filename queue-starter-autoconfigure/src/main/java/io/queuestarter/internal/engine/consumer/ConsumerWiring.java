@@ -1,0 +1,172 @@
+package io.queuestarter.internal.engine.consumer;
+
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.CombinedConsumer;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
+import io.queuestarter.internal.engine.consumer.client.FetchPauses;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.commit.Committer;
+import io.queuestarter.internal.engine.consumer.commit.LastCommit;
+import io.queuestarter.internal.engine.consumer.deferred.DeferredKeyReader;
+import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
+import io.queuestarter.internal.engine.consumer.freshfirst.GapReader;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.host.OffsetReset;
+import io.queuestarter.internal.engine.consumer.intake.FetchFlowControl;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.PendingRecordEvictor;
+import io.queuestarter.internal.engine.consumer.intake.PriorityTracker;
+import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
+import io.queuestarter.internal.engine.consumer.rebalance.LateCalls;
+import io.queuestarter.internal.engine.consumer.rebalance.PartitionRevoker;
+import io.queuestarter.internal.engine.consumer.rebalance.PartitionStarter;
+import io.queuestarter.internal.engine.consumer.rebalance.PausedPartitions;
+import io.queuestarter.internal.engine.consumer.rebalance.RebalanceHandler;
+import io.queuestarter.internal.engine.consumer.rebalance.SideCatchUp;
+import io.queuestarter.internal.engine.consumer.rebalance.SidePartitions;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionViews;
+import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
+import io.queuestarter.internal.engine.crash.CrashSearch;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
+import io.queuestarter.internal.engine.room.PartitionUnblocker;
+import io.queuestarter.internal.engine.step.PollStep;
+import io.queuestarter.internal.engine.step.PollSteps;
+import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.waiting.Refetcher;
+
+/**
+ * Creates the parts of one consumer, and lists its work between two polls. To add work,
+ * add a {@link PollStep} to that list.
+ */
+public final class ConsumerWiring {
+
+	private ConsumerWiring() {
+	}
+
+	/**
+	 * Creates a poll loop.
+	 * @param member the Kafka consumer that joins the group
+	 * @param readers creates the consumers that read outside the group
+	 * @param signal wakes the consumer thread when there is room for records
+	 * @param intake receives the polled records
+	 * @param unblocker moves records that block a partition
+	 * @param reset where partitions without a committed offset start
+	 */
+	public static QueueConsumer wire(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers,
+			TimeSource time, ConsumerSignal signal, Intake intake, PartitionUnblocker unblocker, OffsetReset reset) {
+		CombinedConsumer combined = new CombinedConsumer(member, readers, time);
+		Consumer<byte[], byte[]> consumer = combined.proxy();
+		Positions positions = new Positions(consumer);
+		FetchFlowControl flowControl = intake.flowControl();
+		RecreatedTopicDetector recreatedTopics = new RecreatedTopicDetector(queue.topicIds());
+		DeniedTopics deniedTopics = new DeniedTopics(consumer);
+		RetentionLoss retentionLoss = new RetentionLoss(queue.id(), combined::consumerOf, positions, flowControl,
+				intake.counts(), time.nanoTime());
+		CrashSearch crashSearch = new CrashSearch(queue.crashHost());
+		SidePartitions sidePartitions = new SidePartitions(queue, combined);
+		SideCatchUp sideCatchUp = new SideCatchUp(queue, consumer, intake, time.nanoTime());
+		PartitionStarter starter = new PartitionStarter(queue, consumer, time, intake, recreatedTopics, crashSearch,
+				sideCatchUp, reset);
+		PausedPartitions pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, starter,
+				sidePartitions);
+		Membership membership = new Membership(queue, member, consumer, pauses, time);
+		Admitter admitter = new Admitter(queue, intake, membership, starter, crashSearch,
+				new PriorityTracker(consumer, intake, time), pauses);
+		GapReader gapReader = new GapReader(queue, readers, intake, time);
+		DeferredKeyReader keyReader = new DeferredKeyReader(queue, readers, intake, time);
+		Refetcher refetcher = unblocker.refetcher();
+		FreshFirst freshFirst = new FreshFirst(queue, intake, gapReader, positions, time);
+		Committer committer = new Committer(queue, consumer, time, intake, recreatedTopics);
+		PartitionViews views = new PartitionViews(consumer, intake, committer, freshFirst, queue, time);
+		// A wait for late calls can outlast the session, and the workers still run the
+		// polled records of the other partitions.
+		PollSteps duringLateCalls = new PollSteps(queue.id(), time, membership, views);
+		PartitionRevoker revoker = new PartitionRevoker(queue,
+				new LastCommit(queue.id(), consumer, time, committer.schedule()::isInFlight), time, signal,
+				recreatedTopics, crashSearch, new LateCalls(queue, time, signal, duringLateCalls::run));
+		RebalanceHandler rebalances = new RebalanceHandler(queue, consumer, intake, sidePartitions, starter, revoker,
+				pauses, views::take);
+		PollResults results = new PollResults(consumer, intake, positions, retentionLoss, recreatedTopics, revoker);
+		Iterable<PartitionRange> ranges = intake.ranges();
+		ToLongFunction<TopicPartition> positionOf = positions::of;
+		Function<TopicPartition, @Nullable PartitionRanges> rangesOf = (
+				id) -> Optional.ofNullable(intake.partition(id)).map(OwnedPartition::ranges).orElse(null);
+
+		// @formatter:off
+		PollSteps steps = new PollSteps(queue.id(), time,
+				// 1. Return to records that the container has dropped, before any step uses a position.
+				(now) -> results.seekBackToDropped(),
+
+				// 2. Check ownership, because no record may start in a partition of another instance.
+				membership,
+				PollStep.of(rebalances::updateSidePartitions, (now) -> PollStep.NO_DEADLINE, sidePartitions::endAll),
+
+				// 3. Learn what the brokers have changed, and start partitions whose commit has become
+				// known. No later step may use or commit the old offsets of a recreated topic.
+				(now) -> recreatedTopics.requestIdsIfDue(intake.partitions(), now),
+				(now) -> starter.restartFromBeginning(recreatedTopics.findStale(intake.partitions())),
+				PollStep.of((now) -> rebalances.askAgainIfDue(),
+						(now) -> starter.waiting().isEmpty() ? PollStep.NO_DEADLINE : PartitionStarter.ASK_AGAIN_NANOS),
+				deniedTopics::askIfDue,
+				retentionLoss::checkPositionsIfDue,
+				(now) -> starter.notePositions(positionOf),
+
+				// 4. Choose where each partition is read, so that old records that fresh-first jumps over
+				// do not start before the new ones. The seek is last, because the others move positions.
+				PollStep.of((now) -> {
+					if (freshFirst.jumpIfDue(pauses.byContainer())) {
+						views.outdate();
+					}
+				}, (now) -> freshFirst.nanosUntilCheck()),
+				PollStep.of((now) -> gapReader.pollGaps(pauses.byContainer()), (now) -> PollStep.NO_DEADLINE, gapReader::close),
+				(now) -> starter.seekWhereRequired(),
+
+				// 5. Admit records. The crash search is first, because it decides which may start.
+				crashSearch,
+				sideCatchUp::proceed,
+				(now) -> queue.checkLetters(rangesOf),
+				(now) -> flowControl.measureReadAheadIfDue(positions, now),
+				admitter,
+				PollStep.of(keyReader::read, (now) -> keyReader.nanosUntilRead(), keyReader::close),
+
+				// 6. Make room, and fetch dropped records again. Admission has shown what does not fit.
+				new PendingRecordEvictor(consumer, flowControl, time.nanoTime())::evictIfNeeded,
+				(now) -> unblocker.unblockIfDue(ranges, now),
+				PollStep.of((now) -> refetcher.fetchWanted(ranges, now), (now) -> refetcher.nanosUntilNextFetch(), refetcher::close),
+
+				// 7. Commit the newest watermarks and crash marks. Records may wait for a crash mark, so
+				// the crash search can ask for an early commit.
+				(now) -> committer.schedule().capInterval(crashSearch.commitIntervalNanos(now)),
+				committer,
+
+				// 8. Show operators the results of all steps above.
+				views,
+
+				// 9. Pause the partitions that are still full after a brief wait.
+				(now) -> {
+					if (admitter.shouldAwaitRoom() && keyReader.nanosUntilRead() >= PollStep.SOON_NANOS) {
+						signal.await(PollStep.SOON_NANOS);
+						admitter.run(time.nanoTime());
+					}
+				},
+				(now) -> pauses.apply());
+		// @formatter:on
+
+		Poller poller = new Poller(queue, combined, flowControl, committer.schedule(), crashSearch, deniedTopics,
+				signal, time);
+		return new QueueConsumer(steps, poller, results, admitter, membership, time,
+				new ConsumerParts(queue, member, signal, intake, pauses, rebalances, views, committer));
+	}
+
+}
