@@ -10,6 +10,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.PartitionInfo;
@@ -70,7 +71,9 @@ public final class QueueTester implements AutoCloseable {
 		queues.forEachPresentAndFuture((queue) -> queue.cluster().clock().assumeLocal());
 		KafkaCluster cluster = runtime.clusters().of(Map.of());
 		this.producers = cluster.producers();
-		this.consumer = cluster.newConsumer(Map.of());
+		// This consumer waits for new dead letters.
+		this.consumer = cluster
+			.newConsumer(Map.of(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20));
 		this.testBed = new BrokerBed(journal);
 	}
 

@@ -175,9 +175,7 @@ final class ClientProperties {
 		// The limits above count compressed bytes. Only this limit bounds the memory
 		// after decompression, and five readers may run at once.
 		atMost(properties, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 20);
-		// These consumers wait for no new record, and an empty fetch delays the next.
-		properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1);
-		properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+		properties.putAll(StoredReads.properties(consumer.get(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG)));
 		return properties;
 	}
 

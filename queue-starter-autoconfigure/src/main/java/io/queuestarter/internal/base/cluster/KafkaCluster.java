@@ -107,7 +107,7 @@ public final class KafkaCluster {
 	}
 
 	/**
-	 * Creates a consumer without group and auto-commit.
+	 * Creates a consumer without group and auto-commit, for {@link StoredReads}.
 	 * @param overrides properties that override the application's
 	 * @return the consumer; the caller must close it, also after a
 	 * {@code WakeupException}

@@ -9,7 +9,6 @@ import java.util.concurrent.locks.ReentrantLock;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -53,9 +52,7 @@ public final class NoticeReader {
 
 	public NoticeReader(KafkaCluster cluster) {
 		this.cluster = cluster;
-		// A fetch that waits at the end of the log would delay the next request.
-		this.reader = new LogReader(cluster,
-				Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) POLL_TIMEOUT.toMillis()), POLL_TIMEOUT);
+		this.reader = new LogReader(cluster, Map.of(), POLL_TIMEOUT);
 	}
 
 	/**
