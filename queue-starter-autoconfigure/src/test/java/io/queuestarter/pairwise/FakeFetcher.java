@@ -15,7 +15,8 @@ import org.apache.kafka.common.TopicPartition;
  * The fetches of one {@link FakeConsumer} from a broker with a {@link FakeTier}.
  * <ul>
  * <li>One fetch is under way at a time, and a seek does not end it.</li>
- * <li>The broker holds a fetch that finds no record for {@code fetch.max.wait.ms}.</li>
+ * <li>The broker holds a fetch that finds no record for {@code fetch.max.wait.ms}, unless
+ * {@code fetch.min.bytes} is 0.</li>
  * <li>A fetch reads the tier only for the first partition that needs it, and its local
  * records wait for that read. If the read takes too long, the broker cancels it and
  * reports no error.</li>
@@ -30,6 +31,8 @@ final class FakeFetcher {
 	private final long maxWaitMillis;
 
 	private final long maxBytes;
+
+	private final long emptyMillis;
 
 	/** By partition, the offset up to which records have arrived. */
 	private final Map<TopicPartition, Long> arrived = new HashMap<>();
@@ -47,6 +50,8 @@ final class FakeFetcher {
 	FakeFetcher(FakeKafka kafka, Map<String, ?> properties) {
 		this.kafka = kafka;
 		this.maxWaitMillis = number(properties, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 500);
+		// Even an answer without a wait takes time, so that a busy loop ends.
+		this.emptyMillis = (number(properties, ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1) > 0) ? this.maxWaitMillis : 1;
 		this.maxBytes = number(properties, ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 1 << 20);
 	}
 
@@ -102,7 +107,7 @@ final class FakeFetcher {
 	}
 
 	private long nanosToAnswer() {
-		long millis = this.maxWaitMillis;
+		long millis = this.emptyMillis;
 		if (this.asked.keySet().stream().anyMatch(this::isRemote)) {
 			millis = Math.min(this.kafka.tier.millis, remoteWaitMillis());
 		}
