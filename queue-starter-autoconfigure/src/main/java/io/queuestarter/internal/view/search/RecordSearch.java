@@ -32,7 +32,6 @@ import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
 import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.ScanDecision;
-import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.browse.search.ContentReader;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
@@ -235,7 +234,9 @@ public final class RecordSearch {
 	/**
 	 * Reads the next window of offsets in each source partition, going back from the
 	 * latest records. A window that is not finished in time must be read again in smaller
-	 * parts. So its size doubles only if half of the time was enough.
+	 * parts. So its size doubles only if half of the time was enough. It shrinks only if
+	 * no partition has finished its window, because a remote tier serves few partitions
+	 * in each step, however small their windows are.
 	 */
 	private void scanSources(LetterScanner scanner, Map<TopicPartition, LogSpan> spans) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
@@ -254,14 +255,20 @@ public final class RecordSearch {
 			visit(record);
 			return ScanDecision.NEXT;
 		});
-		ends.forEach((partition, end) -> {
-			long lowest = end.equals(scan.next().get(partition)) ? starts.getOrDefault(partition, end) : end;
+		long scannedBefore = this.cursor.scanned;
+		long mostRead = 0;
+		for (TopicPartition partition : ends.keySet()) {
+			long end = ends.getOrDefault(partition, 0L);
+			long start = starts.getOrDefault(partition, end);
+			long next = scan.next().getOrDefault(partition, start);
+			long lowest = (next == end) ? start : end;
 			this.cursor.positions.put(partition, lowest);
 			this.cursor.scanned += end - lowest;
-		});
-		this.cursor.window = (int) ((scan.stoppedBy() == StoppedBy.END)
-				? Math.min(MAX_RECORDS, (half.isOver() ? 1L : 2L) * this.cursor.window)
-				: Math.max(1, scan.scanned() / 2));
+			mostRead = Math.max(mostRead, next - start);
+		}
+		long size = (this.cursor.scanned > scannedBefore) ? (half.isOver() ? 1L : 2L) * this.cursor.window
+				: mostRead * open / 2;
+		this.cursor.window = (int) Math.max(1, Math.min(MAX_RECORDS, size));
 	}
 
 	/**
