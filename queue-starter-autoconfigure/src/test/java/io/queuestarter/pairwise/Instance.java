@@ -155,8 +155,8 @@ final class Instance {
 				return shares;
 			}
 		};
-		this.queue = this.queues
-			.prepare(new Queue(world.settings, World.GROUP, world.sources, ConsumerOverrides.NONE, this.runtime));
+		this.queue = this.queues.prepare(new Queue(world.settings, World.GROUP, world.sources,
+				new ConsumerOverrides(null, Map.of()), this.runtime));
 		this.commands = QueueControl.of(this.queue).commands();
 	}
 
@@ -239,7 +239,7 @@ final class Instance {
 
 	private void bind(LaneEngine engine) {
 		PartDecoder bytes = this.decoding.decoder();
-		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
+		RecordDecoder decoder = new RecordDecoder(bytes, bytes, false, true);
 		Consumer<?, ?> none = this.member.proxy();
 		if (engine.settings().properties().batch() != null) {
 			BatchHandlerRunner runner = new BatchHandlerRunner(decoder,

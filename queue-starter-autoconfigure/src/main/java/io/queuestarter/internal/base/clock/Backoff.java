@@ -21,11 +21,6 @@ public final class Backoff {
 
 	private final DoubleSupplier random;
 
-	/** Creates a backoff with full jitter, so that a delay can be as short as zero. */
-	public Backoff(Duration initial, double multiplier, Duration max, DoubleSupplier random) {
-		this(initial, multiplier, max, 1, random);
-	}
-
 	/**
 	 * Creates a backoff.
 	 * @param initial maximum delay after the first attempt; zero retries immediately

@@ -13,7 +13,4 @@ import org.springframework.kafka.core.ConsumerFactory;
  */
 public record ConsumerOverrides(@Nullable ConsumerFactory<?, ?> factory, Map<String, String> properties) {
 
-	/** For a listener that uses the application's consumer factory and properties. */
-	public static final ConsumerOverrides NONE = new ConsumerOverrides(null, Map.of());
-
 }

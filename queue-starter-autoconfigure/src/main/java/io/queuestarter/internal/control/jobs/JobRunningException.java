@@ -13,23 +13,15 @@ public final class JobRunningException extends QueueException {
 
 	private final String job;
 
-	private final String instance;
-
 	JobRunningException(String job, String instance, @Nullable String host) {
 		super("Job '" + job + "' is already working on these dead letters, on instance " + instance
 				+ ((host != null) ? " (" + host + ")" : ""), null);
 		this.job = job;
-		this.instance = instance;
 	}
 
 	/** Id of the other job. */
 	public String getJob() {
 		return this.job;
-	}
-
-	/** Instance that runs the other job. */
-	public String getInstance() {
-		return this.instance;
 	}
 
 }

@@ -119,11 +119,6 @@ public final class KafkaCopyWriter implements CopyWriter, AutoCloseable {
 	/** Volatile; set before the queue starts. */
 	private volatile @Nullable String listenerGroup;
 
-	/** Creates a writer. Its thread starts with the first task. */
-	public KafkaCopyWriter(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time) {
-		this(settings, producers, topics, time, QueueThreads.SHARED, null);
-	}
-
 	/**
 	 * Creates a writer that may share its thread.
 	 * @param timer runs its tasks one after the other; if it is {@code null}, the writer

@@ -10,9 +10,4 @@ package io.queuestarter.internal.engine.dispatch;
  */
 public record Batching<T>(int size, long lingerNanos, BatchRunner<T> runner, int maxConcurrentBatches) {
 
-	/** Creates settings in which only the slots limit how many batches run at a time. */
-	public Batching(int size, long lingerNanos, BatchRunner<T> runner) {
-		this(size, lingerNanos, runner, Integer.MAX_VALUE);
-	}
-
 }

@@ -46,11 +46,6 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	 */
 	private static final int HANGING_KEYS = 5;
 
-	/** Creates a rule in which both limits count. */
-	public FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes exceptions) {
-		this(maxAttempts, giveUpAfter, exceptions, Holding.OFF);
-	}
-
 	public FailureClassifier classifier() {
 		return new FailureClassifier(this.exceptions);
 	}

@@ -29,13 +29,6 @@ public record AttemptOpener(AttemptResultListener resultListener, TimeSource tim
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(AttemptOpener.class);
 
-	/** Creates an opener whose attempts cannot be extended. */
-	public AttemptOpener(AttemptResultListener resultListener, TimeSource time, Duration timeout,
-			StartCondition startCondition) {
-		this(resultListener, time, () -> timeout, timeout, startCondition, (first) -> {
-		});
-	}
-
 	/**
 	 * Starts an attempt. Circuit breakers and circuit keys are user code and may throw,
 	 * so an exception is reported to the result listener.

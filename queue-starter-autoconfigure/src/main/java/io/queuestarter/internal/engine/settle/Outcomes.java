@@ -38,13 +38,6 @@ public final class Outcomes {
 	private final RecordJournal journal;
 
 	/**
-	 * Creates counters that start at zero.
-	 */
-	public Outcomes() {
-		this(List.of(), new RecordJournal());
-	}
-
-	/**
 	 * Creates counters that include the counts of others.
 	 * @param parts for a queue, the counters of its lanes
 	 */

@@ -13,7 +13,7 @@ class BackoffTests {
 
 	@Test
 	void largestDelayGrowsByTheMultiplierUpToTheMaximum() {
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1);
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 1);
 
 		assertThat(backoff.after(1)).isEqualTo(Duration.ofMillis(100));
 		assertThat(backoff.after(2)).isEqualTo(Duration.ofMillis(200));
@@ -25,7 +25,7 @@ class BackoffTests {
 	@Test
 	void delayIsARandomPartOfTheLargest() {
 		SplittableRandom random = Seeds.random("BackoffTests");
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 3, Duration.ofSeconds(5), random::nextDouble);
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 3, Duration.ofSeconds(5), 1, random::nextDouble);
 
 		for (int failed = 1; failed < 1_000; failed++) {
 			assertThat(backoff.after(failed)).isBetween(Duration.ZERO, Duration.ofSeconds(5));
@@ -37,14 +37,14 @@ class BackoffTests {
 
 	@Test
 	void jitterSpreadsTheDelays() {
-		assertThat(new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 0).after(3)).isZero();
-		assertThat(new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 0.25).after(3))
+		assertThat(new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 0).after(3)).isZero();
+		assertThat(new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 0.25).after(3))
 			.isEqualTo(Duration.ofMillis(100));
 	}
 
 	@Test
 	void zeroRetriesAtOnceWhateverTheAttempt() {
-		Backoff backoff = new Backoff(Duration.ZERO, 10, Duration.ofSeconds(1), () -> 1);
+		Backoff backoff = new Backoff(Duration.ZERO, 10, Duration.ofSeconds(1), 1, () -> 1);
 
 		assertThat(backoff.after(1)).isZero();
 		assertThat(backoff.after(Integer.MAX_VALUE)).isZero();
@@ -52,21 +52,21 @@ class BackoffTests {
 
 	@Test
 	void multiplierOfOneKeepsTheDelay() {
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 1, Duration.ofSeconds(1), () -> 1);
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 1, Duration.ofSeconds(1), 1, () -> 1);
 
 		assertThat(backoff.after(100)).isEqualTo(Duration.ofMillis(100));
 	}
 
 	@Test
 	void initialDelayIsCappedToo() {
-		Backoff backoff = new Backoff(Duration.ofSeconds(10), 2, Duration.ofSeconds(1), () -> 1);
+		Backoff backoff = new Backoff(Duration.ofSeconds(10), 2, Duration.ofSeconds(1), 1, () -> 1);
 
 		assertThat(backoff.after(1)).isEqualTo(Duration.ofSeconds(1));
 	}
 
 	@Test
 	void jitterIsARandomShareOfATime() {
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 0.25);
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 0.25);
 
 		assertThat(backoff.jitter(1_000)).hasNanos(250);
 	}

@@ -272,7 +272,8 @@ class MergeFaultTests {
 		log.resolved(partition, 1);
 		consumer.errors.add(new RebalanceInProgressException());
 		log.save();
-		assertThat(Resolved.of(consumer.offsets.get(partition), 2)).isEqualTo(new Resolved(2, OffsetRanges.EMPTY));
+		assertThat(Resolved.of(consumer.offsets.get(partition), null, 2))
+			.isEqualTo(new Resolved(2, OffsetRanges.EMPTY));
 	}
 
 	@Test
@@ -471,7 +472,8 @@ class MergeFaultTests {
 	private static long unresolved(String topic, int partitions) {
 		long unresolved = 0;
 		for (int partition = 0; partition < partitions; partition++) {
-			Resolved resolved = Resolved.of(Broker.committed("fault.dlq", topic + "-dlq", partition), Long.MAX_VALUE);
+			Resolved resolved = Resolved.of(Broker.committed("fault.dlq", topic + "-dlq", partition), null,
+					Long.MAX_VALUE);
 			unresolved += resolved.unresolved(0, Broker.end(new TopicPartition(topic + "-dlq", partition)));
 		}
 		return unresolved;

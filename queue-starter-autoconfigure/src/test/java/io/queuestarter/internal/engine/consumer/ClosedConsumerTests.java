@@ -83,7 +83,7 @@ class ClosedConsumerTests {
 					throw new IllegalStateException("No copy is expected");
 				});
 		Queue queue = new Queue(Settings.of(Map.of("retry.side-topic", "none", "dlq.enabled", "false"), false), "group",
-				List.of("orders"), ConsumerOverrides.NONE, runtime);
+				List.of("orders"), new ConsumerOverrides(null, Map.of()), runtime);
 		queue.applyDirectives(Directives.NONE);
 		try (Consumer<byte[], byte[]> consumer = queue.createConsumer(this.factory::createConsumer, Readers.NONE,
 				OffsetReset.BY_CLIENT)) {

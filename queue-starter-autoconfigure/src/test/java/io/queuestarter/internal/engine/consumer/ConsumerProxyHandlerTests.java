@@ -51,7 +51,8 @@ class ConsumerProxyHandlerTests {
 				throw new IllegalStateException("No copy is expected");
 			});
 
-	private final Queue queue = new Queue(settings(), "group", List.of("orders"), ConsumerOverrides.NONE, this.runtime);
+	private final Queue queue = new Queue(settings(), "group", List.of("orders"), new ConsumerOverrides(null, Map.of()),
+			this.runtime);
 
 	private final Consumer<byte[], byte[]> consumer = this.queue.createConsumer(() -> this.kafka, Readers.NONE,
 			OffsetReset.BY_CLIENT);

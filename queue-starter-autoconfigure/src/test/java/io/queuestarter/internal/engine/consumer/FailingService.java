@@ -48,11 +48,13 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
@@ -173,19 +175,22 @@ final class FailingService {
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		this.settler = new Settler(TOPIC,
-				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), this.random::nextDouble), routes,
+				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
+				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), 1, this.random::nextDouble), routes,
 				this::publish, this.dispatcher, this.concurrencyLimit, parkedRecords,
-				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock), new Outcomes(), this.clock,
-				(error) -> {
+				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock),
+				new Outcomes(List.of(), new RecordJournal()), this.clock, (error) -> {
 					throw new IllegalStateException(error);
 				});
 		this.runner = new HandlerRunner(
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
-						PartDecoder.single("value", new ByteArrayDeserializer())),
+						PartDecoder.single("value", new ByteArrayDeserializer()), false, true),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
-				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), new StartCheck(this.dispatcher,
-						this.circuits, parkedRecords, null, new FreezeDetector(this.clock))),
+				new AttemptOpener(this.settler, this.clock, () -> Duration.ofSeconds(30), Duration.ofSeconds(30),
+						new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
+								new FreezeDetector(this.clock)),
+						(first) -> {
+						}),
 				HandlerEnvironment.NONE);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});

@@ -87,7 +87,7 @@ final class SimulatedProcess {
 				(topic, compression) -> {
 					throw new IllegalStateException("No copy is expected");
 				});
-		this.queue = new Queue(settings, "group", List.of("orders"), ConsumerOverrides.NONE, runtime);
+		this.queue = new Queue(settings, "group", List.of("orders"), new ConsumerOverrides(null, Map.of()), runtime);
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
 		this.queue.applyDirectives(Directives.NONE);
@@ -96,7 +96,7 @@ final class SimulatedProcess {
 
 	private void bind(LaneEngine engine) {
 		PartDecoder bytes = PartDecoder.single("value", new ByteArrayDeserializer());
-		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
+		RecordDecoder decoder = new RecordDecoder(bytes, bytes, false, true);
 		if (engine.settings().properties().batch() != null) {
 			BatchRunner<Delivery> runner = new BatchHandlerRunner(decoder,
 					(records, acknowledgment, consumer) -> watch(

@@ -9,6 +9,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.copies.Destination.Kind;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -125,7 +126,8 @@ class KafkaCopyWriterTests {
 		this.rig.onSend = (write) -> thread.complete(Thread.currentThread().getName());
 		Delivery sent = this.rig.poll();
 		Delivery late = this.rig.poll();
-		KafkaCopyWriter writer = new KafkaCopyWriter(this.rig.settings(), this.rig, CopyTopics.NONE, this.rig);
+		KafkaCopyWriter writer = new KafkaCopyWriter(this.rig.settings(), this.rig, CopyTopics.NONE, this.rig,
+				QueueThreads.SHARED, null);
 		try (writer) {
 			writer.publish(sent, CopyRig.NACK, CopyRig.DLQ);
 			assertThat(thread.get(30, TimeUnit.SECONDS)).isEqualTo("queue-billing-dead-letters");

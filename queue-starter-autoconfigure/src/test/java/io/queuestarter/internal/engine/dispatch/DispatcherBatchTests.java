@@ -76,7 +76,7 @@ class DispatcherBatchTests {
 		}, null, new Batching<>(3, 0, (batch) -> {
 			running.addAll(batch);
 			return List.of();
-		}), null);
+		}, Integer.MAX_VALUE), null);
 
 		dispatcher.open(0).submit(tasks("a", 9));
 		work();
@@ -160,7 +160,7 @@ class DispatcherBatchTests {
 				batches.add(batch.stream().map(TaskInSlot::task).toList());
 				ran.countDown();
 				return batch;
-			}), null);
+			}, Integer.MAX_VALUE), null);
 			TaskQueue<String> queue = dispatcher.open(0);
 			queue.submit("a");
 			awaitInFlight(dispatcher, 1);
@@ -195,7 +195,7 @@ class DispatcherBatchTests {
 					ran.countDown();
 				}
 				return batch;
-			}), null);
+			}, Integer.MAX_VALUE), null);
 			TaskQueue<String> queue = dispatcher.open(0);
 			queue.submit("a");
 			awaitInFlight(dispatcher, 1);
@@ -222,7 +222,7 @@ class DispatcherBatchTests {
 			}, null, new Batching<>(3, TimeUnit.MINUTES.toNanos(5), (batch) -> {
 				ran.countDown();
 				return batch;
-			}), null);
+			}, Integer.MAX_VALUE), null);
 			dispatcher.open(0).submit("a");
 			awaitInFlight(dispatcher, 1);
 
@@ -245,7 +245,7 @@ class DispatcherBatchTests {
 			}, null, new Batching<>(5, TimeUnit.MICROSECONDS.toNanos(200), (batch) -> {
 				batch.forEach((taken) -> assertThat(seen.add(taken.task())).isTrue());
 				return batch;
-			}), null);
+			}, Integer.MAX_VALUE), null);
 			CountDownLatch submitted = new CountDownLatch(4);
 			for (int submitter = 0; submitter < 4; submitter++) {
 				TaskQueue<String> queue = (submitter == 3) ? dispatcher.openSecondary(2) : dispatcher.open(2);
@@ -298,7 +298,7 @@ class DispatcherBatchTests {
 			}
 			work();
 			return batch;
-		}), null);
+		}, Integer.MAX_VALUE), null);
 		current.set(dispatcher);
 		queue.set(dispatcher.open(0));
 
@@ -356,7 +356,7 @@ class DispatcherBatchTests {
 					}
 					this.ran.add(batch.stream().map(TaskInSlot::task).toList());
 					return batch;
-				}), null);
+				}, Integer.MAX_VALUE), null);
 	}
 
 	private void work() {
@@ -395,7 +395,7 @@ class DispatcherBatchTests {
 			this.random = random;
 			this.dispatcher = new Dispatcher<>(1 + random.nextInt(8), 0, this.workers::add, (task, slot) -> true,
 					() -> {
-					}, KeyedTask.ORDER, new Batching<>(1 + random.nextInt(5), 0, this::run), null);
+					}, KeyedTask.ORDER, new Batching<>(1 + random.nextInt(5), 0, this::run, Integer.MAX_VALUE), null);
 			this.again = this.dispatcher.openSecondary(2);
 			for (int partition = 0; partition < 2; partition++) {
 				this.queues.add(this.dispatcher.open(0));

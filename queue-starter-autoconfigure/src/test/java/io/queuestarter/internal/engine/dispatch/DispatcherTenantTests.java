@@ -168,7 +168,7 @@ class DispatcherTenantTests {
 		Batching<String> batching = new Batching<>(100, TimeUnit.HOURS.toNanos(1), (batch) -> {
 			sizes.add(batch.size());
 			return batch;
-		});
+		}, Integer.MAX_VALUE);
 		this.dispatcher = new Dispatcher<>(100, 0, this.workers::add, (task, slot) -> true, () -> {
 		}, null, batching, new Tenancy<>(DispatcherTenantTests::tenantOf, 30, () -> 0));
 

@@ -238,7 +238,7 @@ class KeyOrderingLincheckTests {
 		@Override
 		Dispatcher<Task> dispatcher() {
 			return new Dispatcher<>(3, 0, this.workers::add, (task, slot) -> true, () -> {
-			}, Task.ORDER, new Batching<>(2, 0, this::run), null);
+			}, Task.ORDER, new Batching<>(2, 0, this::run, Integer.MAX_VALUE), null);
 		}
 
 	}

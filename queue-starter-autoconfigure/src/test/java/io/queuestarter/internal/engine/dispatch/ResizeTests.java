@@ -40,7 +40,7 @@ class ResizeTests {
 		Batching<Integer> batching = new Batching<>(4, 0, (batch) -> {
 			batch.forEach((taken) -> run(taken.task(), taken.slot()));
 			return batch;
-		});
+		}, Integer.MAX_VALUE);
 		Dispatcher<Integer> dispatcher = new Dispatcher<>(4, 0, threads, this::run, () -> {
 		}, null, isBatched ? batching : null, null);
 		ConcurrencyLimit concurrencyLimit = new ConcurrencyLimit(dispatcher, isAdaptive, 0);

@@ -24,7 +24,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class FailureRuleTests {
 
 	private static final FailureRule RULE = new FailureRule(3, Duration.ofHours(1),
-			new ExceptionTypes(List.of(), List.of()));
+			new ExceptionTypes(List.of(), List.of()), Holding.OFF);
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """

@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 class ReadFailuresTests {
 
 	private static final FailureRule RULE = new FailureRule(3, Duration.ofHours(1),
-			new ExceptionTypes(List.of(), List.of()));
+			new ExceptionTypes(List.of(), List.of()), Holding.OFF);
 
 	@Test
 	void truncatedValueIsNoOutage() {
@@ -52,7 +52,7 @@ class ReadFailuresTests {
 	@Test
 	void applicationHasTheLastWord() {
 		FailureRule rule = new FailureRule(3, Duration.ofHours(1),
-				new ExceptionTypes(List.of(EOFException.class.getName()), List.of()));
+				new ExceptionTypes(List.of(EOFException.class.getName()), List.of()), Holding.OFF);
 
 		assertThat(reasonOf(rule, truncated())).isEqualTo(DeadLetterReason.OUTAGE);
 	}

@@ -42,7 +42,7 @@ class BatchCallTests {
 		}));
 
 	private final RecordDecoder decoder = new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
-			PartDecoder.single("value", new ByteArrayDeserializer()));
+			PartDecoder.single("value", new ByteArrayDeserializer()), false, true);
 
 	private final List<Attempt> attempts = new ArrayList<>();
 

@@ -52,7 +52,7 @@ class HandlerEnvironmentTests {
 		}));
 
 	private final RecordDecoder decoder = new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
-			PartDecoder.single("value", new ByteArrayDeserializer()));
+			PartDecoder.single("value", new ByteArrayDeserializer()), false, true);
 
 	private final HandlerEnvironment environment = new HandlerEnvironment("orders",
 			new IdentityRule("group", IdentityRule.RECORD), true, null);
@@ -176,7 +176,9 @@ class HandlerEnvironmentTests {
 	}
 
 	private AttemptOpener opener() {
-		return new AttemptOpener(this.answers, new ManualClock(), TIMEOUT, Trust.startCondition());
+		return new AttemptOpener(this.answers, new ManualClock(), () -> TIMEOUT, TIMEOUT, Trust.startCondition(),
+				(first) -> {
+				});
 	}
 
 	private BatchHandlerRunner batchRunner() {

@@ -22,11 +22,13 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -50,7 +52,7 @@ class BatchOutOfOrderTests {
 	private @Nullable BatchHandlerRunner runner;
 
 	private final Dispatcher<Delivery> dispatcher = new Dispatcher<>(2, 0, this::work, (task, slot) -> true, () -> {
-	}, null, new Batching<>(2, 0, (batch) -> Objects.requireNonNull(this.runner).run(batch)), null);
+	}, null, new Batching<>(2, 0, (batch) -> Objects.requireNonNull(this.runner).run(batch), Integer.MAX_VALUE), null);
 
 	private final PartitionRange range = Records.range(this.dispatcher);
 
@@ -68,21 +70,22 @@ class BatchOutOfOrderTests {
 	void recordsOfABatchCanBeLetGoAfterItsAnswerCouldNotBeCarriedOut() {
 		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
 		Settler settler = new Settler("orders",
-				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-				new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1),
+				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
+				new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"), (delivery, failure, destination) -> {
 					throw new OutOfMemoryError("test");
 				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0),
-				new ParkedRecords(this.timer, this.dispatcher, this.clock), stuckHandlers, new Outcomes(), this.clock,
-				(error) -> this.dispatcher.stop());
+				new ParkedRecords(this.timer, this.dispatcher, this.clock), stuckHandlers,
+				new Outcomes(List.of(), new RecordJournal()), this.clock, (error) -> this.dispatcher.stop());
 		Duration timeout = Duration.ofSeconds(30);
 		this.runner = new BatchHandlerRunner(
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
-						PartDecoder.single("value", new ByteArrayDeserializer())),
+						PartDecoder.single("value", new ByteArrayDeserializer()), false, true),
 				(records, acknowledgment, consumer) -> {
 					throw new QueueBatchException(Map.of(0, new QueueRejectException("bad")));
 				}, new MockConsumer<>("earliest"),
-				new AttemptOpener(settler, this.clock, timeout, Trust.startCondition()), HandlerEnvironment.NONE);
+				new AttemptOpener(settler, this.clock, () -> timeout, timeout, Trust.startCondition(), (first) -> {
+				}), HandlerEnvironment.NONE);
 		Delivery first = this.range.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
 		Delivery second = this.range.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);
 		this.range.queues().own().get(0).submit(List.of(first, second));

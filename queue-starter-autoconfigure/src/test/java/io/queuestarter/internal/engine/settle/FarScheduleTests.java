@@ -23,7 +23,7 @@ class FarScheduleTests {
 	private final ManualLane lane = new ManualLane(1, Option.ORDERED, Option.NO_DEAD_LETTERS);
 
 	private final RecordDecoder decoder = new RecordDecoder(PartDecoder.single("key", new StringDeserializer()),
-			PartDecoder.single("value", new StringDeserializer()));
+			PartDecoder.single("value", new StringDeserializer()), false, true);
 
 	@Test
 	void retryDoesNotRunTheRecordBeforeItsTime() {

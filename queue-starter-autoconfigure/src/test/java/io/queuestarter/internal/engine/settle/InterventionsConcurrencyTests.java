@@ -36,6 +36,8 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -81,14 +83,15 @@ class InterventionsConcurrencyTests {
 				(delivery, slot) -> run(settler[0], delivery, slot), () -> {
 				}, DeliveryOrder.of(Ordering.KEY), null, null);
 		settler[0] = new Settler("orders",
-				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-				new Backoff(Duration.ofMillis(1), 1, Duration.ofMillis(1), () -> 1),
+				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
+				new Backoff(Duration.ofMillis(1), 1, Duration.ofMillis(1), 1, () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> write(delivery), dispatcher,
 				new ConcurrencyLimit(dispatcher, false, 0),
 				new ParkedRecords(this.timer, dispatcher, TimeSource.SYSTEM),
-				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, TimeSource.SYSTEM), new Outcomes(),
-				TimeSource.SYSTEM, (error) -> this.fault.set("fatal: " + error));
+				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, TimeSource.SYSTEM),
+				new Outcomes(List.of(), new RecordJournal()), TimeSource.SYSTEM,
+				(error) -> this.fault.set("fatal: " + error));
 		PartitionRange range = Records.range(dispatcher);
 		List<Delivery> deliveries = IntStream.range(0, RECORDS)
 			.mapToObj((offset) -> range.admit(

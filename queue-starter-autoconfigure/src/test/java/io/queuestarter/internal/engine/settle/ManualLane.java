@@ -42,6 +42,7 @@ import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.ledger.AckedSet;
@@ -120,8 +121,8 @@ final class ManualLane implements CopyWriter {
 		this.startCheck.awaitStuckHandlers(this.stuckHandlers);
 		this.outcomes = new Outcomes(List.of(), this.journal);
 		this.settler = new Settler("orders",
-				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-				new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1), this.routes, this,
+				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
+				new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 1), this.routes, this,
 				this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, this.clock.nanoTime()), parkedRecords,
 				this.stuckHandlers, this.outcomes, this.clock, (error) -> this.onFatalError.accept(error));
 	}

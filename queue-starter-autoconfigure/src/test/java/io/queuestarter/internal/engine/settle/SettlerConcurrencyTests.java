@@ -33,6 +33,8 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -59,7 +61,7 @@ class SettlerConcurrencyTests {
 
 	private final ManualTimer timer = new ManualTimer(this.clock);
 
-	private final Outcomes outcomes = new Outcomes();
+	private final Outcomes outcomes = new Outcomes(List.of(), new RecordJournal());
 
 	private final AtomicInteger parked = new AtomicInteger();
 
@@ -75,8 +77,8 @@ class SettlerConcurrencyTests {
 				(delivery, slot) -> run(settler[0], delivery, slot), () -> {
 				});
 		settler[0] = new Settler("orders",
-				new FailureRule(1, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-				new Backoff(Duration.ofDays(1), 1, Duration.ofDays(1), () -> 1),
+				new FailureRule(1, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of()), Holding.OFF),
+				new Backoff(Duration.ofDays(1), 1, Duration.ofDays(1), 1, () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> this.parked.incrementAndGet(), dispatcher,
 				new ConcurrencyLimit(dispatcher, false, 0), new ParkedRecords(this.timer, dispatcher, this.clock),

@@ -45,11 +45,13 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
@@ -76,7 +78,7 @@ class SettlerTests {
 
 	private final ManualTimer timer = new ManualTimer(this.clock);
 
-	private final Outcomes outcomes = new Outcomes();
+	private final Outcomes outcomes = new Outcomes(List.of(), new RecordJournal());
 
 	private final AtomicReference<Throwable> outOfMemory = new AtomicReference<>();
 
@@ -978,14 +980,17 @@ class SettlerTests {
 
 	private boolean run(Delivery delivery, int slot) {
 		RecordDecoder decoder = new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
-				PartDecoder.single("value", this.values));
+				PartDecoder.single("value", this.values), false, true);
 		return new HandlerRunner(decoder, (record, acknowledgment, consumer) -> {
 			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
 			this.attempts.add(attempt);
 			call(attempt);
 		}, new MockConsumer<>("earliest"),
-				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), new StartCheck(this.dispatcher,
-						this.circuits, this.parkedRecords, null, new FreezeDetector(this.clock))),
+				new AttemptOpener(this.settler, this.clock, () -> Duration.ofSeconds(30), Duration.ofSeconds(30),
+						new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, null,
+								new FreezeDetector(this.clock)),
+						(first) -> {
+						}),
 				HandlerEnvironment.NONE)
 			.run(delivery, slot);
 	}
@@ -1005,14 +1010,14 @@ class SettlerTests {
 	}
 
 	private Settler settler(@Nullable CopyWriter deadLetters) {
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1);
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), 1, () -> 1);
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.markExisting("orders", 1);
 		Routes routes = new Routes(sideTopics, (deadLetters != null) ? "{topic}-dlq" : null);
 		this.parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		this.routes = routes;
-		return new Settler("orders", new FailureRule(3, Duration.ofHours(1), this.exceptions), backoff, routes,
-				(deadLetters != null) ? deadLetters : (delivery, failure, destination) -> {
+		return new Settler("orders", new FailureRule(3, Duration.ofHours(1), this.exceptions, Holding.OFF), backoff,
+				routes, (deadLetters != null) ? deadLetters : (delivery, failure, destination) -> {
 					throw new IllegalStateException("Nowhere to go");
 				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), this.parkedRecords,
 				this.stuckHandlers, this.outcomes, this.clock, this.outOfMemory::set);

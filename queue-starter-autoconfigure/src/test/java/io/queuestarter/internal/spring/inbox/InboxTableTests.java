@@ -134,8 +134,8 @@ class InboxTableTests {
 		ManualClock clock = new ManualClock();
 		ManualTimer timer = new ManualTimer(clock);
 		try (inbox;
-				BackgroundTasks tasks = new BackgroundTasks(
-						new ManualRuntime(new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM), timer, timer))) {
+				BackgroundTasks tasks = new BackgroundTasks(new ManualRuntime(
+						new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM), timer, timer, null))) {
 			tasks.startInbox(inbox);
 			clock.advance(Duration.ofSeconds(2));
 			timer.runDue();

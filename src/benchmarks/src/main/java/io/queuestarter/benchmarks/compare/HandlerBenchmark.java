@@ -105,9 +105,10 @@ public class HandlerBenchmark {
 
 	private HandlerRunner runner(AcknowledgingConsumerAwareMessageListener<Object, Object> listener) {
 		RecordDecoder decoder = new RecordDecoder(PartDecoder.pooled("key", ByteArrayDeserializer::new),
-				PartDecoder.pooled("value", ByteArrayDeserializer::new));
-		AttemptOpener opener = new AttemptOpener(this.stages.settler(), TimeSource.SYSTEM, Stages.TIMEOUT,
-				this.stages.startCheck());
+				PartDecoder.pooled("value", ByteArrayDeserializer::new), false, true);
+		AttemptOpener opener = new AttemptOpener(this.stages.settler(), TimeSource.SYSTEM, () -> Stages.TIMEOUT,
+				Stages.TIMEOUT, this.stages.startCheck(), (first) -> {
+				});
 		return new HandlerRunner(decoder, listener, new MockConsumer<>("earliest"), opener,
 				new HandlerEnvironment("orders", new IdentityRule("group", IdentityRule.RECORD), this.mdc, null));
 	}

@@ -22,6 +22,8 @@ import io.queuestarter.internal.engine.dispatch.TaskRunner;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.ExceptionTypes;
 import io.queuestarter.internal.engine.failure.FailureRule;
+import io.queuestarter.internal.engine.failure.Holding;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.settle.Outcomes;
@@ -57,8 +59,8 @@ final class Stages {
 		this.buffer = buffer;
 		this.dispatcher = new Dispatcher<>(inFlight, buffer / 2, workers, runner, roomListener);
 		FailureRule rule = new FailureRule(Handlers.ATTEMPTS, Duration.ofHours(1),
-				new ExceptionTypes(List.of(), List.of()));
-		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
+				new ExceptionTypes(List.of(), List.of()), Holding.OFF);
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), 1, () -> 0.5);
 		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
 				new FreezeDetector(TimeSource.SYSTEM));
@@ -66,8 +68,8 @@ final class Stages {
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");
 				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), parkedRecords,
-				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM), new Outcomes(),
-				TimeSource.SYSTEM, (error) -> {
+				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM),
+				new Outcomes(List.of(), new RecordJournal()), TimeSource.SYSTEM, (error) -> {
 					throw new IllegalStateException(error);
 				});
 	}

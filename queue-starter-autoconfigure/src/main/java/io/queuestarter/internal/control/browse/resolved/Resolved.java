@@ -36,16 +36,9 @@ public record Resolved(long watermark, OffsetRanges above) {
 	 * created again. Their dead letters count as unresolved, so none is hidden. Check for
 	 * {@link UnreadableCommits} first.
 	 * @param commit the committed offset, or {@code null} if there is none
+	 * @param noted the offsets in the commit's notes, or {@code null} if it has none.
+	 * Notes are records that list the resolved offsets which did not fit into the commit.
 	 * @param end end offset of the partition
-	 */
-	public static Resolved of(@Nullable OffsetAndMetadata commit, long end) {
-		return of(commit, null, end);
-	}
-
-	/**
-	 * Like {@link #of(OffsetAndMetadata, long)}, for a commit that may refer to notes.
-	 * These are records that list the resolved offsets which did not fit into the commit.
-	 * @param noted the offsets in its notes, or {@code null} if it has none
 	 */
 	public static Resolved of(@Nullable OffsetAndMetadata commit, @Nullable OffsetRanges noted, long end) {
 		if (commit == null || commit.metadata().isEmpty() || commit.offset() > end) {

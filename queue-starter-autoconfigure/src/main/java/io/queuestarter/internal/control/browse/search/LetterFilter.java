@@ -77,25 +77,19 @@ public final class LetterFilter {
 	/**
 	 * Parses conditions for a queue without lanes.
 	 * @throws InvalidParameterException if a name is unknown or a value is invalid
-	 * @see #parse(Map, ContextRules)
+	 * @see #parse(Map, ContextRules, ContentSearch)
 	 */
 	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters) {
-		return parse(parameters, ContextRules.NONE);
+		return parse(parameters, ContextRules.NONE, new ContentSearch(null, null));
 	}
 
 	/**
 	 * Parses conditions. Blank values are ignored.
 	 * @param parameters values by name of the condition; see {@link #PARAMETERS}
 	 * @param rules determine the lane of a dead letter from its headers
+	 * @param content lets {@code key} and {@code contains} also compare the decoded
+	 * content
 	 * @throws InvalidParameterException if a name is unknown or a value is invalid
-	 */
-	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules) {
-		return parse(parameters, rules, new ContentSearch(null, null));
-	}
-
-	/**
-	 * Parses conditions, of which {@code key} and {@code contains} also compare the
-	 * decoded content.
 	 */
 	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules,
 			ContentSearch content) {

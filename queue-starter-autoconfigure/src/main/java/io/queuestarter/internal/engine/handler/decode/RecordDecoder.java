@@ -30,10 +30,6 @@ public final class RecordDecoder {
 
 	private final boolean correctsNames;
 
-	public RecordDecoder(PartDecoder keys, PartDecoder values) {
-		this(keys, values, false, true);
-	}
-
 	/**
 	 * Creates a decoder.
 	 * @param allowsTrailingText whether a JSON deserializer may ignore what follows the

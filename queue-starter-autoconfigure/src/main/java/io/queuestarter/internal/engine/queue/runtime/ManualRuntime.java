@@ -30,10 +30,6 @@ public class ManualRuntime extends QueueRuntime {
 
 	private final Executor workers;
 
-	public ManualRuntime(ClientFactory clients, ScheduledExecutorService timer, Executor workers) {
-		this(clients, timer, workers, null);
-	}
-
 	public ManualRuntime(ClientFactory clients, ScheduledExecutorService timer, Executor workers,
 			@Nullable QueueCircuitKey circuitKey) {
 		super(new Clusters(Map::of, Map::of, clients), (name) -> timer, Long.MAX_VALUE,
@@ -44,7 +40,7 @@ public class ManualRuntime extends QueueRuntime {
 	/** Creates a runtime for the engine alone, which sends no administrative request. */
 	public static QueueRuntime withoutCluster(TimeSource time, ScheduledExecutorService timer, Executor workers,
 			CopyProducers producers) {
-		return new ManualRuntime(new ClientFactory(QueueThreads.SHARED, time), timer, workers) {
+		return new ManualRuntime(new ClientFactory(QueueThreads.SHARED, time), timer, workers, null) {
 
 			@Override
 			public ClusterAccess accessTo(ClusterLink cluster, CopyTopics targets) {

@@ -33,7 +33,7 @@ class ResolvedCommitTests {
 	void commitWithOnlyAWatermarkDiffersFromThatOfAnotherConsumer() {
 		OffsetAndMetadata commit = write(new ResolvedCommit(10, OffsetRanges.EMPTY, null, PartitionStamp.NONE));
 
-		assertThat(Resolved.of(commit, 50).watermark()).isEqualTo(10);
+		assertThat(Resolved.of(commit, null, 50).watermark()).isEqualTo(10);
 	}
 
 	@Test
@@ -62,7 +62,7 @@ class ResolvedCommitTests {
 		OffsetAndMetadata commit = write(commit(new LogSpan(50, 52), 12));
 
 		assertThat(Resolved.of(commit, offsets(5, 20), 52)).isEqualTo(new Resolved(10, offsets(12, 20)));
-		assertThatExceptionOfType(UnreadableException.class).isThrownBy(() -> Resolved.of(commit, 52));
+		assertThatExceptionOfType(UnreadableException.class).isThrownBy(() -> Resolved.of(commit, null, 52));
 	}
 
 	@Test

@@ -15,7 +15,7 @@ class ResolvedTests {
 
 	@Test
 	void withoutACommitNothingIsResolved() {
-		Resolved resolved = Resolved.of(null, 50);
+		Resolved resolved = Resolved.of(null, null, 50);
 
 		assertThat(resolved.contains(0)).isFalse();
 		assertThat(resolved.unresolved(3, 10)).isEqualTo(7);
@@ -23,7 +23,7 @@ class ResolvedTests {
 
 	@Test
 	void whatLiesBelowTheWatermarkOrInTheSetIsResolved() {
-		Resolved resolved = Resolved.of(commit(10, ranges(12, 13, 20, 29)), 50);
+		Resolved resolved = Resolved.of(commit(10, ranges(12, 13, 20, 29)), null, 50);
 
 		assertThat(resolved.contains(9)).isTrue();
 		assertThat(resolved.contains(10)).isFalse();
@@ -43,7 +43,7 @@ class ResolvedTests {
 
 	@Test
 	void depthLeavesOutWhatIsResolvedOrGone() {
-		Resolved resolved = Resolved.of(commit(10, ranges(12, 13, 20, 29)), 50);
+		Resolved resolved = Resolved.of(commit(10, ranges(12, 13, 20, 29)), null, 50);
 
 		assertThat(resolved.unresolved(0, 40)).isEqualTo(40 - 10 - 12);
 		assertThat(resolved.unresolved(13, 40)).isEqualTo(40 - 13 - 11);
@@ -54,27 +54,27 @@ class ResolvedTests {
 
 	@Test
 	void whatIsSaidOfOffsetsBeyondTheEndIsNotBelieved() {
-		assertThat(Resolved.of(commit(10, ranges(12, 13, 20, 29)), 25))
+		assertThat(Resolved.of(commit(10, ranges(12, 13, 20, 29)), null, 25))
 			.isEqualTo(new Resolved(10, ranges(12, 13, 20, 24)));
 	}
 
 	@Test
 	void damagedMetadataIsNotTakenForNone() {
 		assertThatExceptionOfType(UnreadableException.class)
-			.isThrownBy(() -> Resolved.of(new OffsetAndMetadata(10, "qs2rAAAA"), 50));
+			.isThrownBy(() -> Resolved.of(new OffsetAndMetadata(10, "qs2rAAAA"), null, 50));
 	}
 
 	@Test
 	void commitOfAnotherConsumerHidesNothing() {
-		assertThat(Resolved.of(new OffsetAndMetadata(10), 50)).isEqualTo(Resolved.NOTHING);
+		assertThat(Resolved.of(new OffsetAndMetadata(10), null, 50)).isEqualTo(Resolved.NOTHING);
 	}
 
 	@Test
 	void commitBeyondTheEndIsOfAnotherLog() {
 		OffsetAndMetadata commit = commit(10, OffsetRanges.EMPTY);
 
-		assertThat(Resolved.of(commit, 9)).isEqualTo(Resolved.NOTHING);
-		assertThat(Resolved.of(commit, 10)).isEqualTo(new Resolved(10, OffsetRanges.EMPTY));
+		assertThat(Resolved.of(commit, null, 9)).isEqualTo(Resolved.NOTHING);
+		assertThat(Resolved.of(commit, null, 10)).isEqualTo(new Resolved(10, OffsetRanges.EMPTY));
 	}
 
 	@Test

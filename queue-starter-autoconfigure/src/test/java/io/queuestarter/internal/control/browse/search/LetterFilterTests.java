@@ -135,7 +135,7 @@ class LetterFilterTests {
 		HeaderValueMapper names = new HeaderValueMapper("tenancy",
 				Map.of("test", new HeaderValueMapper.Values(List.of("load-test"), null)), ContextRules.UNKNOWN_LANE);
 		ContextRules rules = new ContextRules(names, List.of("prod", "test"), "prod", List.of("prod"), null, null);
-		LetterFilter filter = LetterFilter.parse(Map.of("lane", lane), rules);
+		LetterFilter filter = LetterFilter.parse(Map.of("lane", lane), rules, new ContentSearch(null, null));
 
 		assertThat(filter.matches(Letters.letter().header("tenancy", "load-test").make())).isEqualTo(matches);
 		assertThat(filter.matches(Letters.letter().make())).isEqualTo(lane.equals("prod"));

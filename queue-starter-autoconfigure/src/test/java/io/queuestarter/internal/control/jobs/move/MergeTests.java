@@ -454,7 +454,8 @@ class MergeTests {
 	private static long unresolved(String topic) {
 		long unresolved = 0;
 		for (int partition = 0; partition < Broker.partitionsOf(topic + "-dlq"); partition++) {
-			Resolved resolved = Resolved.of(Broker.committed("merge.dlq", topic + "-dlq", partition), Long.MAX_VALUE);
+			Resolved resolved = Resolved.of(Broker.committed("merge.dlq", topic + "-dlq", partition), null,
+					Long.MAX_VALUE);
 			unresolved += resolved.unresolved(0, Broker.end(new TopicPartition(topic + "-dlq", partition)));
 		}
 		return unresolved;
