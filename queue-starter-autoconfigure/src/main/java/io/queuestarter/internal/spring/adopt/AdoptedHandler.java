@@ -115,7 +115,7 @@ record AdoptedHandler(PlainListener plain, Object adapter, WatchedAdapter watche
 
 	@Override
 	public boolean hasRecoverer() {
-		return this.rule != null && this.rule.hasRecoverer();
+		return this.rule != null && this.rule.settings().hasRecoverer();
 	}
 
 	@Override

@@ -88,7 +88,7 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 				"forwarding to the retry topics (their listeners stay plain)");
 		if (this.rule != null) {
 			parts.add((this.plain.container().getCommonErrorHandler() == null) ? "Spring's default error handler"
-					: "error handler" + (this.rule.hasRecoverer() ? " and recoverer" : ""));
+					: "error handler" + (this.rule.settings().hasRecoverer() ? " and recoverer" : ""));
 		}
 		return parts;
 	}
@@ -104,7 +104,7 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		add(parts, isChanged("dispatch.max-in-flight"),
 				"up to " + settings().dispatch().maxInFlight() + " records run at once");
 		add(parts, this.rule == null, "the error handler is not called, and a record that keeps failing " + end);
-		add(parts, this.rule != null && !this.rule.hasRecoverer(), "a record that Spring would log and skip " + end);
+		add(parts, this.rule != null && !this.rule.settings().hasRecoverer(), "a record that Spring would log and skip " + end);
 		parts.add("calls run on worker threads, and are interrupted after " + settings().timeout().toSeconds() + " s");
 		parts.add("offsets are committed every " + settings().ledger().commitInterval().toMillis() + " ms");
 		add(parts, this.plain.registration().hasRetryTopics() && this.rule == null,

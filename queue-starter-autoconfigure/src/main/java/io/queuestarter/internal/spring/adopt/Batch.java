@@ -49,6 +49,10 @@ final class Batch {
 		return this.call;
 	}
 
+	List<Attempt> attempts() {
+		return this.call.attempts();
+	}
+
 	/** The unfinished records in a new list, which filters may change. */
 	List<ConsumerRecord<Object, Object>> list() {
 		return this.call.attempts().stream().map(this.records::get).collect(Collectors.toCollection(ArrayList::new));
@@ -60,7 +64,7 @@ final class Batch {
 	}
 
 	/** Settles and acknowledges the first records. */
-	void finish(int count) {
+	void settleFirst(int count) {
 		for (Attempt attempt : this.call.attempts().subList(0, count)) {
 			this.call.omit(attempt);
 			attempt.delivery().range().ranges().unacknowledged().acknowledge(attempt.delivery().offset());
@@ -122,9 +126,8 @@ final class Batch {
 	 * Notes in the journal that the failure may be that of another record, because a
 	 * listener that got several records may have processed any of them.
 	 */
-	void failedAsWhole(ListenerDecisions decisions) {
-		List<Attempt> reached = this.call.attempts()
-			.stream()
+	void noteSharedFailure(ListenerDecisions decisions) {
+		List<Attempt> reached = attempts().stream()
 			.filter((attempt) -> attempt.delivery().hasReachedListener())
 			.toList();
 		if (reached.size() > 1) {
@@ -137,7 +140,7 @@ final class Batch {
 	 * were filtered out. A failure that the listener reports with this index may then
 	 * belong to another record.
 	 */
-	boolean isShifted(int index) {
+	boolean hasFilteredBefore(int index) {
 		List<Attempt> attempts = this.call.attempts();
 		return attempts.get(index).delivery().hasReachedListener()
 				&& attempts.subList(0, index).stream().anyMatch((attempt) -> attempt.notes().isFiltered());

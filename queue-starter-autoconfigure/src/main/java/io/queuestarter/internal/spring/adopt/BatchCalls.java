@@ -107,7 +107,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			do {
 				nack = call(batch, (Consumer<Object, Object>) Objects.requireNonNull(consumer));
 			}
-			while (nack != null && new WorkerWait(batch.call(), this.lane).sleep(nack.delay()));
+			while (nack != null && new WorkerWait(batch.call(), this.lane).sleepOrPostpone(nack.delay()));
 		});
 	}
 
@@ -120,7 +120,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			return null;
 		}
 		ManualAcknowledgment manual = this.isManual
-				? new ManualAcknowledgment(batch.call().attempts(), this.results, false, false) : null;
+				? new ManualAcknowledgment(batch.attempts(), this.results, false, false) : null;
 		List<ConsumerRecord<Object, Object>> seen = new ArrayList<>();
 		kept.forEach(seen::add);
 		// With a filter, it is not known yet which records reach the listener. The
@@ -133,13 +133,13 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		}
 		Throwable swallowed = new WatchedCall(this.mayDrop ? null : batch.call(), batch::markPassed, batch::attemptsOf,
 				this.lane.passes())
-			.run(() -> this.running.run(batch.call(), () -> observe(batch.call().attempts(),
-					() -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
+			.run(() -> this.running.run(batch.call(),
+					() -> observe(batch.attempts(), () -> invoke(kept, new ArrayList<>(seen), manual, consumer))));
 		// The listener has failed, but an errorHandler or advice has caught the
 		// exception.
 		if (swallowed != null) {
-			batch.call().attempts().forEach((attempt) -> attempt.notes().swallowed(swallowed));
-			batch.failedAsWhole(this.lane.decisions());
+			batch.attempts().forEach((attempt) -> attempt.notes().swallowed(swallowed));
+			batch.noteSharedFailure(this.lane.decisions());
 		}
 		if (manual == null) {
 			return null;
@@ -155,7 +155,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		int done = Math.max(0, again.stream().mapToInt(batch::indexOf).min().orElse(0));
 		if (done > 0) {
 			manual.acknowledge(done - 1);
-			batch.finish(done);
+			batch.settleFirst(done);
 		}
 		return nack;
 	}
@@ -163,7 +163,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 	/** Applies the interceptor, which cannot drop a record that has passed before. */
 	private @Nullable ConsumerRecords<Object, Object> intercept(Batch batch, Consumer<Object, Object> consumer) {
 		if (this.mayDrop) {
-			batch.call().attempts().forEach(this.lane.passes()::restore);
+			batch.attempts().forEach(this.lane.passes()::restore);
 		}
 		ConsumerRecords<Object, Object> intercepted = this.interceptor.intercept(batch.polled(), consumer);
 		if (this.plain.interceptor() == null) {

@@ -1,13 +1,17 @@
 package io.queuestarter.internal.spring.adopt;
 
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,12 +21,15 @@ import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptEndedException;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.internal.engine.settle.ListenerDecisions;
+import io.queuestarter.internal.spring.adopt.ErrorHandlerRule.Next;
 
 /**
  * Applies the error handler of a batch {@code @KafkaListener} that runs as a queue. The
@@ -30,11 +37,12 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
  * here, on the worker thread and within one attempt.
  * <p>
  * If a {@code BatchListenerFailedException} names index 3 of ten records, records 0 to 2
- * are finished, unless their work was rolled back, and the rest is retried. Any other
- * exception retries the whole batch. <em>Thread-safe.</em>
+ * are settled, unless their work was rolled back, and the rest is retried. Any other
+ * exception retries the whole batch. If a timeout, pause or rebalance ends the retries,
+ * the open records are <em>postponed</em> to a later call. <em>Thread-safe.</em>
  *
  * @param listener makes one call
- * @param rule the error handler
+ * @param rule emulates the error handler for the failure of one record
  * @param isAtomic whether a failure rolls back the work for all records of a call
  */
 record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener,
@@ -50,128 +58,138 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 			TransactionGuard.allowHiddenRollback();
 		}
 		Batch batch = new Batch(records, acknowledgment);
-		run(batch, Objects.requireNonNull(consumer),
-				() -> this.listener.onMessage(batch.list(), acknowledgment, consumer));
-	}
-
-	private void run(Batch batch, Consumer<?, ?> consumer, Runnable call) {
-		WorkerWait wait = new WorkerWait(batch.call(), this.lane);
-		Duration delay;
+		Runnable call = () -> this.listener.onMessage(batch.list(), acknowledgment, consumer);
+		Next next;
 		do {
 			try {
 				call.run();
 				return;
 			}
 			catch (RuntimeException ex) {
-				if (isCutOff(batch) || Failures.chain(ex).stream().anyMatch(AttemptEndedException.class::isInstance)) {
-					wait.postponeRecords();
-					return;
-				}
-				int index = indexOf(ex, batch);
-				delay = (index >= 0) ? failedAt(index, batch, ex, consumer) : failedAsWhole(batch, ex, consumer, call);
+				next = handle(ex, batch, Objects.requireNonNull(consumer), call);
 			}
 		}
-		while (delay != null && !batch.call().attempts().isEmpty() && wait.sleep(delay));
+		while (next instanceof Next.Retry retry && !batch.attempts().isEmpty()
+				&& waitOf(batch).sleepOrPostpone(retry.delay()));
+	}
+
+	private Next handle(RuntimeException error, Batch batch, Consumer<?, ?> consumer, Runnable call) {
+		if (isEndedByQueue(batch) || Failures.chain(error).stream().anyMatch(AttemptEndedException.class::isInstance)) {
+			waitOf(batch).postponeRecords();
+			return new Next.End();
+		}
+		OptionalInt index = indexNamedBy(error, batch);
+		return index.isPresent() ? failedAt(index.getAsInt(), batch, error, consumer)
+				: failedAsWhole(batch, error, consumer, call);
 	}
 
 	/** Whether the queue has ended the call, for example after a timeout. */
-	private static boolean isCutOff(Batch batch) {
-		return batch.call().attempts().stream().anyMatch(Attempt::isDecided);
+	private static boolean isEndedByQueue(Batch batch) {
+		return batch.attempts().stream().anyMatch(Attempt::isDecided);
 	}
 
-	/**
-	 * The index of the record that a {@code BatchListenerFailedException} names, or -1.
-	 */
-	private int indexOf(RuntimeException error, Batch batch) {
+	/** Only a {@link DefaultErrorHandler} reads which record an exception names. */
+	private OptionalInt indexNamedBy(RuntimeException error, Batch batch) {
 		for (Throwable cause : Failures.chain(error)) {
 			if (cause instanceof BatchListenerFailedException named
-					&& this.rule.handler() instanceof DefaultErrorHandler) {
+					&& this.rule.settings().handler() instanceof DefaultErrorHandler) {
 				ConsumerRecord<?, ?> record = named.getRecord();
 				int index = (record != null) ? batch.indexOf(record) : named.getIndex();
-				return (index < batch.call().attempts().size()) ? index : -1;
+				return (index >= 0 && index < batch.attempts().size()) ? OptionalInt.of(index) : OptionalInt.empty();
 			}
 		}
-		return -1;
+		return OptionalInt.empty();
 	}
 
-	/**
-	 * Handles the failure of one record, and returns the delay before the remaining
-	 * records run.
-	 */
-	private Duration failedAt(int index, Batch batch, RuntimeException error, Consumer<?, ?> consumer) {
-		this.rule.listeners().forEach((each) -> each.failedDelivery(batch.polled(), error, 1));
-		Attempt attempt = batch.call().attempts().get(index);
+	/** Settles the records before a failed one, and applies the rule to that one. */
+	private Next failedAt(int index, Batch batch, RuntimeException error, Consumer<?, ?> consumer) {
+		this.rule.settings().listeners().forEach((each) -> each.failedDelivery(batch.polled(), error, 1));
+		Attempt attempt = batch.attempts().get(index);
 		ConsumerRecord<?, ?> record = batch.list().get(index);
-		// Earlier records were filtered out, so the listener's index may have meant
-		// another record. Note that in the journal.
-		if (batch.isShifted(index)) {
+		// The listener's index may have meant another record. Note that in the journal.
+		if (batch.hasFilteredBefore(index)) {
 			this.lane.decisions().failedInBatch(attempt);
 		}
-		batch.finish(this.isAtomic ? 0 : index);
-		Duration delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
-		// The record was recovered or dead-lettered, so the others run at once.
-		if (delay == null) {
-			batch.call().omit(attempt);
-			return Duration.ZERO;
+		batch.settleFirst(this.isAtomic ? 0 : index);
+		if (this.rule.handle(attempt, record, error, consumer, this.lane.decisions()) instanceof Next.Retry retry) {
+			this.lane.decisions().failedCall(attempt, error);
+			return retry;
 		}
-		this.lane.decisions().failedCall(attempt, error);
-		return delay;
+		// The record was recovered or dead-lettered, so the others run at once.
+		batch.call().omit(attempt);
+		return new Next.Retry(Duration.ZERO);
 	}
 
 	/**
 	 * Lets the real error handler retry the whole batch, which is possible because it
-	 * keeps no state for that. Returns the delay before the next call, or null if the
-	 * batch has ended.
+	 * keeps no state for that.
 	 */
-	private @Nullable Duration failedAsWhole(Batch batch, RuntimeException first, Consumer<?, ?> consumer,
-			Runnable call) {
-		batch.call()
-			.attempts()
-			.stream()
-			.findFirst()
-			.ifPresent((attempt) -> this.lane.decisions().failedCall(attempt, first));
-		AtomicReference<@Nullable RuntimeException> last = new AtomicReference<>(first);
+	private Next failedAsWhole(Batch batch, RuntimeException first, Consumer<?, ?> consumer, Runnable call) {
+		ListenerDecisions decisions = this.lane.decisions();
+		batch.attempts().stream().findFirst().ifPresent((attempt) -> decisions.failedCall(attempt, first));
+		AtomicReference<RuntimeException> lastError = new AtomicReference<>(first);
+		AtomicBoolean hasSucceeded = new AtomicBoolean();
 		AtomicInteger calls = new AtomicInteger(1);
-		BatchRetryContext context = new BatchRetryContext(new WorkerWait(batch.call(), this.lane), consumer);
-		ErrorHandlerSettings used = this.rule.settings();
+		Runnable retry = () -> {
+			calls.incrementAndGet();
+			try {
+				call.run();
+				hasSucceeded.set(true);
+			}
+			catch (RuntimeException ex) {
+				lastError.set(ex);
+				// Hide the failure of a call that the queue has interrupted, so that no
+				// recoverer gets its records.
+				if (!isEndedByQueue(batch)) {
+					throw ex;
+				}
+			}
+		};
+		ErrorHandlerSettings settings = this.rule.settings();
 		try {
-			used.handler()
-				.handleBatch(first, batch.polled(), context.as(Consumer.class),
-						context.as(MessageListenerContainer.class), () -> {
-							calls.incrementAndGet();
-							try {
-								call.run();
-								last.set(null);
-							}
-							catch (RuntimeException ex) {
-								last.set(ex);
-								// Hide the failure of a call that the queue has
-								// interrupted, so that no recoverer gets its records.
-								if (!isCutOff(batch)) {
-									throw ex;
-								}
-							}
-						});
+			settings.handler()
+				.handleBatch(first, batch.polled(), standIn(Consumer.class, batch, consumer),
+						standIn(MessageListenerContainer.class, batch, consumer), retry);
 		}
 		catch (KafkaException ex) {
 			LOGGER.debug("The error handler was stopped, or has logged that its recoverer failed; the batch runs again",
 					ex);
-			return ErrorHandlerRule.MIN_DELAY;
+			return new Next.Retry(ErrorHandlerRule.MIN_DELAY);
 		}
-		RuntimeException error = last.get();
-		// The queue has ended the call. The caller's wait then postpones the records.
-		if (error != null && isCutOff(batch)) {
-			return Duration.ZERO;
+		if (!hasSucceeded.get() && isEndedByQueue(batch)) {
+			waitOf(batch).postponeRecords();
 		}
-		// The error handler has given up, and has already called its recoverer, if any.
-		if (error != null) {
-			batch.failedAsWhole(this.lane.decisions());
-			batch.call()
-				.attempts()
-				.forEach((attempt) -> this.rule.end(attempt, error, used.hasRecoverer(), calls.get(),
-						this.lane.decisions()));
+		else if (!hasSucceeded.get()) {
+			// The error handler has given up, and has called its recoverer, if any.
+			batch.noteSharedFailure(decisions);
+			for (Attempt attempt : batch.attempts()) {
+				this.rule.giveUp(attempt, Objects.requireNonNull(lastError.get()), settings.hasRecoverer(), calls.get(),
+						decisions);
+			}
 		}
-		return null;
+		return new Next.End();
+	}
+
+	/**
+	 * Stands in for the error handler's consumer or container. It pauses and polls only
+	 * to stay in its group, which the queue's own consumer does here. Other calls, such
+	 * as those of a recoverer, reach the consumer.
+	 */
+	private <T> T standIn(Class<T> type, Batch batch, Consumer<?, ?> consumer) {
+		return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] { type },
+				(proxy, method, args) -> switch (method.getName()) {
+					case "isRunning" -> waitOf(batch).tryExtendTimeout();
+					case "isPauseRequested", "isPartitionPauseRequested" -> false;
+					case "getContainerFor" -> proxy;
+					case "poll" -> ConsumerRecords.empty();
+					// After a seek, the error handler throws, and the batch runs again.
+					case "pause", "resume", "seek" -> null;
+					default -> ReflectionUtils.invokeMethod(method, consumer, args);
+				}));
+	}
+
+	private WorkerWait waitOf(Batch batch) {
+		return new WorkerWait(batch.call(), this.lane);
 	}
 
 }

@@ -2,7 +2,6 @@ package io.queuestarter.internal.spring.adopt;
 
 import java.time.Duration;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.WeakHashMap;
@@ -19,7 +18,6 @@ import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.ErrorHandlingUtils;
-import org.springframework.kafka.listener.RetryListener;
 import org.springframework.kafka.support.serializer.DeserializationException;
 import org.springframework.util.backoff.BackOff;
 import org.springframework.util.backoff.BackOffExecution;
@@ -130,18 +128,6 @@ final class ErrorHandlerRule {
 		return this.settings;
 	}
 
-	List<RetryListener> listeners() {
-		return settings().listeners();
-	}
-
-	CommonErrorHandler handler() {
-		return settings().handler();
-	}
-
-	boolean hasRecoverer() {
-		return settings().hasRecoverer();
-	}
-
 	/** The value of the header {@code kafka_deliveryAttempt}. */
 	int deliveryAttempt(Delivery delivery) {
 		FailedRecord failed = this.records.get(delivery);
@@ -149,12 +135,12 @@ final class ErrorHandlerRule {
 	}
 
 	/**
-	 * Handles a failure. Returns the delay before the next call, or null if the record
-	 * was recovered or dead-lettered. The delay is the back-off, but at least the time
-	 * that Spring Kafka would need to fetch the record again, so that a short outage uses
-	 * up the attempts no faster than for a plain listener.
+	 * Handles a failure: the record is retried, recovered or dead-lettered. The delay of
+	 * a retry is the back-off, but at least the time that Spring Kafka would need to
+	 * fetch the record again, so that a short outage uses up the attempts no faster than
+	 * for a plain listener.
 	 */
-	@Nullable Duration handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
+	Next handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
 			ListenerDecisions decisions) {
 		FailedRecord failed = this.records.computeIfAbsent(attempt.delivery(),
 				(delivery) -> new FailedRecord(delivery.history().attempts(),
@@ -163,20 +149,20 @@ final class ErrorHandlerRule {
 			long delay = nextDelay(failed, record, error);
 			if (delay != BackOffExecution.STOP) {
 				long lag = consumer.currentLag(attempt.delivery().range().partition()).orElse(0);
-				return Duration.ofMillis(Math.max(delay,
-						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.openedNanos()))));
+				return new Next.Retry(Duration.ofMillis(Math.max(delay,
+						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.openedNanos())))));
 			}
 			boolean isRecovered = recover(failed, record, error, consumer);
 			if (!isRecovered) {
 				logFinalFailure(attempt, error);
 			}
-			end(attempt, error, isRecovered, failed.attempts, decisions);
-			return null;
+			giveUp(attempt, error, isRecovered, failed.attempts, decisions);
+			return new Next.End();
 		}
 		catch (RuntimeException ex) {
 			this.failedRecoveries.warn(LOGGER, "The error handler failed for {} with {}; the record runs again",
 					attempt.toString(), Errors.describe(ex));
-			return MIN_DELAY;
+			return new Next.Retry(MIN_DELAY);
 		}
 	}
 
@@ -186,7 +172,7 @@ final class ErrorHandlerRule {
 	 * recovered record holds back the commit until a later record is acknowledged.
 	 * @param calls how often the listener was called for the record
 	 */
-	void end(Attempt attempt, Exception error, boolean isRecovered, int calls, ListenerDecisions decisions) {
+	void giveUp(Attempt attempt, Exception error, boolean isRecovered, int calls, ListenerDecisions decisions) {
 		Throwable cause = Failures.unwrap(error);
 		UnacknowledgedOffsets offsets = attempt.delivery().range().ranges().unacknowledged();
 		if (!this.leavesUnacknowledged) {
@@ -246,7 +232,7 @@ final class ErrorHandlerRule {
 		failed.execution = execution;
 		failed.lastException = cause.getClass();
 		failed.attempts++;
-		listeners().forEach((listener) -> listener.failedDelivery(record, error, failed.attempts));
+		settings().listeners().forEach((listener) -> listener.failedDelivery(record, error, failed.attempts));
 		return execution.nextBackOff();
 	}
 
@@ -259,11 +245,11 @@ final class ErrorHandlerRule {
 		ErrorHandlerSettings used = settings();
 		try {
 			used.recover(record, consumer, error);
-			listeners().forEach((listener) -> listener.recovered(record, error));
+			settings().listeners().forEach((listener) -> listener.recovered(record, error));
 			return used.hasRecoverer();
 		}
 		catch (RuntimeException ex) {
-			listeners().forEach((listener) -> listener.recoveryFailed(record, error, ex));
+			settings().listeners().forEach((listener) -> listener.recoveryFailed(record, error, ex));
 			if (++failed.recoveryFailures >= settings().maxRecoveryFailures()) {
 				return false;
 			}
@@ -273,6 +259,19 @@ final class ErrorHandlerRule {
 			}
 			throw ex;
 		}
+	}
+
+	/** What follows a failed call. */
+	sealed interface Next {
+
+		/** The listener is called again. */
+		record Retry(Duration delay) implements Next {
+		}
+
+		/** No further call follows. */
+		record End() implements Next {
+		}
+
 	}
 
 	/**

@@ -88,7 +88,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		this.rule = handler.rule();
 		this.running = handler.calls();
 		this.addsAttempt = plain.properties().isDeliveryAttemptHeader()
-				&& (this.rule == null || this.rule.handler().deliveryAttemptHeader());
+				&& (this.rule == null || this.rule.settings().handler().deliveryAttemptHeader());
 
 		this.lane = lane;
 		this.inbox = inbox;
@@ -126,7 +126,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		if (failure != null && this.rule != null && !ErrorHandlerSettings.seesFailedResults()
 				&& !this.plain.registration().hasRetryTopics()) {
 			ErrorHandlerRule.logFinalFailure(attempt, failure);
-			this.rule.end(attempt, failure, false, 1, this.lane.decisions());
+			this.rule.giveUp(attempt, failure, false, 1, this.lane.decisions());
 			return;
 		}
 		// The record's asynchronous result has failed, so the listener has already run.
@@ -262,9 +262,9 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 			ForwardedRecord.addHeader(record, this.inbox.recordOf(attempt, attempt),
 					this.inbox.ids().identityRule().group());
 		}
-		Duration delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
-		if (delay != null) {
-			this.lane.decisions().retry(attempt, error, delay);
+		if (this.rule.handle(attempt, record, error, consumer,
+				this.lane.decisions()) instanceof ErrorHandlerRule.Next.Retry retry) {
+			this.lane.decisions().retry(attempt, error, retry.delay());
 		}
 	}
 

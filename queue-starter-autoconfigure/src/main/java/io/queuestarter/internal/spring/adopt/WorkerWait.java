@@ -37,7 +37,7 @@ record WorkerWait(HandlerCall call, LaneEngine lane) {
 	}
 
 	/** Waits for a time. Returns false if the records were postponed instead. */
-	boolean sleep(Duration delay) {
+	boolean sleepOrPostpone(Duration delay) {
 		long end = TimeSource.SYSTEM.nanoTime() + TimeUnit.NANOSECONDS.convert(delay);
 		return until(() -> TimeSource.SYSTEM.nanoTime() - end >= 0);
 	}
