@@ -110,7 +110,7 @@ public final class StartCheck implements StartCondition {
 		return isCheckedIfLetter(request) && request.delivery().range().ranges().admitOrPark(request)
 				&& (this.keyDirectives == null || this.keyDirectives.admitOrPark(request))
 				&& (this.maxAge == null || this.maxAge.admitOrPark(request)) && isKeyFree(request)
-				&& this.parkedRecords.callerLimits().admitOrPark(request)
+				&& this.parkedRecords.scopeLimits().admitOrPark(request)
 				&& this.parkedRecords.inOutage().admitOrPark(request);
 	}
 

@@ -496,7 +496,7 @@ public final class LaneEngine {
 	/** Whether a limit measures the time without records, or recovers in it. */
 	private boolean hasLimitThatFollowsTime() {
 		return this.refill != null || this.parts.sharingHeader() != null || this.concurrencyLimit.followsTime()
-				|| this.parkedRecords.callerLimits().size() > 0;
+				|| this.parkedRecords.scopeLimits().size() > 0;
 	}
 
 	private boolean isEmpty() {

@@ -48,7 +48,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 		long now = this.time.nanoTime();
 		RecordHistory history = historyOf(attempt, isOfBatch, now);
 		AttemptFailure failure = this.rule.classifier().classify(error, attempt.isCalled(), history);
-		handle(attempt, this.refusals.checkThrottling(attempt, failure, now), history, now);
+		handle(attempt, this.health.throttling().check(attempt, failure, now), history, now);
 	}
 
 	/**
@@ -105,7 +105,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 			attempt.circuit().pauseOfAll().pause(failure.error());
 		}
 		if (!failure.isRefusal()) {
-			this.refusals.ended(attempt, false);
+			this.refusals.endedOtherwise(attempt);
 		}
 		String description = describe(attempt, failure, history)
 				+ FailedRecords.cureOf(attempt, failure).map(". "::concat).orElse("");
@@ -151,7 +151,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit c
 	private void lowerLimit(Attempt attempt, AttemptFailure failure, Evidence evidence, long nowNanos) {
 		// Apart from refusals, old or new, and throttling, only timeouts lower a limit.
 		if (failure.isRefusal() || failure.isThrottled() || evidence.scope() != Scope.LANE) {
-			this.refusals.lowerLimit(attempt, evidence.scope(), failure.kind() == Kind.RESOURCE_BUSY, nowNanos);
+			this.refusals.lowerLimit(attempt, evidence.scope(), failure, nowNanos);
 		}
 		else {
 			this.concurrencyLimit.timedOut(Objects.requireNonNull(evidence.timeoutCause()), attempt.startedNanos(),

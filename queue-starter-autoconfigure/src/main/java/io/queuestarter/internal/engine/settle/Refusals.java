@@ -11,129 +11,128 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.failure.AttemptFailure;
 import io.queuestarter.internal.engine.outage.Scope;
-import io.queuestarter.internal.engine.waiting.Caller;
-import io.queuestarter.internal.engine.waiting.CallerLimits;
+import io.queuestarter.internal.engine.waiting.ScopeId;
+import io.queuestarter.internal.engine.waiting.ScopeLimits;
 
 /**
- * Finds out which records a <em>refusal</em> concerns, and lowers only their limit. A
- * refusal means that a service or a bounded resource was too busy for a record. The
- * records that share a limit are a {@link Caller}: a tenant, a circuit key or the whole
- * lane. <em>Thread-safe.</em>
- */
-/*
- * A refusal counts for the narrowest scope of its record. From narrow to wide, the scopes
- * are the tenant's records with that circuit key, the circuit key, and the lane. If one
- * tenant is refused, only its limit falls. If ten tenants are refused without a success
- * in between, the refusal counts for the next wider scope.
+ * Finds out which records a <em>refusal</em> concerns, and lowers only their limit of
+ * records in flight. A refusal means that a service or a bounded resource was too busy
+ * for a record. <em>Thread-safe.</em>
+ * <p>
+ * Records that may call the same service form a <em>scope</em>, and each scope has its
+ * own limit. From narrow to wide, a record's scopes are its tenant (within its circuit
+ * key), its circuit key, and its lane. If tenant A is refused, only the limit of A falls.
+ * If ten tenants are refused without a success in between, they seem to share a service,
+ * so the limit of the next wider scope falls.
  */
 final class Refusals {
 
 	/** Limits memory. The refusals of further tenants count for their wider scope. */
-	private static final int MAX_CALLERS = 1_000;
+	private static final int MAX_SCOPES = 1_000;
 
 	private final Dispatcher<Delivery> dispatcher;
 
 	private final ConcurrencyLimit laneLimit;
 
-	private final CallerLimits callerLimits;
+	/** The limits of tenants and circuit keys; each exists from its first refusal on. */
+	private final ScopeLimits scopeLimits;
 
-	private final Throttling throttling;
+	/** For each scope, the narrower scopes that were refused since its last success. */
+	private final Map<ScopeId, Set<ScopeId>> refusedParts = new ConcurrentHashMap<>();
 
-	/** For each scope, the narrower callers that were refused since its last success. */
-	private final Map<Caller, Set<Caller>> refusedParts = new ConcurrentHashMap<>();
-
-	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, CallerLimits callerLimits) {
+	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, ScopeLimits scopeLimits) {
 		this.dispatcher = dispatcher;
 		this.laneLimit = laneLimit;
-		this.callerLimits = callerLimits;
-		this.throttling = new Throttling(laneLimit::forgetRefusals);
+		this.scopeLimits = scopeLimits;
 	}
 
 	/**
-	 * Returns the failure, but as a mere outage if a lower limit does not end its
-	 * throttling.
+	 * Counts a refusal, and returns which of the record's scopes it concerns. The failure
+	 * rule then decides whether to {@linkplain #lowerLimit lower its limit}.
 	 */
-	AttemptFailure checkThrottling(Attempt attempt, AttemptFailure failure, long nowNanos) {
-		return (!failure.isThrottled() || this.throttling.note(attempt, nowNanos)) ? failure : new AttemptFailure(
-				failure.kind(), failure.reason(), failure.error(), failure.delay(), failure.isAnyTimeout(), false);
-	}
-
-	/** Notes a refusal, and returns which records it concerns. No limit changes. */
-	Scope note(Attempt attempt, long nowNanos) {
-		Caller caller = Caller.of(attempt.delivery(), attempt.circuit());
-		if (caller.isPaused()) {
+	Scope count(Attempt attempt, long nowNanos) {
+		ScopeId narrowest = narrowestScopeOf(attempt);
+		if (narrowest.isKeyPaused()) {
 			return Scope.CIRCUIT_KEY;
 		}
-		while (caller.scope() != Scope.LANE && !isRefusedAlone(caller, nowNanos)) {
-			caller = caller.wider();
+		for (ScopeId scope = narrowest; scope.kind() != Scope.LANE; scope = scope.wider()) {
+			if (mayHaveLimit(scope)) {
+				int refusalsInARow = this.scopeLimits.countRefusal(scope, nowNanos);
+				// A scope that is always refused tries one record a second. These trials
+				// say nothing about other scopes.
+				if (refusalsInARow == ScopeLimits.MAX_CONSECUTIVE_REFUSALS) {
+					return scope.kind();
+				}
+				Set<ScopeId> refused = this.refusedParts.computeIfAbsent(scope.wider(),
+						(wider) -> ConcurrentHashMap.newKeySet());
+				refused.add(scope);
+				if (refused.size() < Scope.MANY_PARTS) {
+					return scope.kind();
+				}
+			}
 		}
-		return caller.scope();
+		return Scope.LANE;
 	}
 
-	/** Counts a refusal for a caller. Returns false if it concerns the wider scope. */
-	private boolean isRefusedAlone(Caller caller, long nowNanos) {
-		if (caller.scope() == Scope.TENANT && this.callerLimits.size() >= MAX_CALLERS
-				&& !this.callerLimits.has(caller)) {
-			return false;
-		}
-		// A caller that is always refused tries one record a second. These trials say
-		// nothing about other callers.
-		if (this.callerLimits.noteRefusal(caller, nowNanos)) {
-			return true;
-		}
-		Set<Caller> parts = this.refusedParts.computeIfAbsent(caller.wider(), (wider) -> ConcurrentHashMap.newKeySet());
-		parts.add(caller);
-		return parts.size() < Scope.MANY_PARTS;
+	private boolean mayHaveLimit(ScopeId scope) {
+		return scope.kind() != Scope.TENANT || this.scopeLimits.size() < MAX_SCOPES || this.scopeLimits.has(scope);
 	}
 
 	/**
 	 * Whether a scope runs only the record of this attempt, so that a lower limit cannot
 	 * help.
 	 */
-	boolean runsAlone(Attempt attempt, Scope scope) {
-		return (scope == Scope.LANE) ? this.dispatcher.limit() == 1 && !attempt.isInSharedCall()
-				: this.callerLimits.inFlight(callerOf(attempt, scope)) == 1;
+	boolean runsAlone(Attempt attempt, Scope kind) {
+		return (kind == Scope.LANE) ? this.dispatcher.limit() == 1 && !attempt.isInSharedCall()
+				: this.scopeLimits.inFlight(tenantOrKeyOf(attempt, kind)) == 1;
 	}
 
-	void lowerLimit(Attempt attempt, Scope scope, boolean isByResource, long nowNanos) {
-		if (scope == Scope.LANE) {
+	void lowerLimit(Attempt attempt, Scope kind, AttemptFailure failure, long nowNanos) {
+		boolean isByResource = failure.kind() == AttemptFailure.Kind.RESOURCE_BUSY;
+		if (kind == Scope.LANE) {
 			this.laneLimit.refused(isByResource, nowNanos);
 		}
 		else {
-			this.callerLimits.lower(callerOf(attempt, scope), attempt, isByResource, nowNanos);
+			this.scopeLimits.lower(tenantOrKeyOf(attempt, kind), attempt, isByResource, nowNanos);
 		}
 	}
 
-	private static Caller callerOf(Attempt attempt, Scope scope) {
-		Caller smallest = Caller.of(attempt.delivery(), attempt.circuit());
-		return (smallest.scope() == scope) ? smallest : smallest.wider();
-	}
-
-	/**
-	 * An attempt has ended without a refusal, so another record of its scopes may start.
-	 */
-	void ended(Attempt attempt, boolean isSuccess) {
-		if (isSuccess) {
-			this.throttling.succeeded(attempt);
-		}
-		if (this.callerLimits.size() > 0) {
-			for (Caller caller : Caller.of(attempt.delivery(), attempt.circuit()).withWider()) {
-				this.callerLimits.ended(caller, isSuccess);
-				if (isSuccess) {
-					this.refusedParts.remove(caller.wider());
-				}
+	/** Raises the limits of the record's scopes, and counts their refused parts anew. */
+	void succeeded(Attempt attempt) {
+		if (this.scopeLimits.size() > 0) {
+			for (ScopeId scope : narrowestScopeOf(attempt).withWiderBelowLane()) {
+				this.scopeLimits.succeeded(scope);
+				this.scopeLimits.startWaiting(scope);
+				this.refusedParts.remove(scope.wider());
 			}
+		}
+	}
+
+	/** An attempt has neither succeeded nor been refused, so it only frees its slot. */
+	void endedOtherwise(Attempt attempt) {
+		if (this.scopeLimits.size() > 0) {
+			narrowestScopeOf(attempt).withWiderBelowLane().forEach(this.scopeLimits::startWaiting);
 		}
 	}
 
 	/** Lets trials start, and forgets old refusals. Call it several times a second. */
 	void update(long nowNanos) {
-		List<Caller> forgotten = this.callerLimits.update(nowNanos);
+		List<ScopeId> forgotten = this.scopeLimits.update(nowNanos);
 		this.refusedParts.values().removeIf((parts) -> parts.removeAll(forgotten) && parts.isEmpty());
-		// The pause of a key protects its service, so the other keys need no lower limit.
-		if (forgotten.stream().anyMatch(Caller::isPaused)) {
+		// The outage pause of a key protects its service, so the other keys need no lower
+		// limit.
+		if (forgotten.stream().anyMatch(ScopeId::isKeyPaused)) {
 			this.laneLimit.forgetRefusals();
 		}
+	}
+
+	private static ScopeId narrowestScopeOf(Attempt attempt) {
+		return ScopeId.narrowestOf(attempt.delivery(), attempt.circuit());
+	}
+
+	private static ScopeId tenantOrKeyOf(Attempt attempt, Scope kind) {
+		ScopeId narrowest = narrowestScopeOf(attempt);
+		return (narrowest.kind() == kind) ? narrowest : narrowest.wider();
 	}
 
 }

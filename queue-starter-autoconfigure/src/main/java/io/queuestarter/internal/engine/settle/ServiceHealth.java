@@ -55,6 +55,8 @@ final class ServiceHealth {
 
 	private final Refusals refusals;
 
+	private final Throttling throttling;
+
 	private final HangingKeys hangingOrderKeys = new HangingKeys();
 
 	private final Holding holding;
@@ -65,6 +67,11 @@ final class ServiceHealth {
 		this.dispatcher = dispatcher;
 		this.concurrencyLimit = concurrencyLimit;
 		this.refusals = refusals;
+		this.throttling = new Throttling(concurrencyLimit::forgetRefusals);
+	}
+
+	Throttling throttling() {
+		return this.throttling;
 	}
 
 	void succeeded(Attempt attempt, long nowNanos) {
@@ -74,7 +81,8 @@ final class ServiceHealth {
 		if (attempt.circuit().pausesForKeys()) {
 			attempt.circuit().keySucceeded(startOf(delivery), nowNanos);
 		}
-		this.refusals.ended(attempt, true);
+		this.throttling.succeeded(attempt);
+		this.refusals.succeeded(attempt);
 		if (delivery.hasFailed() && delivery.failedAttempts().hasTimedOut()) {
 			PartialOutage outage = attempt.circuit().partialOutage();
 			outage.ofAll().recovered(delivery.startNumber());
@@ -90,7 +98,7 @@ final class ServiceHealth {
 	 */
 	void filtered(Attempt attempt) {
 		attempt.circuit().partialOutage().notCalled(attempt.delivery().tenantOrNull());
-		this.refusals.ended(attempt, false);
+		this.refusals.endedOtherwise(attempt);
 	}
 
 	/** The queue has cancelled an attempt, on which the service may still work. */
@@ -125,7 +133,7 @@ final class ServiceHealth {
 		// still concern only their tenant or circuit key.
 		boolean isRefused = failure.isThrottled()
 				|| (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong());
-		Scope scope = (isRefused && !earlier.isHeld()) ? this.refusals.note(attempt, nowNanos) : Scope.LANE;
+		Scope scope = (isRefused && !earlier.isHeld()) ? this.refusals.count(attempt, nowNanos) : Scope.LANE;
 		Circuit circuit = attempt.circuit();
 		noteInBreaker(attempt, failure, nowNanos);
 		if (failure.kind() == Kind.UNREADABLE) {
@@ -265,7 +273,7 @@ final class ServiceHealth {
 	 * a resource count only when the limit cannot fall any further.
 	 */
 	private Scope noteRefusal(Attempt attempt, AttemptFailure failure, long nowNanos) {
-		Scope scope = this.refusals.note(attempt, nowNanos);
+		Scope scope = this.refusals.count(attempt, nowNanos);
 		boolean mayPause = scope != Scope.TENANT
 				&& (failure.kind() == Kind.SERVICE_BUSY || this.refusals.runsAlone(attempt, scope));
 		if (mayPause) {

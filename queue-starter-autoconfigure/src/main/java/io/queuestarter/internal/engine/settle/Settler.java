@@ -95,7 +95,7 @@ public final class Settler implements AttemptResultListener {
 		FailedRecords records = new FailedRecords(backoff, new RetryBudget(time.nanoTime()), parkedRecords,
 				this.interventions, routes, outcomes, new FailureLog(queue, time::nanoTime), time);
 		this.listenerDecisions = new ListenerDecisions(this.applier, records, parkedRecords, outcomes);
-		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.callerLimits());
+		this.refusals = new Refusals(dispatcher, concurrencyLimit, parkedRecords.scopeLimits());
 		this.health = new ServiceHealth(dispatcher, concurrencyLimit, this.refusals, rule.holding());
 		this.failureHandler = new FailureHandler(rule, this.health, concurrencyLimit, this.refusals, records,
 				this.listenerDecisions, time);

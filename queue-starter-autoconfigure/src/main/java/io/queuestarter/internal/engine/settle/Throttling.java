@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.FailedAttempts;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.failure.AttemptFailure;
 
 /**
  * Tells a service that gets too many calls from one that throttles certain records, such
@@ -47,8 +48,11 @@ final class Throttling {
 		}
 	}
 
-	/** Notes a throttled attempt, and returns whether a lower limit may help. */
-	boolean note(Attempt attempt, long nowNanos) {
+	/** Returns the failure, but as a mere outage if its throttling is selective. */
+	AttemptFailure check(Attempt attempt, AttemptFailure failure, long nowNanos) {
+		if (!failure.isThrottled()) {
+			return failure;
+		}
 		FailedAttempts failures = attempt.delivery().failedAttempts();
 		if (failures.wasThrottled()) {
 			this.period.compareAndSet(null, new Period(nowNanos, new AtomicInteger(), new AtomicBoolean()));
@@ -56,12 +60,13 @@ final class Throttling {
 		failures.throttled();
 		Period current = this.period.get();
 		if (current == null || nowNanos - current.sinceNanos < MIN_NANOS || current.successes.get() < MIN_SUCCESSES) {
-			return true;
+			return failure;
 		}
 		if (!current.isLimitRestored.getAndSet(true)) {
 			this.restoreLimit.run();
 		}
-		return false;
+		return new AttemptFailure(failure.kind(), failure.reason(), failure.error(), failure.delay(),
+				failure.isAnyTimeout(), false);
 	}
 
 	private record Period(long sinceNanos, AtomicInteger successes, AtomicBoolean isLimitRestored) {

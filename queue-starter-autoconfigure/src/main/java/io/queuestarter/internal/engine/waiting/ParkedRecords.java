@@ -40,7 +40,7 @@ public final class ParkedRecords {
 
 	private final RetrySlots retrySlots;
 
-	private final CallerLimits callerLimits;
+	private final ScopeLimits scopeLimits;
 
 	private final OutageRecords inOutage;
 
@@ -56,14 +56,14 @@ public final class ParkedRecords {
 		this.time = time;
 		this.inOutage = new OutageRecords(dispatcher::limit, this::dispatch);
 		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch);
-		this.callerLimits = new CallerLimits(dispatcher, this.retrySlots, this::dispatch);
-		this.holders = List.of(this.retryDelays, this.dueTimes, this.retryTimes, this.retrySlots, this.callerLimits,
+		this.scopeLimits = new ScopeLimits(dispatcher, this.retrySlots, this::dispatch);
+		this.holders = List.of(this.retryDelays, this.dueTimes, this.retryTimes, this.retrySlots, this.scopeLimits,
 				this.inOutage, this.paused);
 	}
 
 	/** The limits of the tenants and circuit keys that are refused. */
-	public CallerLimits callerLimits() {
-		return this.callerLimits;
+	public ScopeLimits scopeLimits() {
+		return this.scopeLimits;
 	}
 
 	/** The records whose partition an operator has paused. */

@@ -104,7 +104,8 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		add(parts, isChanged("dispatch.max-in-flight"),
 				"up to " + settings().dispatch().maxInFlight() + " records run at once");
 		add(parts, this.rule == null, "the error handler is not called, and a record that keeps failing " + end);
-		add(parts, this.rule != null && !this.rule.settings().hasRecoverer(), "a record that Spring would log and skip " + end);
+		add(parts, this.rule != null && !this.rule.settings().hasRecoverer(),
+				"a record that Spring would log and skip " + end);
 		parts.add("calls run on worker threads, and are interrupted after " + settings().timeout().toSeconds() + " s");
 		parts.add("offsets are committed every " + settings().ledger().commitInterval().toMillis() + " ms");
 		add(parts, this.plain.registration().hasRetryTopics() && this.rule == null,

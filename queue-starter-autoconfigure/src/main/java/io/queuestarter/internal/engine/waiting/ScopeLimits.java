@@ -24,25 +24,25 @@ import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.OutagePause;
 
 /**
- * Limits the records in flight of a {@link Caller} after its service has refused records
- * as busy. A caller is a tenant, a circuit key, or a tenant within one circuit key. Each
- * has its own limit, so one busy service does not slow the rest of the lane. A limit
- * falls with refusals, rises with successes, and ends a minute after the last refusal.
+ * Limits the records in flight of a {@linkplain ScopeId scope} after its service has
+ * refused records as busy. A scope is a tenant, a circuit key, or a tenant within one
+ * circuit key. Each has its own limit, so one busy service does not slow the rest of the
+ * lane. A limit falls with refusals, rises with successes, and ends a minute after the
+ * last refusal.
  * <p>
- * If a caller covers all records of a tenant (a <em>whole tenant</em>), the dispatcher
+ * If a scope covers all records of a tenant (a <em>whole tenant</em>), the dispatcher
  * enforces its limit. The dispatcher does not know circuit keys. So for a circuit key, or
  * a tenant within a key, a {@link SlotGroup} parks the records above the limit.
  * <em>Thread-safe.</em>
  */
-public final class CallerLimits implements RecordHolder {
+public final class ScopeLimits implements RecordHolder {
 
 	/**
-	 * After so many refusals in a row, a caller runs only one record a second, as a
-	 * trial.
+	 * After so many refusals in a row, a scope runs only one record a second, as a trial.
 	 */
-	private static final int MAX_CONSECUTIVE_REFUSALS = 50;
+	public static final int MAX_CONSECUTIVE_REFUSALS = 50;
 
-	/** After this time without a refusal, a caller has no limit of its own any more. */
+	/** After this time without a refusal, a scope has no limit of its own any more. */
 	private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final BriefLock lock = new BriefLock();
@@ -58,7 +58,7 @@ public final class CallerLimits implements RecordHolder {
 	private final Consumer<Delivery> dispatch;
 
 	/** Changed under the lock, but can be read without it. */
-	private final Map<Caller, Limit> limits = new ConcurrentHashMap<>();
+	private final Map<ScopeId, Limit> limits = new ConcurrentHashMap<>();
 
 	/** The values of {@code limits}, in an order that does not depend on hash codes. */
 	private final List<Limit> oldestFirst = new CopyOnWriteArrayList<>();
@@ -69,7 +69,7 @@ public final class CallerLimits implements RecordHolder {
 	 */
 	private final Map<Integer, TaskQueue<Delivery>> admittedQueues = new ConcurrentHashMap<>();
 
-	CallerLimits(Dispatcher<Delivery> dispatcher, RecordHolder otherwise, Consumer<Delivery> dispatch) {
+	ScopeLimits(Dispatcher<Delivery> dispatcher, RecordHolder otherwise, Consumer<Delivery> dispatch) {
 		this.otherwise = otherwise;
 		this.dispatcher = dispatcher;
 		this.dispatch = dispatch;
@@ -79,8 +79,8 @@ public final class CallerLimits implements RecordHolder {
 		return this.limits.size();
 	}
 
-	public boolean has(Caller caller) {
-		return this.limits.containsKey(caller);
+	public boolean has(ScopeId scope) {
+		return this.limits.containsKey(scope);
 	}
 
 	/**
@@ -107,10 +107,10 @@ public final class CallerLimits implements RecordHolder {
 	 * key. If both exist, the key's limit is used, unless the tenant runs only trials.
 	 */
 	private Optional<Boolean> applyGroupLimit(Delivery delivery, Circuit circuit) {
-		List<Limit> applicable = Caller.of(delivery, circuit)
-			.withWider()
+		List<Limit> applicable = ScopeId.narrowestOf(delivery, circuit)
+			.withWiderBelowLane()
 			.stream()
-			.filter((caller) -> caller.wholeTenant() == null)
+			.filter((scope) -> scope.wholeTenant() == null)
 			.map(this.limits::get)
 			.filter(Objects::nonNull)
 			.toList();
@@ -123,24 +123,27 @@ public final class CallerLimits implements RecordHolder {
 		return Optional.of(chosen.group.admitOrPark(delivery, chosen.slots()));
 	}
 
-	/** Counts a refusal, and returns whether the caller is down to one trial a second. */
-	public boolean noteRefusal(Caller caller, long nowNanos) {
+	/**
+	 * Counts a refusal, and returns the scope's refusals in a row, up to their maximum.
+	 */
+	public int countRefusal(ScopeId scope, long nowNanos) {
 		return this.lock.get(() -> {
-			Limit limit = this.limits.computeIfAbsent(caller, (same) -> create(caller, nowNanos));
+			Limit limit = this.limits.computeIfAbsent(scope, (same) -> create(scope, nowNanos));
 			limit.lastRefusalNanos = nowNanos;
 			limit.consecutiveRefusals = Math.min(MAX_CONSECUTIVE_REFUSALS, limit.consecutiveRefusals + 1);
-			return limit.consecutiveRefusals == MAX_CONSECUTIVE_REFUSALS;
+			return limit.consecutiveRefusals;
 		});
 	}
 
-	private Limit create(Caller caller, long nowNanos) {
-		Limit limit = new Limit(caller, nowNanos);
+	private Limit create(ScopeId scope, long nowNanos) {
+		Limit limit = new Limit(scope, nowNanos);
 		// A new slot group must count the records that are running already. For a whole
 		// tenant, the dispatcher counts them.
-		if (caller.wholeTenant() == null) {
+		if (scope.wholeTenant() == null) {
 			this.dispatcher.forEachInFlight((delivery) -> {
 				Attempt attempt = delivery.attempt();
-				if (attempt != null && Caller.of(delivery, attempt.circuit()).withWider().contains(caller)) {
+				if (attempt != null
+						&& ScopeId.narrowestOf(delivery, attempt.circuit()).withWiderBelowLane().contains(scope)) {
 					limit.group.addRunning(delivery);
 				}
 			});
@@ -149,29 +152,29 @@ public final class CallerLimits implements RecordHolder {
 		return limit;
 	}
 
-	/** The records in flight of a caller, including the one that was just refused. */
-	public int inFlight(Caller caller) {
-		String tenant = caller.wholeTenant();
-		Limit limit = this.limits.get(caller);
+	/** The records in flight of a scope, including the one that was just refused. */
+	public int inFlight(ScopeId scope) {
+		String tenant = scope.wholeTenant();
+		Limit limit = this.limits.get(scope);
 		return (tenant != null) ? this.dispatcher.inFlight(tenant) : (limit != null) ? limit.group.usedSlots() + 1 : 1;
 	}
 
 	/**
-	 * Lowers the limit of a caller after {@link #noteRefusal}.
+	 * Lowers the limit of a scope after {@link #countRefusal}.
 	 * @param isByResource whether a bounded resource of this process has refused, and not
 	 * a service
 	 */
-	public void lower(Caller caller, Attempt refused, boolean isByResource, long nowNanos) {
-		int inFlight = inFlight(caller);
-		// Between two trials, a caller normally has no slot. In an outage pause it must
+	public void lower(ScopeId scope, Attempt refused, boolean isByResource, long nowNanos) {
+		int inFlight = inFlight(scope);
+		// Between two trials, a scope normally has no slot. In an outage pause it must
 		// keep one, because StartCheck sees a record only once it has a slot. Only then
 		// can the record test the service, or be parked for the pause.
 		boolean mayWait = !refused.outagePause().isPaused();
-		change(caller, (limit) -> {
+		change(scope, (limit) -> {
 			int used = Math.min(limit.refusalLimit.tasks(), Math.max(RefusalLimit.MIN_ASSUMED_IN_FLIGHT, inFlight));
 			limit.refusalLimit.refused(isByResource, used, inFlight, nowNanos);
 			limit.refusalLimit.forgetSuccesses();
-			// The caller must also keep a slot in a crash search. The records that may
+			// The scope must also keep a slot in a crash search. The records that may
 			// have crashed the process (suspects) run oldest first, so a suspect without
 			// a slot would delay the later suspects of all tenants.
 			if (refused.delivery().range().suspects().exist()) {
@@ -182,13 +185,17 @@ public final class CallerLimits implements RecordHolder {
 		});
 	}
 
-	/** An attempt of a caller has ended, and was not refused. */
-	public void ended(Caller caller, boolean isSuccess) {
-		Limit limit = this.limits.get(caller);
+	/** Raises the limit of a scope, if it has one. */
+	public void succeeded(ScopeId scope) {
+		if (has(scope)) {
+			change(scope, Limit::succeeded);
+		}
+	}
+
+	/** Starts the records that wait for the limit of a scope, as far as they fit. */
+	public void startWaiting(ScopeId scope) {
+		Limit limit = this.limits.get(scope);
 		if (limit != null) {
-			if (isSuccess) {
-				change(caller, Limit::succeeded);
-			}
 			startWaiting(limit);
 		}
 	}
@@ -196,19 +203,19 @@ public final class CallerLimits implements RecordHolder {
 	/**
 	 * Lets due trials start, and removes the limits that have expired or whose circuit is
 	 * paused.
-	 * @return the callers whose limit was removed
+	 * @return the scopes whose limit was removed
 	 */
-	public List<Caller> update(long nowNanos) {
-		List<Caller> forgotten = new ArrayList<>();
+	public List<ScopeId> update(long nowNanos) {
+		List<ScopeId> forgotten = new ArrayList<>();
 		for (Limit each : this.oldestFirst) {
-			boolean isPaused = each.caller.isPaused();
-			change(each.caller, (limit) -> {
+			boolean isPaused = each.scope.isKeyPaused();
+			change(each.scope, (limit) -> {
 				limit.group.forgetEnded();
 				limit.awaitsTrial &= nowNanos - limit.lastRefusalNanos < OutagePause.TRIAL_INTERVAL_NANOS;
 				if (isPaused || nowNanos - limit.lastRefusalNanos >= EXPIRY_NANOS) {
-					this.limits.remove(limit.caller);
+					this.limits.remove(limit.scope);
 					this.oldestFirst.remove(limit);
-					forgotten.add(limit.caller);
+					forgotten.add(limit.scope);
 				}
 			});
 			startWaiting(each);
@@ -217,24 +224,24 @@ public final class CallerLimits implements RecordHolder {
 	}
 
 	/**
-	 * Changes the limit of a caller, if it has a limit, and passes a tenant's limit on to
+	 * Changes the limit of a scope, if it has a limit, and passes a tenant's limit on to
 	 * the dispatcher.
 	 */
-	private void change(Caller caller, Consumer<Limit> change) {
+	private void change(ScopeId scope, Consumer<Limit> change) {
 		this.lock.run(() -> {
-			Limit limit = this.limits.get(caller);
-			String tenant = caller.wholeTenant();
+			Limit limit = this.limits.get(scope);
+			String tenant = scope.wholeTenant();
 			if (limit != null) {
 				change.accept(limit);
 			}
 			if (tenant != null) {
-				this.dispatcher.limit(tenant, (limit != null && has(caller)) ? limit.slots() : null);
+				this.dispatcher.limit(tenant, (limit != null && has(scope)) ? limit.slots() : null);
 			}
 		});
 	}
 
 	private void startWaiting(Limit limit) {
-		if (this.limits.get(limit.caller) == limit) {
+		if (this.limits.get(limit.scope) == limit) {
 			this.lock.get(() -> limit.group.admitNext(limit.slots())).forEach(this::dispatchAhead);
 		}
 		else {
@@ -244,7 +251,7 @@ public final class CallerLimits implements RecordHolder {
 
 	/**
 	 * Queues an admitted first attempt in a separate task queue. In the queue of its
-	 * partition, it would wait behind the backlog of other callers again, and leave its
+	 * partition, it would wait behind the backlog of other scopes again, and leave its
 	 * service idle. Retries, and the records of an ordered queue with batches, go to
 	 * their usual task queue.
 	 */
@@ -264,10 +271,10 @@ public final class CallerLimits implements RecordHolder {
 		return this.oldestFirst.stream().mapToInt((limit) -> limit.group.waiting()).sum();
 	}
 
-	/** The limit of one caller. The lock guards all state. */
+	/** The limit of one scope. The lock guards all state. */
 	private static final class Limit {
 
-		private final Caller caller;
+		private final ScopeId scope;
 
 		private final RefusalLimit refusalLimit;
 
@@ -281,13 +288,13 @@ public final class CallerLimits implements RecordHolder {
 		private int consecutiveRefusals;
 
 		/**
-		 * Whether the caller has no slot until its next trial, a second after its last
+		 * Whether the scope has no slot until its next trial, a second after its last
 		 * refusal.
 		 */
 		private boolean awaitsTrial;
 
-		Limit(Caller caller, long nowNanos) {
-			this.caller = caller;
+		Limit(ScopeId scope, long nowNanos) {
+			this.scope = scope;
 			this.lastSuspectNanos = nowNanos - OutagePause.TRIAL_INTERVAL_NANOS;
 			this.refusalLimit = new RefusalLimit(Integer.MAX_VALUE, nowNanos);
 		}
