@@ -77,8 +77,8 @@ class ArchitectureTests {
 
 	/** The packages of the engine. Each may use those before it. */
 	private static final List<String> ENGINE = Stream
-		.of("step", "ledger", "dispatch", "outage", "spread", "delivery", "journal", "crash", "handler", "copies",
-				"waiting", "failure", "settle", "admission", "room", "consumer", "queue")
+		.of("step", "ledger", "dispatch", "outage", "spread", "delivery", "deferred", "journal", "crash", "handler",
+				"copies", "waiting", "failure", "settle", "admission", "room", "consumer", "queue")
 		.map("internal.engine."::concat)
 		.toList();
 

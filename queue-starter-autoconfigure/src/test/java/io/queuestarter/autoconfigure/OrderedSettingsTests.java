@@ -7,7 +7,7 @@ import org.springframework.context.ApplicationContext;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.engine.consumer.intake.Deferring;
+import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.SpringCaches;

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -34,9 +35,9 @@ final class EarlyDeferral {
 		for (List<Delivery> records : byKey.values()) {
 			PartitionRange range = records.get(0).range();
 			if (records.size() >= MIN_RECORDS && !range.ranges().isRevoked() && !range.suspects().exist()
-					&& range.ledger().restoredRangesAhead() == 0 && range.deferred().all().size() < 64
-					&& !range.deferred().hasFinishedOutOfTurn(records.get(0))) {
-				range.deferred().defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
+					&& range.ledger().restoredRangesAhead() == 0 && range.backlogs().size() < 64
+					&& !DeferredKeys.of(range).obstacles().hasFinishedOutOfTurn(records.get(0))) {
+				DeferredKeys.of(range).defer(Set.of(DeliveryOrder.digestOf(records.get(0))));
 				deferred++;
 			}
 		}

@@ -196,7 +196,7 @@ final class HeldKey {
 	}
 
 	private static boolean isTakenOver(Delivery record) {
-		return record.range().isBegunBefore(record.offset()) || record.range().deferred().isInherited(record.offset());
+		return record.range().isBegunBefore(record.offset()) || record.range().backlogs().isInherited(record.offset());
 	}
 
 	/**

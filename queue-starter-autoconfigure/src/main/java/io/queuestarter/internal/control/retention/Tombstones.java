@@ -19,10 +19,10 @@ import io.queuestarter.internal.control.browse.scan.Scan;
 import io.queuestarter.internal.control.browse.scan.ScanDecision;
 import io.queuestarter.internal.control.browse.scan.StoppedBy;
 import io.queuestarter.internal.control.retention.PartitionExpiry.Waiting;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.Digests;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**

@@ -135,7 +135,7 @@ public final class Admission {
 				return false;
 			}
 		}
-		return !delivery.range().ranges().holdBehindBacklogOr(delivery, () -> {
+		return !delivery.range().backlogs().holdOr(delivery, () -> {
 		});
 	}
 

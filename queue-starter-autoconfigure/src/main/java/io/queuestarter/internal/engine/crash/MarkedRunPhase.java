@@ -266,7 +266,7 @@ final class MarkedRunPhase implements CrashSearchPhase {
 	 */
 	private boolean awaitsAnyRecord() {
 		boolean isStarved = this.state == State.MARKED && !hasRecords() && this.partition.hasArrivals();
-		return isStarved || this.partition.ranges().deferred().hasUntried() || this.partition.hasAny(this::isAwaited);
+		return isStarved || this.partition.ranges().backlogs().hasUntried() || this.partition.hasAny(this::isAwaited);
 	}
 
 	/**

@@ -314,7 +314,7 @@ public final class Delivery extends DeliveryHistory {
 	public void requeue(TaskQueue<Delivery> queue) {
 		if (this.isOutOfLine) {
 			this.isOutOfLine = false;
-			range().ranges().holdBehindBacklogOr(this, () -> queue.resubmit(this));
+			range().backlogs().holdOr(this, () -> queue.resubmit(this));
 		}
 		else {
 			queue.resubmit(this);

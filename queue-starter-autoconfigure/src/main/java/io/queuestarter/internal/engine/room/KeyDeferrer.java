@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.engine.deferred.DeferralObstacle;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys.Refusal;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 import io.queuestarter.internal.engine.room.BacklogWatch.Backlog;
@@ -59,9 +59,9 @@ final class KeyDeferrer {
 	/** Records of failing and busy keys that deferring would not cover. */
 	private int scheduled;
 
-	private KeyDeferrer(PartitionRange range, List<Backlog> backlogs) {
+	private KeyDeferrer(PartitionRange range, DeferredKeys keys, List<Backlog> backlogs) {
 		this.range = range;
-		this.keys = range.deferred();
+		this.keys = keys;
 		for (Backlog backlog : backlogs) {
 			List<Delivery> covered = backlog.records().stream().filter(Delivery::isDeferrable).toList();
 			this.failingKeys += backlog.isFailing() ? 1 : 0;
@@ -82,14 +82,15 @@ final class KeyDeferrer {
 	 * @param hasFreeSlots whether further records could run now; with tenants, that is
 	 * assumed
 	 */
-	static void defer(PartitionRange range, List<Backlog> backlogs, boolean mayReread, boolean hasFreeSlots) {
-		range.deferred().setRefusal(new KeyDeferrer(range, backlogs).defer(mayReread, hasFreeSlots));
+	static void defer(PartitionRange range, DeferredKeys keys, List<Backlog> backlogs, boolean mayReread,
+			boolean hasFreeSlots) {
+		keys.obstacles().setCurrent(new KeyDeferrer(range, keys, backlogs).defer(mayReread, hasFreeSlots));
 	}
 
-	private @Nullable Refusal defer(boolean mayReread, boolean hasFreeSlots) {
+	private @Nullable DeferralObstacle defer(boolean mayReread, boolean hasFreeSlots) {
 		int stopping = this.failingKeys + (hasFreeSlots ? this.busy.size() : 0);
 		if (!mayReread || this.range.window().isShortened()) {
-			return (stopping == 0) ? null : mayReread ? Refusal.SMALL_METADATA : Refusal.INTERCEPTOR;
+			return (stopping == 0) ? null : mayReread ? DeferralObstacle.SMALL_METADATA : DeferralObstacle.INTERCEPTOR;
 		}
 		boolean hasOutOfTurn = this.failing.removeIf(this::hasFinishedOutOfTurn);
 		hasOutOfTurn |= this.busy.removeIf(this::hasFinishedOutOfTurn);
@@ -103,16 +104,16 @@ final class KeyDeferrer {
 			return null;
 		}
 		if (hasOutOfTurn) {
-			return Refusal.FINISHED_OUT_OF_TURN;
+			return DeferralObstacle.FINISHED_OUT_OF_TURN;
 		}
 		if (stopping > 0 && stopping + deferred > MAX_KEYS) {
-			return Refusal.TOO_MANY_KEYS;
+			return DeferralObstacle.TOO_MANY_KEYS;
 		}
-		return (this.scheduled > this.range.outstandingInLedger() / 2) ? Refusal.SCHEDULED_RECORDS : null;
+		return (this.scheduled > this.range.outstandingInLedger() / 2) ? DeferralObstacle.SCHEDULED_RECORDS : null;
 	}
 
 	private boolean hasFinishedOutOfTurn(Backlog backlog) {
-		return this.keys.hasFinishedOutOfTurn(backlog.first());
+		return this.keys.obstacles().hasFinishedOutOfTurn(backlog.first());
 	}
 
 	private int deferredFailing() {

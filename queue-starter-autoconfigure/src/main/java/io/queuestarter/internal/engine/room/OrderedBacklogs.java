@@ -15,6 +15,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
@@ -96,8 +97,8 @@ public final class OrderedBacklogs {
 				users.put(range.memory().bytes(), List.of(range));
 				users.computeIfAbsent(range.memory().queueBytes(), (same) -> new ArrayList<>()).add(range);
 			}
-			else {
-				range.deferred().setRefusal(null);
+			else if (range.backlogs() instanceof DeferredKeys table) {
+				table.obstacles().setCurrent(null);
 			}
 		}
 		Set<PartitionRange> shortOfMemory = new HashSet<>();
@@ -152,14 +153,17 @@ public final class OrderedBacklogs {
 		 * offsets lie ahead, they may hold finished records of any key.
 		 */
 		void defer(PartitionRange range, boolean isShortOfMemory) {
-			if (range.deferred().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
+			if (!(range.backlogs() instanceof DeferredKeys table)) {
+				return;
+			}
+			if (table.obstacles().isEnabled() && (isShortOfMemory || range.window().isNearlyFull())
 					&& !range.suspects().isSearching() && range.ledger().restoredRangesAhead() == 0) {
-				KeyDeferrer.defer(range, keysOf(range), OrderedBacklogs.this.mayReread.getAsBoolean(),
+				KeyDeferrer.defer(range, table, keysOf(range), OrderedBacklogs.this.mayReread.getAsBoolean(),
 						OrderedBacklogs.this.hasTenants
 								|| OrderedBacklogs.this.lanes.get(0).dispatcher().waiting() == 0);
 			}
 			else {
-				range.deferred().setRefusal(null);
+				table.obstacles().setCurrent(null);
 			}
 		}
 

@@ -295,7 +295,7 @@ final class ServiceHealth {
 		boolean isFirst = !delivery.hasEverFailed()
 				|| (delivery.failedAttempts().isOnlyRefused() && delivery.history().attempts() == 0);
 		// After a takeover, all failing keys that were deferred start together.
-		isFirst &= !delivery.range().deferred().isInherited(delivery.offset());
+		isFirst &= !delivery.range().backlogs().isInherited(delivery.offset());
 		attempt.circuit().failed(callOf(attempt, failure, isFirst, nowNanos), trafficOf(attempt));
 	}
 

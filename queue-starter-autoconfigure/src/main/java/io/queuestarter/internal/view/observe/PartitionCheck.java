@@ -11,9 +11,9 @@ import io.queuestarter.internal.base.finding.Finding.Kind;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.snapshot.StallReason;
+import io.queuestarter.internal.engine.deferred.DeferralObstacle;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -88,7 +88,7 @@ final class PartitionCheck {
 			findings.add(finding(Kind.WATERMARK_STUCK, view, view.watermark(), view.unmovedSince(),
 					"watermark does not move; " + cause(view) + consequence(view, isOrdered)));
 		}
-		DeferredKeys.Refusal refusal = view.deferred().refusal();
+		DeferralObstacle refusal = view.deferred().refusal();
 		if (refusal != null && view.paused()) {
 			findings.add(finding(Kind.KEYS_BLOCKING, view, view.watermark(), view.unmovedSince(),
 					"failing or busy keys stop the others, because " + reasonOf(refusal)));
@@ -104,7 +104,7 @@ final class PartitionCheck {
 		return (isOrdered && isStoppedByFailure(view)) ? ORDERED_STOP : "";
 	}
 
-	private static String reasonOf(DeferredKeys.Refusal refusal) {
+	private static String reasonOf(DeferralObstacle refusal) {
 		return switch (refusal) {
 			case TOO_MANY_KEYS ->
 				"there are more than the 64 that a partition can defer. The partition continues as they finish. If they share a provider, give it its own queue and group";

@@ -101,7 +101,7 @@ public final class Committer implements PollStep {
 		// The few partitions with records are checked first, which usually saves the
 		// loop over all.
 		for (RangeReader reader : this.intake.flowControl().busy()) {
-			if (reader.ledger().tracked() > 0 || !reader.range().deferred().isEmpty()) {
+			if (reader.ledger().tracked() > 0 || !reader.range().backlogs().isEmpty()) {
 				return true;
 			}
 		}

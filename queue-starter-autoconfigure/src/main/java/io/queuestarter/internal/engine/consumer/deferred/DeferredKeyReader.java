@@ -22,8 +22,8 @@ import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.waiting.LogStart;
 import io.queuestarter.internal.engine.waiting.Readers;
 
@@ -136,11 +136,12 @@ public final class DeferredKeyReader {
 	 * memory.
 	 */
 	private void divideMemory(List<OwnedPartition> partitions) {
-		int count = partitions.stream().mapToInt((partition) -> partition.ranges().deferred().all().size()).sum();
+		int count = partitions.stream().mapToInt((partition) -> partition.ranges().backlogs().size()).sum();
 		for (OwnedPartition partition : partitions) {
-			DeferredKeys keys = partition.ranges().deferred();
-			keys.setBytesPerKey(Math.min(this.intake.bytesForDeferredKeys() / count,
-					partition.reader().range().memory().bytes().limit() / 4 / keys.all().size()));
+			DeferredKeys keys = Objects.requireNonNull(DeferredKeys.of(partition.ranges().last()));
+			keys.shares()
+				.setBytesPerKey(Math.min(this.intake.bytesForDeferredKeys() / count,
+						partition.reader().range().memory().bytes().limit() / 4 / keys.all().size()));
 		}
 	}
 
@@ -224,7 +225,7 @@ public final class DeferredKeyReader {
 
 	private void countLost(OwnedPartition partition, long logStart) {
 		long lost = 0;
-		for (DeferredBacklog backlog : partition.ranges().deferred().all()) {
+		for (DeferredBacklog backlog : DeferredKeys.backlogsOf(partition.ranges().last())) {
 			lost += backlog.loseBefore(logStart);
 		}
 		if (lost > 0) {

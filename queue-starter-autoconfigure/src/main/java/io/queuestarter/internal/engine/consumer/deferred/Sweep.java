@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.consumer.deferred;
 
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -9,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
@@ -43,10 +44,10 @@ public final class Sweep {
 
 	private long bytes;
 
-	private Sweep(Intake intake, OwnedPartition partition, DeferredBacklog chosen) {
+	private Sweep(Intake intake, OwnedPartition partition, DeferredKeys keys, DeferredBacklog chosen) {
 		this.intake = intake;
 		this.partition = partition;
-		this.keys = partition.ranges().deferred();
+		this.keys = keys;
 		this.chosen = chosen;
 		this.position = this.keys.all()
 			.stream()
@@ -62,8 +63,9 @@ public final class Sweep {
 	 * records.
 	 */
 	public static @Nullable Sweep next(Intake intake, OwnedPartition partition) {
-		DeferredBacklog chosen = intake.admitsDeferred(partition) ? partition.ranges().deferred().nextToRead() : null;
-		return (chosen != null) ? new Sweep(intake, partition, chosen) : null;
+		DeferredKeys keys = Objects.requireNonNull(DeferredKeys.of(partition.ranges().last()));
+		DeferredBacklog chosen = intake.admitsDeferred(partition) ? keys.shares().nextToRead() : null;
+		return (chosen != null) ? new Sweep(intake, partition, keys, chosen) : null;
 	}
 
 	OwnedPartition partition() {
@@ -83,7 +85,7 @@ public final class Sweep {
 	}
 
 	private boolean wantsRecords(DeferredBacklog backlog) {
-		return backlog.hasRecordsInLog() && backlog.isBelow(this.keys.bytesPerKey());
+		return backlog.hasRecordsInLog() && this.keys.shares().hasRoom(backlog);
 	}
 
 	/**
@@ -112,7 +114,7 @@ public final class Sweep {
 		if (backlog == null || !served.contains(backlog)) {
 			return;
 		}
-		if (backlog.isBelow(this.keys.bytesPerKey())) {
+		if (this.keys.shares().hasRoom(backlog)) {
 			this.intake.admitDeferred(this.partition, backlog, record, nowNanos);
 		}
 		else {

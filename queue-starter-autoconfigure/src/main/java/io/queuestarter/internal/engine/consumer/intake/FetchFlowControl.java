@@ -90,7 +90,7 @@ public final class FetchFlowControl {
 	 */
 	void put(RangeReader reader) {
 		this.busy.remove(this.readers.put(reader.id(), reader));
-		if (!reader.range().deferred().isEmpty()) {
+		if (!reader.range().backlogs().isEmpty()) {
 			this.busy.add(reader);
 		}
 	}

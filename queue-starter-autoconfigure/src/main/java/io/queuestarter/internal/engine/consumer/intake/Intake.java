@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.consumer.intake;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -8,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -16,14 +16,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.Progress;
@@ -32,6 +30,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CopyMark;
 import io.queuestarter.internal.engine.ledger.PauseMark;
+import io.queuestarter.internal.engine.room.BacklogStrategies;
 
 /**
  * The partitions that one consumer owns. It creates their ledgers and byte budgets,
@@ -45,8 +44,6 @@ import io.queuestarter.internal.engine.ledger.PauseMark;
  */
 public final class Intake {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Intake.class);
-
 	private final IntakeLimits limits;
 
 	private final Function<String, TopicRole> roles;
@@ -55,13 +52,7 @@ public final class Intake {
 
 	private Function<TopicPartition, @Nullable List<PauseMark>> pauseMarks = (partition) -> List.of();
 
-	private Deferring deferring = Deferring.UNSUPPORTED;
-
-	/**
-	 * The deferred keys of each source partition, if the queue supports them. Other
-	 * threads read this map.
-	 */
-	private final Map<TopicPartition, DeferredKeys> deferredKeys = new ConcurrentHashMap<>();
+	private BacklogStrategies strategies = new BacklogStrategies(Deferring.UNSUPPORTED);
 
 	private final LaneSorter lanes;
 
@@ -141,7 +132,7 @@ public final class Intake {
 	 * begins.
 	 */
 	public void setDeferring(Deferring mode) {
-		this.deferring = mode;
+		this.strategies = new BacklogStrategies(mode);
 	}
 
 	/**
@@ -152,22 +143,12 @@ public final class Intake {
 	 */
 	public OwnedPartition begin(TopicPartition partition, Progress stored, @Nullable OffsetAndMetadata committed,
 			int incarnation) {
-		boolean supportsKeys = this.deferring != Deferring.UNSUPPORTED
-				&& this.roles.apply(partition.topic()).allowsSkipping();
-		Progress progress = supportsKeys ? stored : withoutDeferred(partition, stored);
+		Progress progress = this.strategies.restore(partition, this.roles.apply(partition.topic()), stored);
 		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
 		ranges.markCopiesWith(() -> this.copyMarks.apply(partition.topic()));
 		ranges.markPausesWith(() -> this.pauseMarks.apply(partition));
 		openRanges(partition, progress, ranges);
-		if (this.deferring != Deferring.UNSUPPORTED) {
-			ranges.setDeferredOfSources(this.deferredKeys);
-		}
-		if (supportsKeys) {
-			this.deferredKeys.put(partition, ranges.deferred());
-		}
-		if (supportsKeys && this.deferring == Deferring.ON) {
-			ranges.deferred().enable();
-		}
+		ranges.setBacklogs(this.strategies.open(ranges.last(), progress));
 		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, incarnation, this.counts);
 		this.partitions.put(partition, owned);
 		this.flowControl.put(owned.reader());
@@ -180,15 +161,6 @@ public final class Intake {
 			this.splitPartitions.add(owned);
 		}
 		return owned;
-	}
-
-	private static Progress withoutDeferred(TopicPartition partition, Progress stored) {
-		if (!stored.above().deferred().isEmpty()) {
-			LOGGER.warn(
-					"The commit of '{}' has deferred keys, which need ordering by key without lanes or adoption; all records from offset {} on run again",
-					partition, stored.watermark());
-		}
-		return stored.withoutDeferred();
 	}
 
 	/**
@@ -250,7 +222,7 @@ public final class Intake {
 		if (owned != null) {
 			this.splitPartitions.remove(owned);
 			this.awaitingSeek.remove(partition);
-			this.deferredKeys.remove(partition);
+			this.strategies.close(partition);
 			this.flowControl.remove(partition);
 			this.gapFlowControl.remove(partition);
 			owned.ranges().all().forEach(PartitionRange::close);
@@ -347,15 +319,15 @@ public final class Intake {
 
 	/** The partitions that have deferred keys. */
 	public List<OwnedPartition> partitionsWithDeferredKeys() {
-		if (this.deferredKeys.isEmpty()) {
-			return List.of();
-		}
+		List<OwnedPartition> found = List.of();
 		// Such a partition is always busy, and few partitions are.
-		return this.flowControl.busy()
-			.stream()
-			.filter((reader) -> !reader.range().deferred().isEmpty())
-			.map((reader) -> requirePartition(reader.id()))
-			.toList();
+		for (RangeReader reader : this.flowControl.busy()) {
+			if (!reader.range().backlogs().isEmpty()) {
+				found = found.isEmpty() ? new ArrayList<>() : found;
+				found.add(requirePartition(reader.id()));
+			}
+		}
+		return found;
 	}
 
 	/** The memory for the records of this consumer's deferred keys. */

@@ -132,7 +132,7 @@ public final class OwnedPartition {
 
 	/** A number that grows with each record that enters a ledger. */
 	private long intakeProgress() {
-		return this.ranges.sum((range) -> range.ledger().next() + range.deferred().recordsTaken());
+		return this.ranges.sum((range) -> range.ledger().next() + range.backlogs().recordsTaken());
 	}
 
 	/**
@@ -155,7 +155,7 @@ public final class OwnedPartition {
 
 	/** Whether the content of an unsettled record may be only in the log. */
 	public boolean hasDropped() {
-		AtomicBoolean found = new AtomicBoolean(!this.ranges.deferred().isEmpty());
+		AtomicBoolean found = new AtomicBoolean(!this.ranges.backlogs().isEmpty());
 		this.ranges.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
 		return found.get();
 	}

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -12,12 +13,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
+import io.queuestarter.internal.engine.delivery.range.BacklogStrategy;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
@@ -198,7 +201,7 @@ public final class RangeReader {
 	 * ignore it until its next poll.
 	 */
 	boolean isIdle() {
-		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0 && this.range.deferred().isEmpty();
+		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0 && this.range.backlogs().isEmpty();
 	}
 
 	boolean isPaused() {
@@ -245,7 +248,7 @@ public final class RangeReader {
 	/** Advances the watermark over settled records and offsets without records. */
 	void advance() {
 		ledger().advance();
-		this.range.deferred().advance();
+		this.range.backlogs().advance();
 		if (this.pending.isEmpty()) {
 			ledger().skipTo(this.reached);
 		}
@@ -257,31 +260,19 @@ public final class RangeReader {
 	 */
 	List<Delivery> admit(int maxRecords, LaneSorter lanes, TimeSource time) {
 		long nowNanos = time.nanoTime();
-		PartitionLedger<Delivery> ledger = ledger();
-		DeferredKeys deferred = this.range.deferred();
+		BacklogStrategy backlogs = this.range.backlogs();
 		Admitted admitted = new Admitted(Math.min(maxRecords, this.pending.size()), lanes);
 		while (admitted.toDispatch.size() < Math.min(maxRecords, this.allowed) && !this.isHeld
 				&& !this.pending.isEmpty() && !lacksRoom() && nanosUntilDue(time) == 0) {
-			ConsumerRecord<byte[], byte[]> record = this.pending.first();
-			boolean isRestored = this.range.isSettledBefore(record);
-			// A former owner lists the records of a deferred key as settled, so that key
-			// is asked first.
-			DeferredBacklog backlog = deferred.covering(record);
-			if (backlog == null && isRestored) {
-				ledger.appendSettled(record.offset());
-				deferred.noteRestored(record);
-			}
-			else if (backlog == null) {
-				admitted.add(this.range.admit(record, lanes.contextOf(record, this.range.role()), nowNanos));
-			}
-			else if (deferred.pass(backlog, record.offset())) {
-				admitted.add(deferred.take(backlog, record, lanes.contextOf(record, this.range.role()), nowNanos));
+			Delivery delivery = backlogs.admit(this.range, this.pending.first(), admitted, nowNanos);
+			if (delivery != null) {
+				admitted.add(delivery);
 			}
 			this.pending.removeFirst();
 		}
 		// Skips restored records, so that the first unsettled record is the head and its
 		// settlement is signalled.
-		ledger.advance();
+		ledger().advance();
 		return admitted.finish();
 	}
 
@@ -291,7 +282,8 @@ public final class RangeReader {
 	List<Delivery> admitDeferred(DeferredBacklog backlog, ConsumerRecord<byte[], byte[]> record, LaneSorter lanes,
 			long nowNanos) {
 		Admitted admitted = new Admitted(1, lanes);
-		admitted.add(this.range.deferred().take(backlog, record, lanes.contextOf(record, this.range.role()), nowNanos));
+		admitted.add(Objects.requireNonNull(DeferredKeys.of(this.range))
+			.take(backlog, record, admitted.apply(record), nowNanos));
 		return admitted.finish();
 	}
 
@@ -302,7 +294,7 @@ public final class RangeReader {
 	 */
 	private boolean isRedelivered(Delivery delivery) {
 		if (delivery.isDeferred()) {
-			return this.range.deferred().isInherited(delivery.offset());
+			return this.range.backlogs().isInherited(delivery.offset());
 		}
 		if (!this.range.isBegunBefore(delivery.offset())) {
 			return false;
@@ -315,8 +307,8 @@ public final class RangeReader {
 		return false;
 	}
 
-	/** Applies the admission rules to new records, and counts them. */
-	private final class Admitted {
+	/** Reads the context of new records, applies the admission rules, and counts them. */
+	private final class Admitted implements Function<ConsumerRecord<byte[], byte[]>, RecordContext> {
 
 		private final List<Delivery> toDispatch;
 
@@ -329,6 +321,11 @@ public final class RangeReader {
 		Admitted(int expected, LaneSorter lanes) {
 			this.toDispatch = new ArrayList<>(expected);
 			this.lanes = lanes;
+		}
+
+		@Override
+		public RecordContext apply(ConsumerRecord<byte[], byte[]> record) {
+			return this.lanes.contextOf(record, RangeReader.this.range.role());
 		}
 
 		void add(Delivery delivery) {

@@ -34,7 +34,7 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 
 	@Override
 	public boolean hasArrivals() {
-		return ranges().deferred().awaitsRecords() || this.partition.readers()
+		return ranges().backlogs().awaitsRecords() || this.partition.readers()
 			.stream()
 			.anyMatch((reading) -> reading.hasPending() && !reading.isHeld() && reading.nanosUntilDue(this.time) == 0);
 	}
@@ -56,7 +56,7 @@ record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions p
 
 	@Override
 	public boolean isCaughtUp() {
-		return !ranges().isSplit() && ranges().deferred().isEmpty() && ranges().last().outstanding() == 0
+		return !ranges().isSplit() && ranges().backlogs().isEmpty() && ranges().last().outstanding() == 0
 				&& this.partition.reader().nextPending() == null && this.positions.isAtEnd(this.partition.id());
 	}
 

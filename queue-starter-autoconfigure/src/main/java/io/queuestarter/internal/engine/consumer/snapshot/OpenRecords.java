@@ -12,10 +12,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
@@ -73,7 +74,7 @@ public final class OpenRecords {
 	 * {@link Long#MAX_VALUE}. Which offsets they have is unknown.
 	 */
 	public long deferredFrom() {
-		return this.ranges.deferred().from();
+		return this.ranges.backlogs().from();
 	}
 
 	/**
@@ -81,7 +82,7 @@ public final class OpenRecords {
 	 * log.
 	 */
 	public boolean mayWaitBehindDeferred(long offset) {
-		if (offset < deferredFrom() || this.ranges.deferred().beginsAt(offset)) {
+		if (offset < deferredFrom() || this.ranges.backlogs().beginsAt(offset)) {
 			return false;
 		}
 		Delivery delivery = find(offset);
@@ -90,8 +91,7 @@ public final class OpenRecords {
 
 	/** The backlog of a key if that is deferred, or null. */
 	public @Nullable DeferredBacklog deferredBacklog(long digest) {
-		return this.ranges.deferred()
-			.all()
+		return DeferredKeys.backlogsOf(this.ranges.last())
 			.stream()
 			.filter((backlog) -> backlog.digest() == digest)
 			.findAny()
@@ -118,7 +118,7 @@ public final class OpenRecords {
 	public List<OpenRecord> first(int maxRecords) {
 		List<Delivery> first = new ArrayList<>();
 		this.ranges.all().forEach((range) -> range.ledger().forEachOutstanding(maxRecords, first::add));
-		this.ranges.deferred().forEachOutstanding(first::add);
+		this.ranges.backlogs().forEachOutstanding(first::add);
 		return first.stream()
 			.distinct()
 			.sorted(Comparator.comparingLong(Delivery::offset))

@@ -29,9 +29,10 @@ import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView.Commit;
+import io.queuestarter.internal.engine.deferred.DeferredBacklog;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
-import io.queuestarter.internal.engine.delivery.range.DeferredBacklog;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.step.PollStep;
@@ -143,7 +144,7 @@ public final class PartitionViews implements PollStep {
 		long next = (ranges.watermark() >= 0) ? ranges.watermark() : position(partition.id());
 		long delay = reader.nanosUntilDue(this.time);
 		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
-		boolean isBehind = tracked > 0 || !ranges.deferred().isEmpty() || (log.end() > next && delay == 0);
+		boolean isBehind = tracked > 0 || !ranges.backlogs().isEmpty() || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), ranges.isTruncated(),
 				this.committer.schedule().failingSince());
 		OpenRecord head = headOf(ranges.first());
@@ -165,7 +166,7 @@ public final class PartitionViews implements PollStep {
 				outstandingByLane(ranges), head, waitsSince, delayedUntil(reader, delay), isPaused,
 				this.lastWithoutFault.getOrDefault(partition, Instant.EPOCH),
 				this.freshFirst.view(partition, waitsSince), reader.ledger().restoredAhead(log.start(), log.end()),
-				DeferredView.of(ranges.deferred()));
+				DeferredView.of(ranges.last()));
 	}
 
 	private boolean isPaused(OwnedPartition partition) {
@@ -211,7 +212,7 @@ public final class PartitionViews implements PollStep {
 		// For records that have no timestamp or are not fetched yet, use the time at
 		// which the watermark last moved.
 		boolean waits = oldest != null || (isBehind && partition.ranges().first().ledger().tracked() == 0
-				&& partition.ranges().deferred().isEmpty());
+				&& partition.ranges().backlogs().isEmpty());
 		return waits ? partition.unmovedSince(true, this.time.now()) : null;
 	}
 
@@ -222,7 +223,10 @@ public final class PartitionViews implements PollStep {
 	}
 
 	private @Nullable OpenRecord headOf(PartitionRange range) {
-		DeferredBacklog oldest = range.deferred().oldest();
+		DeferredBacklog oldest = DeferredKeys.backlogsOf(range)
+			.stream()
+			.min(Comparator.comparingLong(DeferredBacklog::from))
+			.orElse(null);
 		Delivery head = (oldest != null && oldest.from() < range.ledger().watermark()) ? oldest.first()
 				: range.ledger().head();
 		return (head != null) ? OpenRecord.of(head, this.time) : null;

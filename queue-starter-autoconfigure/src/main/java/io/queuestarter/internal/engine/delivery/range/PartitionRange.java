@@ -75,10 +75,8 @@ public final class PartitionRange {
 
 	private final DroppedOffsets dropped = new DroppedOffsets();
 
-	private final DeferredKeys deferred;
-
-	/** Number of the outstanding records that belong to deferred keys. */
-	private final AtomicInteger outstandingOfKeys = new AtomicInteger();
+	/** Number of the outstanding records that a backlog tracks instead of the ledger. */
+	private final AtomicInteger outstandingInBacklogs = new AtomicInteger();
 
 	/**
 	 * Creates the only range of a partition.
@@ -122,7 +120,6 @@ public final class PartitionRange {
 		this.memory = new RangeMemory(this, queueBudget, rangeBudget);
 		this.headListener = headListener;
 		this.outstanding = new AtomicIntegerArray(queues.lanes() + 1);
-		this.deferred = new DeferredKeys(this, progress.above().deferred());
 		ranges.add(this);
 	}
 
@@ -138,7 +135,7 @@ public final class PartitionRange {
 		if (epoch > this.leaderEpoch) {
 			if (this.leaderEpoch >= 0) {
 				this.ledger.forgetRestored(record.offset());
-				this.deferred.lowerTo(record.offset());
+				backlogs().lowerTo(record.offset());
 				this.begunBefore = isBegunBefore(record.offset()) ? record.offset() : begunBefore();
 			}
 			this.leaderEpoch = epoch;
@@ -157,38 +154,37 @@ public final class PartitionRange {
 		delivery.sequence = this.ledger.append(record.offset(), delivery);
 		this.memory.take(size);
 		this.outstanding.incrementAndGet(counterOf(delivery));
-		this.deferred.noteAdmitted(delivery, record);
 		return delivery;
 	}
 
-	/** Adds a record of a deferred key to the byte budgets. */
-	Delivery admitDeferred(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
+	/**
+	 * Adds a record to the byte budgets whose offset the ledger has settled, because a
+	 * backlog tracks it. Consumer thread only.
+	 */
+	public Delivery admitOutsideLedger(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
 		Delivery delivery = new Delivery(this, record, context, RangeMemory.sizeOf(record), nowNanos);
 		delivery.trackByKey();
 		this.memory.take(delivery.size());
 		this.outstanding.incrementAndGet(counterOf(delivery));
-		this.outstandingOfKeys.incrementAndGet();
+		this.outstandingInBacklogs.incrementAndGet();
 		return delivery;
 	}
 
 	/**
-	 * Settles the offset of a record whose key is deferred, unless a worker has just done
-	 * so.
+	 * Settles the offset of a record that a backlog tracks from now on, unless a worker
+	 * has just done so. Consumer thread only.
 	 */
-	void removeFromLedger(Delivery delivery) {
+	public void removeFromLedger(Delivery delivery) {
 		this.dropped.remove(delivery.offset());
 		if (delivery.trackByKey()) {
-			this.outstandingOfKeys.incrementAndGet();
+			this.outstandingInBacklogs.incrementAndGet();
 			this.ledger.settle(delivery.sequence);
 		}
 	}
 
-	/**
-	 * The keys whose backlogs wait in the log. Only the one range of an ordered partition
-	 * has any.
-	 */
-	public DeferredKeys deferred() {
-		return this.deferred;
+	/** What happens to backlogs in the partition. */
+	public BacklogStrategy backlogs() {
+		return this.ranges.backlogs();
 	}
 
 	/**
@@ -291,7 +287,7 @@ public final class PartitionRange {
 
 	private void uncount(Delivery delivery, Tracking tracking) {
 		if (tracking == Tracking.DEFERRED_KEY) {
-			this.outstandingOfKeys.decrementAndGet();
+			this.outstandingInBacklogs.decrementAndGet();
 		}
 		this.outstanding.decrementAndGet(counterOf(delivery));
 		delivery.clear();
@@ -362,7 +358,7 @@ public final class PartitionRange {
 
 	/** Number of the outstanding records that are unsettled in the ledger. */
 	public int outstandingInLedger() {
-		return outstanding() - this.outstandingOfKeys.get();
+		return outstanding() - this.outstandingInBacklogs.get();
 	}
 
 	private int counterOf(Delivery delivery) {
@@ -403,7 +399,7 @@ public final class PartitionRange {
 	 */
 	public void close() {
 		this.queues.close();
-		this.deferred.close();
+		backlogs().close();
 	}
 
 }

@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.delivery.range;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -16,7 +15,6 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -93,10 +91,8 @@ public final class PartitionRanges implements RecordHolder {
 	/** Volatile; set once by the consumer thread. */
 	private volatile String topicId = "";
 
-	/**
-	 * Volatile; set before the first record; the deferred keys of the source partitions.
-	 */
-	private volatile Map<TopicPartition, DeferredKeys> deferredOfSources = Map.of();
+	/** Volatile; set before the first record. */
+	private volatile BacklogStrategy backlogs = BacklogStrategy.NONE;
 
 	private Supplier<CopyMark> copies = () -> CopyMark.NONE;
 
@@ -141,29 +137,13 @@ public final class PartitionRanges implements RecordHolder {
 		return current.get(current.size() - 1);
 	}
 
-	/** The keys whose backlogs wait in the log. Thread-safe. */
-	public DeferredKeys deferred() {
-		return last().deferred();
+	/** What happens to backlogs in this partition. Thread-safe. */
+	public BacklogStrategy backlogs() {
+		return this.backlogs;
 	}
 
-	public void setDeferredOfSources(Map<TopicPartition, DeferredKeys> keys) {
-		this.deferredOfSources = keys;
-	}
-
-	/**
-	 * Holds a scheduled or merged record if it would overtake the backlog of its deferred
-	 * key. Thread-safe.
-	 * @param delivery a queued record that has not entered the dispatcher
-	 * @param enter runs if it is not held
-	 * @return whether it is held
-	 */
-	public boolean holdBehindBacklogOr(Delivery delivery, Runnable enter) {
-		DeferredKeys keys = this.deferredOfSources.get(delivery.source());
-		if (keys != null) {
-			return keys.holdOr(delivery, enter);
-		}
-		enter.run();
-		return false;
+	public void setBacklogs(BacklogStrategy strategy) {
+		this.backlogs = strategy;
 	}
 
 	AckedSetCodec codec() {
@@ -257,7 +237,7 @@ public final class PartitionRanges implements RecordHolder {
 	/** Advances the watermarks, and removes the ranges that are finished. */
 	public void advance() {
 		this.all.forEach((range) -> range.ledger().advance());
-		deferred().advance();
+		this.backlogs.advance();
 		if (this.all.stream().anyMatch(PartitionRanges::isFinished)) {
 			this.all.stream().filter(PartitionRanges::isFinished).forEach(PartitionRange::close);
 			this.all = this.all.stream().filter((range) -> !isFinished(range)).toList();
@@ -279,16 +259,16 @@ public final class PartitionRanges implements RecordHolder {
 	 * @return the offset as of the last advance, or -1 if unknown
 	 */
 	public long watermark() {
-		return Math.min(first().ledger().watermark(), deferred().from());
+		return Math.min(first().ledger().watermark(), this.backlogs.from());
 	}
 
 	/**
 	 * Whether a watermark has passed an offset, so that its record is certainly settled.
-	 * Otherwise the record may or may not be settled. Of a deferred key, only the first
-	 * record is known to be unsettled.
+	 * Otherwise the record may or may not be settled. Of a backlog in the log, only the
+	 * first record is known to be unsettled.
 	 */
 	public boolean isPassed(long offset) {
-		return !deferred().beginsAt(offset)
+		return !this.backlogs.beginsAt(offset)
 				&& this.all.stream().noneMatch((range) -> range.ledger().watermark() <= offset && offset < range.end());
 	}
 
@@ -317,8 +297,8 @@ public final class PartitionRanges implements RecordHolder {
 	/** Visits the unsettled records of all ranges. Thread-safe. */
 	public void forEachOutstanding(Consumer<Delivery> visitor) {
 		this.all.forEach((range) -> range.ledger().forEachOutstanding(visitor));
-		// Second, so that a record is not missed while its key is being deferred.
-		deferred().forEachOutstanding(visitor);
+		// Second, so that a record is not missed while it leaves the ledger.
+		this.backlogs.forEachOutstanding(visitor);
 	}
 
 	/**
@@ -373,7 +353,7 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	private Progress ledgerProgress() {
 		if (!isSplit()) {
-			return deferred().isEmpty() ? last().progress() : last().progress().withDeferred(deferred().stored());
+			return this.backlogs.addTo(last().progress());
 		}
 		long reach = last().ledger().knownEnd();
 		List<OffsetRanges> unsettled = this.all.stream()
@@ -422,7 +402,7 @@ public final class PartitionRanges implements RecordHolder {
 		}
 		// Read after the watermark, because a copy is noted before its record is settled.
 		CopyMark waiting = this.copies.get();
-		AckedSetCodec.Encoded metadata = (isSplit() || !deferred().isEmpty())
+		AckedSetCodec.Encoded metadata = (isSplit() || !this.backlogs.isEmpty())
 				? this.codec.encode(watermark, ledgerProgress().above(), this.stamp, this.suspects.mark(), waiting)
 				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark(), waiting);
 		// This check must follow the reading of the ledger. An offset is noted as
@@ -530,7 +510,7 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	boolean hasMetadataSpace(PartitionRange range, int open) {
 		if (!isSplit()) {
-			return this.codec.hasRoomFor(range.ledger(), open, range.deferred().all().size());
+			return this.codec.hasRoomFor(range.ledger(), open, this.backlogs.size());
 		}
 		// A range without unsettled records may exceed its share if it holds the
 		// committed offset, or has settled offsets from an earlier commit ahead of it.
@@ -549,7 +529,7 @@ public final class PartitionRanges implements RecordHolder {
 	 */
 	double metadataLoad(PartitionRange range, ToIntFunction<PartitionRange> open) {
 		if (!isSplit()) {
-			return this.codec.load(range.ledger().span(), open.applyAsInt(range), range.deferred().all().size());
+			return this.codec.load(range.ledger().span(), open.applyAsInt(range), this.backlogs.size());
 		}
 		PartitionRange last = last();
 		double loadOfShare = 0;

@@ -52,7 +52,7 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, OwnerMar
 	}
 
 	/** Returns this progress with deferred keys, which may lower its watermark. */
-	Progress withDeferred(List<DeferredKey> keys) {
+	public Progress withDeferred(List<DeferredKey> keys) {
 		Progress all = rewoundTo(keys.stream().mapToLong(DeferredKey::from).min().orElse(this.watermark));
 		return new Progress(all.watermark, new AckedSet(all.above.settled(), all.above.startedEnd(), List.of(), keys),
 				this.leaderEpoch, this.mark);

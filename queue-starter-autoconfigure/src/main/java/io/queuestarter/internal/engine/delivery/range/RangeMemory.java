@@ -66,7 +66,7 @@ public final class RangeMemory {
 	}
 
 	/** Whether the queue has exceeded its limit by all of its reserve. */
-	boolean isReserveSpent() {
+	public boolean isReserveSpent() {
 		return this.queueBudget.isReserveSpent();
 	}
 

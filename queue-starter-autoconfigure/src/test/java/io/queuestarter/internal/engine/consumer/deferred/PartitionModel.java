@@ -25,19 +25,19 @@ import org.apache.kafka.common.record.TimestampType;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.clock.TimeSource;
-import io.queuestarter.internal.engine.consumer.intake.Deferring;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSet;
@@ -95,7 +95,7 @@ final class PartitionModel {
 			case 2, 3, 4, 5 -> this.owner.poll(1 + this.random.nextInt(8));
 			case 6, 7, 8 -> this.owner.sweep(1 + this.random.nextInt(12));
 			case 9, 10, 11 -> defer();
-			case 12 -> this.owner.keys().setBytesPerKey(this.random.nextInt(4) * 400L);
+			case 12 -> this.owner.keys().shares().setBytesPerKey(this.random.nextInt(4) * 400L);
 			case 13, 14, 15 -> commit();
 			case 16 -> {
 				if (this.random.nextInt(3) == 0) {
@@ -319,7 +319,7 @@ final class PartitionModel {
 		}
 
 		DeferredKeys keys() {
-			return partition().ranges().deferred();
+			return DeferredKeys.of(partition().ranges().last());
 		}
 
 		/**

@@ -2,7 +2,6 @@ package io.queuestarter.internal.engine.delivery.range;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -11,6 +10,8 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.deferred.DeferredKeys;
+import io.queuestarter.internal.engine.deferred.Deferring;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
@@ -63,8 +64,8 @@ class PartitionRangesHoldingTests {
 
 	@Test
 	void deferredRecordIsOutstandingUntilItIsSettled() {
-		DeferredKeys keys = this.ranges.deferred();
-		Delivery first = keys.take(keys.oldest(), record(100, KEY), RecordContext.DEFAULT, 0);
+		DeferredKeys keys = DeferredKeys.of(this.range);
+		Delivery first = keys.take(keys.all().get(0), record(100, KEY), RecordContext.DEFAULT, 0);
 		List<Delivery> outstanding = new ArrayList<>();
 		this.ranges.forEachOutstanding(outstanding::add);
 		assertThat(outstanding).containsExactly(first);
@@ -78,12 +79,10 @@ class PartitionRangesHoldingTests {
 	@Test
 	void onlyARecordOfTheDeferredKeyIsHeldBehindItsBacklog() {
 		List<Long> entered = new ArrayList<>();
-		assertThat(this.ranges.holdBehindBacklogOr(admit(200, KEY), () -> entered.add(200L))).isFalse();
+		assertThat(BacklogStrategy.NONE.holdOr(admit(200, KEY), () -> entered.add(200L))).isFalse();
 
-		this.ranges.setDeferredOfSources(Map.of(P0, this.ranges.deferred()));
-
-		assertThat(this.ranges.holdBehindBacklogOr(admit(201, KEY), () -> entered.add(201L))).isTrue();
-		assertThat(this.ranges.holdBehindBacklogOr(admit(202, new byte[] { 8 }), () -> entered.add(202L))).isFalse();
+		assertThat(this.ranges.backlogs().holdOr(admit(201, KEY), () -> entered.add(201L))).isTrue();
+		assertThat(this.ranges.backlogs().holdOr(admit(202, new byte[] { 8 }), () -> entered.add(202L))).isFalse();
 		assertThat(entered).containsExactly(200L, 202L);
 	}
 
@@ -111,8 +110,11 @@ class PartitionRangesHoldingTests {
 		ByteBudget bytes = new ByteBudget(1 << 30, NOTHING);
 		Dispatcher<Delivery> dispatcher = new Dispatcher<>(1, 0, (worker) -> {
 		}, (delivery, slot) -> true, NOTHING);
-		return new PartitionRange(P0, TopicRole.source(P0.topic()), new Progress(100, STORED, -1).parts().get(0),
-				10_000, this.ranges, PartitionTasks.of(dispatcher.open(0)), bytes, bytes, NOTHING);
+		PartitionRange opened = new PartitionRange(P0, TopicRole.source(P0.topic()),
+				new Progress(100, STORED, -1).parts().get(0), 10_000, this.ranges,
+				PartitionTasks.of(dispatcher.open(0)), bytes, bytes, NOTHING);
+		this.ranges.setBacklogs(new DeferredKeys(opened, STORED.deferred(), Deferring.OFF));
+		return opened;
 	}
 
 	private boolean mayStart(long offset) {

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.delivery.range;
+package io.queuestarter.internal.engine.deferred;
 
 import java.util.Deque;
 import java.util.List;
@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.DeferredKey;
 
 /**

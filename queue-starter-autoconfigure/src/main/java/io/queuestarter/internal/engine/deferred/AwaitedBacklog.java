@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.delivery.range;
+package io.queuestarter.internal.engine.deferred;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

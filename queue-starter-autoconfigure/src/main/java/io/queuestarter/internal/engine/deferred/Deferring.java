@@ -1,6 +1,4 @@
-package io.queuestarter.internal.engine.consumer.intake;
-
-import io.queuestarter.internal.engine.delivery.range.DeferredKeys;
+package io.queuestarter.internal.engine.deferred;
 
 /** What a queue does with {@link DeferredKeys deferred keys}. */
 public enum Deferring {

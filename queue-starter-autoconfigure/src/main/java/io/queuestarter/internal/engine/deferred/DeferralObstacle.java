@@ -1,0 +1,21 @@
+package io.queuestarter.internal.engine.deferred;
+
+/** A reason not to defer a key. */
+public enum DeferralObstacle {
+
+	/** The commit has no room for all keys that are failing or busy. */
+	TOO_MANY_KEYS,
+
+	/** See {@link DeferralObstacles#hasFinishedOutOfTurn}. */
+	FINISHED_OUT_OF_TURN,
+
+	/** Scheduled records stay in the window. */
+	SCHEDULED_RECORDS,
+
+	/** The broker allows less commit metadata than by default. */
+	SMALL_METADATA,
+
+	/** An interceptor could change or drop a record that is read again. */
+	INTERCEPTOR
+
+}

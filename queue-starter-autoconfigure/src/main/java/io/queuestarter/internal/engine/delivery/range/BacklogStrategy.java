@@ -1,0 +1,120 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+
+/**
+ * What happens to a backlog in one partition: it moves aside to another topic, or it
+ * stays in the log. Intake, ranges and the commit ask this strategy, and never the
+ * ordering.
+ * <p>
+ * A strategy may take backlogs out of the window, by settling their records in the ledger
+ * although they are unfinished. It must then name these backlogs in each commit, and hold
+ * the committed offset at the lowest. The default methods describe a strategy that has no
+ * such backlogs. <em>Consumer thread only</em>, except where a method says otherwise.
+ */
+public interface BacklogStrategy {
+
+	/** Admits each record to the ledger, and makes no room. */
+	BacklogStrategy NONE = new BacklogStrategy() {
+	};
+
+	// Intake
+
+	/**
+	 * Takes the next polled record of a range.
+	 * @param contexts reads the context of a record
+	 * @return the record with its state, or null if it is settled or waits in the log
+	 */
+	default @Nullable Delivery admit(PartitionRange range, ConsumerRecord<byte[], byte[]> record,
+			Function<ConsumerRecord<byte[], byte[]>, RecordContext> contexts, long nowNanos) {
+		if (range.isSettledBefore(record)) {
+			range.ledger().appendSettled(record.offset());
+			return null;
+		}
+		return range.admit(record, contexts.apply(record), nowNanos);
+	}
+
+	/**
+	 * Holds a scheduled or merged record if it would overtake a backlog. Thread-safe.
+	 * @param delivery a queued record that has not entered the dispatcher
+	 * @param enter runs if it is not held
+	 * @return whether it is held
+	 */
+	default boolean holdOr(Delivery delivery, Runnable enter) {
+		enter.run();
+		return false;
+	}
+
+	/** Ends all waits, because the partition is no longer read. */
+	default void close() {
+	}
+
+	// The commit
+
+	/** Moves the backlogs past their finished records. */
+	default void advance() {
+	}
+
+	/** Notes that the ledger has forgotten its restored offsets from this one on. */
+	default void lowerTo(long offset) {
+	}
+
+	/** The lowest offset that a backlog holds, or {@link Long#MAX_VALUE}. Thread-safe. */
+	default long from() {
+		return Long.MAX_VALUE;
+	}
+
+	/** Adds the backlogs to the progress of the ledger. */
+	default Progress addTo(Progress ofLedger) {
+		return ofLedger;
+	}
+
+	/** Number of backlogs, each of which needs an entry in the commit. Thread-safe. */
+	default int size() {
+		return 0;
+	}
+
+	/** Whether the ledger alone tells which records are finished. Thread-safe. */
+	default boolean isEmpty() {
+		return size() == 0;
+	}
+
+	// The records of the backlogs
+
+	/** Visits the unsettled records that the backlogs have in memory. Thread-safe. */
+	default void forEachOutstanding(Consumer<? super Delivery> visitor) {
+	}
+
+	/** Whether a backlog begins at an offset. Thread-safe. */
+	default boolean beginsAt(long offset) {
+		return false;
+	}
+
+	/** Whether a former owner has left a backlog at an offset. Thread-safe. */
+	default boolean isInherited(long offset) {
+		return false;
+	}
+
+	/** Whether a backlog of a former owner has not tried its first record yet. */
+	default boolean hasUntried() {
+		return false;
+	}
+
+	/** Whether a backlog has no record in memory, but some in the log. */
+	default boolean awaitsRecords() {
+		return false;
+	}
+
+	/** A number that grows with each record that a backlog takes into memory. */
+	default long recordsTaken() {
+		return 0;
+	}
+
+}
