@@ -71,8 +71,6 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 
 	private static final Node BROKER = new Node(1, "broker", 9092);
 
-	private static final int MOST_METADATA = 4096;
-
 	static final Map<String, String> DEFAULTS = Map.of("cleanup.policy", "delete", "retention.ms", "604800000",
 			"retention.bytes", "-1", "delete.retention.ms", "86400000");
 
@@ -233,7 +231,7 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 		Map<TopicPartition, Errors> errors = new HashMap<>();
 		commits.forEach((partition, commit) -> {
 			errors.put(partition, !this.kafka.exists(partition) ? Errors.UNKNOWN_TOPIC_OR_PARTITION
-					: (commit.metadata().length() > MOST_METADATA) ? Errors.OFFSET_METADATA_TOO_LARGE : Errors.NONE);
+					: !this.kafka.allows(commit) ? Errors.OFFSET_METADATA_TOO_LARGE : Errors.NONE);
 			if (errors.get(partition) == Errors.NONE) {
 				this.kafka.groups.computeIfAbsent(group, (name) -> new HashMap<>()).put(partition, commit);
 			}

@@ -33,6 +33,7 @@ import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.springframework.util.ClassUtils;
 
@@ -192,12 +193,20 @@ final class FakeConsumer implements InvocationHandler {
 				: (isMember() && !this.isBroken) ? null : new CommitFailedException();
 		this.commitCount++;
 		this.kafka.onCommit.accept(offsets);
-		this.kafka.commits.putAll((this.isDead || error != null) ? Map.of() : offsets);
+		if (!this.isDead && error == null) {
+			// A broker refuses only the partitions whose metadata is too long.
+			Map<TopicPartition, OffsetAndMetadata> allowed = new HashMap<>(offsets);
+			error = allowed.values().removeIf((commit) -> !this.kafka.allows(commit)) ? new OffsetMetadataTooLarge()
+					: null;
+			this.kafka.commits.putAll(allowed);
+		}
 		if (option instanceof OffsetCommitCallback callback) {
 			callback.onComplete(offsets, error);
 		}
 		else if (error != null) {
-			this.blocks.accept(this.isCutOff ? (Duration) option : Duration.ZERO);
+			if (!(error instanceof OffsetMetadataTooLarge)) {
+				this.blocks.accept(this.isCutOff ? (Duration) option : Duration.ZERO);
+			}
 			throw error;
 		}
 	}

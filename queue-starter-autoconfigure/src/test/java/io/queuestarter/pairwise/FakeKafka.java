@@ -55,6 +55,9 @@ final class FakeKafka {
 	/** The answer to each request for the settings of a topic. */
 	Errors configError = Errors.NONE;
 
+	/** The brokers' {@code offset.metadata.max.bytes}. */
+	int metadataLimit = 4096;
+
 	/** Whether the sizes of partitions may be read. */
 	boolean revealsSizes = true;
 
@@ -158,6 +161,10 @@ final class FakeKafka {
 	void delete(String topic) {
 		Stream.of(this.topics, this.ids, this.configs).forEach((byTopic) -> byTopic.remove(topic));
 		this.groups.values().forEach((group) -> group.keySet().removeIf((partition) -> !exists(partition)));
+	}
+
+	boolean allows(OffsetAndMetadata commit) {
+		return commit.metadata().length() <= this.metadataLimit;
 	}
 
 	boolean exists(TopicPartition partition) {

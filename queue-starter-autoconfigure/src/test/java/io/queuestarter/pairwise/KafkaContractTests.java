@@ -176,6 +176,11 @@ class KafkaContractTests {
 				.pollInSameThread()
 				.until(() -> member.poll(Duration.ofMillis(50)).isEmpty() && !member.assignment().isEmpty());
 
+			assertThatExceptionOfType(OffsetMetadataTooLarge.class)
+				.isThrownBy(() -> member.commitSync(Map.of(this.first, new OffsetAndMetadata(2, "x".repeat(4096)),
+						this.second, new OffsetAndMetadata(2, "x".repeat(4097))), LIMIT));
+			assertThat(cluster.groups().commits(group)).containsOnlyKeys(this.first)
+				.allSatisfy((partition, stored) -> assertThat(stored.offset()).isEqualTo(2));
 			member.commitSync(commit, LIMIT);
 
 			assertThat(cluster.groups().members(group)).map((each) -> each.assignment().topicPartitions())

@@ -56,6 +56,7 @@ final class Life {
 	}
 
 	private void live() {
+		this.world.kafka.metadataLimit = this.scenario.metadataLimit;
 		this.world.namesAllFailures = this.scenario.firstFeatures.contains(Feature.PARTLY_FAILED_BATCHES);
 		this.world.defersEarly = this.scenario.firstFeatures.contains(Feature.DEFERRED_KEYS);
 		this.world.operator.isHeardAtOnce = !this.scenario.firstFeatures.contains(Feature.LATE_COMMANDS);

@@ -47,6 +47,9 @@ final class Scenario {
 	/** Deletes the group at the end of the life, or is null. */
 	final Consumer<World> loseOffsets;
 
+	/** The brokers' {@code offset.metadata.max.bytes}. */
+	final int metadataLimit;
+
 	private final boolean isCalm;
 
 	private final SplittableRandom random;
@@ -102,6 +105,7 @@ final class Scenario {
 		else {
 			drawLongCallsAndRefusals();
 		}
+		this.metadataLimit = happens(30) ? oneOf(256, 512, 1_000, 1_024) : 4_096;
 	}
 
 	private boolean isDrawn(Feature feature, long seed) {

@@ -93,8 +93,8 @@ public final class ConsumerWiring {
 		// polled records of the other partitions.
 		PollSteps duringLateCalls = new PollSteps(queue.id(), time, membership, views);
 		PartitionRevoker revoker = new PartitionRevoker(queue,
-				new LastCommit(queue.id(), consumer, time, committer.schedule()::isInFlight), time, signal,
-				recreatedTopics, crashSearch, new LateCalls(queue, time, signal, duringLateCalls::run));
+				new LastCommit(queue.id(), consumer, queue.metadataLimit(), time, committer.schedule()::isInFlight),
+				time, signal, recreatedTopics, crashSearch, new LateCalls(queue, time, signal, duringLateCalls::run));
 		RebalanceHandler rebalances = new RebalanceHandler(queue, consumer, intake, sidePartitions, starter, revoker,
 				pauses, views::take);
 		PollResults results = new PollResults(consumer, intake, positions, retentionLoss, recreatedTopics, revoker);

@@ -12,9 +12,6 @@ public enum DeferralObstacle {
 	/** Scheduled records stay in the window. */
 	SCHEDULED_RECORDS,
 
-	/** The broker allows less commit metadata than by default. */
-	SMALL_METADATA,
-
 	/** An interceptor could change or drop a record that is read again. */
 	INTERCEPTOR
 

@@ -51,4 +51,14 @@ public record AckedSet(OffsetRanges settled, long startedEnd, List<Long> gapEnds
 				this.deferred.stream().map((key) -> key.lowered(offset)).toList());
 	}
 
+	/**
+	 * Returns this progress without the deferred key that begins last. No offset from
+	 * there on stays settled, because nothing would cover the records of that key.
+	 */
+	AckedSet withoutLatestKey() {
+		long end = this.deferred.stream().mapToLong(DeferredKey::from).max().orElseThrow();
+		return new AckedSet(this.settled.below(end), this.startedEnd, List.of(),
+				this.deferred.stream().filter((key) -> key.from() < end).toList());
+	}
+
 }

@@ -54,6 +54,9 @@ import java.util.zip.CRC32C;
  * to the front. If the records without a key are deferred, the prefix is {@code qs6},
  * because a reader of {@code qs5} would take those for finished. The layout is the same.
  * <p>
+ * A text that {@linkplain #resize probes} the broker's limit is filled with marks of a
+ * pause that has ended, or with padding of a bitmap in multiples of eight bytes.
+ * <p>
  * If there is nothing to say, the commit of a source has the {@link #idleMark}, because a
  * tool that resets offsets leaves the metadata empty.
  * <p>
@@ -61,11 +64,11 @@ import java.util.zip.CRC32C;
  * The checksum includes the watermark, so it then fails. If the offset stays the same,
  * the {@link PartitionStamp}, a hash of topic id and partition, reveals the copy.
  * <p>
- * The text never exceeds the broker's default limit of 4,096 characters ({@code
- * offset.metadata.max.bytes}). To avoid truncation, check {@link #hasRoomFor} before
- * tracking more records. If the offsets still do not fit, the encoding that covers more
- * is used and the highest offsets are dropped. After a rebalance, records at dropped
- * offsets run again; none are lost.
+ * The text never exceeds the broker's {@code offset.metadata.max.bytes}, by default 4,096
+ * characters. To avoid truncation, check {@link #hasRoomFor} before tracking more
+ * records. If the offsets still do not fit, the encoding that covers more is used and the
+ * highest offsets are dropped. After a rebalance, records at dropped offsets run again;
+ * none are lost.
  */
 /*
  * Buffers are reused, because every partition is encoded for each commit, by default
@@ -92,8 +95,7 @@ public final class AckedSetCodec {
 
 	static final int CHECKSUM_BYTES = Integer.BYTES;
 
-	/** Maximum length of the body. Base64 needs four characters for three bytes. */
-	private static final int MAX_BYTES = (MAX_LENGTH - PREFIX.length() - 1) / 4 * 3;
+	private static final int MAX_BYTES = bytesOf(MAX_LENGTH);
 
 	/** Maximum length of a variable-length integer. */
 	private static final int MAX_VARINT_BYTES = 10;
@@ -108,16 +110,19 @@ public final class AckedSetCodec {
 	private static final int RESERVE_BYTES = 2 * MAX_VARINT_BYTES;
 
 	/**
-	 * Space for a bitmap of 10,000 offsets. If a broker allows less, the text is
-	 * truncated instead of tracking fewer records.
+	 * Space for a bitmap of 800 offsets. If a broker allows less, the text is truncated
+	 * instead of tracking fewer records.
 	 */
-	private static final int MIN_AVAILABLE_BYTES = 1250;
+	private static final int MIN_AVAILABLE_BYTES = 100;
 
 	/** Bytes for a {@link PauseMark}: its number, and the run length 1. */
 	private static final int PAUSE_BYTES = 9;
 
 	/** The padding of a bitmap that stands for {@link PauseMark#UNSPECIFIED}. */
 	static final int PAUSE_PADDING = 4;
+
+	/** Padding of a bitmap in multiples of this says nothing. */
+	private static final int FILLER_PADDING = 2 * PAUSE_PADDING;
 
 	/** Bytes for a deferred key: its digest, and two numbers up to 268 million. */
 	private static final int KEY_BYTES = 16;
@@ -134,12 +139,18 @@ public final class AckedSetCodec {
 	/** Maximum length of the body, in bytes. */
 	private int maxBytes = MAX_BYTES;
 
-	/**
-	 * Halves the maximum length of later texts. Call this if the broker's limit is below
-	 * its default. Offsets that do not fit are dropped, highest first.
-	 */
 	public void shorten() {
 		this.maxBytes /= 2;
+	}
+
+	/** Sets the maximum length of later texts, up to {@link #MAX_LENGTH}. */
+	public void limitTo(int length) {
+		this.maxBytes = bytesOf(length);
+	}
+
+	/** The length of the body in a text. Base64 needs four characters for three bytes. */
+	private static int bytesOf(int length) {
+		return Math.max(0, length - PREFIX.length() - 1) * 3 / 4;
 	}
 
 	/**
@@ -149,18 +160,18 @@ public final class AckedSetCodec {
 	 * A bitmap needs one bit per offset. Run lengths need at most one range per unsettled
 	 * record. Progress restored from an earlier assignment always fits.
 	 */
-	public boolean hasRoomFor(PartitionLedger<?> ledger, int unsettledRecords) {
-		return hasRoomFor(ledger, unsettledRecords, 0);
-	}
-
-	/** Whether the text has that room beside a number of deferred keys. */
 	public boolean hasRoomFor(PartitionLedger<?> ledger, int unsettledRecords, int deferredKeys) {
 		return ledger.restoredRangesAhead() > 0 || load(ledger.span(), unsettledRecords, deferredKeys) <= 1;
 	}
 
-	/** Whether the broker has refused a text as too long. */
-	public boolean isShortened() {
-		return this.maxBytes < MAX_BYTES;
+	/** The number of deferred keys that leave room for the smallest window. */
+	public int maxKeys() {
+		return Math.max(0, availableBytes(0) - MAX_VARINT_BYTES - MIN_AVAILABLE_BYTES) / KEY_BYTES;
+	}
+
+	/** The share of the default space for settled offsets that the broker allows. */
+	public double shareOfDefault() {
+		return (double) this.maxBytes / MAX_BYTES;
 	}
 
 	/** Bytes that the estimates assume to be available for the settled offsets. */
@@ -173,11 +184,6 @@ public final class AckedSetCodec {
 	 * Share of the available text length that a ledger may need. Above 1, no more records
 	 * should be tracked.
 	 */
-	public double load(PartitionLedger<?> ledger, int unsettledRecords) {
-		return load(ledger.span(), unsettledRecords, 0);
-	}
-
-	/** That share for a span of offsets, beside a number of deferred keys. */
 	public double load(long span, int unsettledRecords, int deferredKeys) {
 		return Math.min(span / 8.0, (double) RANGE_BYTES * unsettledRecords) / availableBytes(deferredKeys);
 	}
@@ -284,7 +290,8 @@ public final class AckedSetCodec {
 
 	/**
 	 * If settled offsets do not fit, the text is written again without them, because that
-	 * also lowers the offsets of the keys. It cannot become longer by that.
+	 * also lowers the offsets of the keys. It cannot become longer by that. If not even
+	 * the keys fit, those that begin last are left out.
 	 */
 	private Encoded encodeWithKeys(long watermark, AckedSet set, PartitionStamp stamp, OwnerMark mark,
 			CopyMark copies) {
@@ -294,7 +301,7 @@ public final class AckedSetCodec {
 		Encoded encoded = encodeRanges(new Header(stamp.packWith(Math.max(set.startedEnd() - watermark, 0)), mark,
 				watermark, front, set.deferred()), List.of(), copies);
 		if (encoded.text().isEmpty()) {
-			return new Encoded("", true);
+			return new Encoded(encode(watermark, set.withoutLatestKey(), stamp, mark, copies).text(), true);
 		}
 		if (!encoded.truncated()) {
 			return encoded;
@@ -306,7 +313,6 @@ public final class AckedSetCodec {
 	private Encoded encodeRanges(Header header, List<Long> gapEnds, CopyMark copies) {
 		int count = this.ranges.size();
 		this.bitmap.begin(header);
-		// After repeated calls of shorten(), not even the header may fit.
 		if (this.maxBytes < Math.max(CHECKSUM_BYTES + MAX_VARINT_BYTES, this.bitmap.length)) {
 			return new Encoded("", count > 0);
 		}
@@ -324,6 +330,23 @@ public final class AckedSetCodec {
 	 * are left out if there is no room.
 	 */
 	public Encoded withPauses(long watermark, Encoded encoded, PartitionStamp stamp, List<PauseMark> pauses) {
+		return rewrite(watermark, encoded, stamp, pauses, false);
+	}
+
+	/**
+	 * Writes the text of any codec again within the maximum length, with all its marks.
+	 * @param fills whether to bring it as close to that length as possible, without
+	 * changing what it says. The broker's answer then shows whether it allows the length.
+	 */
+	public String resize(long watermark, String text, boolean fills) {
+		AckedSetText read = AckedSetText.read(watermark, text).orElseThrow();
+		Encoded encoded = encode(watermark, read.set(), read.stamp(), read.mark(), AckedSetText.copiesIn(text));
+		return (fills || !read.pauses().isEmpty())
+				? rewrite(watermark, encoded, read.stamp(), read.pauses(), fills).text() : encoded.text();
+	}
+
+	private Encoded rewrite(long watermark, Encoded encoded, PartitionStamp stamp, List<PauseMark> pauses,
+			boolean fills) {
 		AckedSetText read = AckedSetText.read(watermark, encoded.text()).orElseThrow();
 		CopyMark copies = AckedSetText.copiesIn(encoded.text());
 		AckedSet set = read.set();
@@ -334,23 +357,38 @@ public final class AckedSetCodec {
 		this.ranges.addAllFrom(set.settled(), front);
 		Encoding marked = this.runs;
 		writeRuns(front, header, set.gapEnds());
-		if (hasRoom(marked, PAUSE_BYTES * pauses.size() + copies.padding())) {
-			for (PauseMark pause : pauses) {
-				marked.writeVarint(pause.number());
-				marked.writeVarint(1);
-			}
+		int ofMarks = PAUSE_BYTES * pauses.size() + copies.padding();
+		// Without a pause, a filler must follow, because a CopyMark needs a run length.
+		if (hasRoom(marked, ofMarks + (pauses.isEmpty() ? PAUSE_BYTES : 0))
+				&& !pauses.contains(PauseMark.UNSPECIFIED)) {
+			fillRuns(fills ? this.maxBytes - marked.length - ofMarks : 0);
+			pauses.forEach(marked::writePause);
 		}
 		else {
+			int padding = pauses.isEmpty() ? 0 : PAUSE_PADDING;
 			this.bitmap.begin(header);
 			marked = (this.bitmap.length < this.maxBytes) ? writeBestEncoding(front, header, set.gapEnds()) : this.runs;
-			if (marked != this.bitmap || !hasRoom(marked, PAUSE_PADDING + copies.padding())) {
+			if (marked != this.bitmap || !hasRoom(marked, padding + copies.padding())) {
 				return encoded;
 			}
-			Arrays.fill(marked.content, marked.length, marked.length + PAUSE_PADDING, (byte) 0);
-			marked.length += PAUSE_PADDING;
+			int free = this.maxBytes - marked.length - padding - copies.padding();
+			padding += fills ? free - free % FILLER_PADDING : 0;
+			Arrays.fill(marked.content, marked.length, marked.length + padding, (byte) 0);
+			marked.length += padding;
 		}
 		addMark(marked, copies);
 		return new Encoded(text(header, marked), encoded.truncated());
+	}
+
+	/** The last filler is not padded, because that would be a {@link CopyMark}. */
+	private void fillRuns(int bytes) {
+		for (int left = bytes; left >= PAUSE_BYTES; left -= PAUSE_BYTES) {
+			this.runs.writePause(PauseMark.FILLER);
+			while (left > 2 * PAUSE_BYTES && left % PAUSE_BYTES > 0) {
+				this.runs.pad();
+				left--;
+			}
+		}
 	}
 
 	private boolean hasRoom(Encoding encoding, int bytes) {
@@ -544,6 +582,11 @@ public final class AckedSetCodec {
 				writeVarint(key.from() - header.watermark());
 				writeVarint(key.records());
 			}
+		}
+
+		void writePause(PauseMark pause) {
+			writeVarint(pause.number());
+			writeVarint(1);
 		}
 
 		/**

@@ -186,11 +186,11 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 			}
 			position = Math.addExact(first, reader.readVarint());
 			PauseMark pause = (position - first == 1) ? PauseMark.ofNumber(unsettled) : null;
-			if (pause != null) {
-				pauses.add(pause);
-			}
-			else {
+			if (pause == null) {
 				ranges.add(first, position - 1);
+			}
+			else if (!pause.equals(PauseMark.FILLER)) {
+				pauses.add(pause);
 			}
 		}
 		return ranges.build();
@@ -208,7 +208,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, OwnerMark mark, L
 				}
 			}
 		}
-		if (padding >= AckedSetCodec.PAUSE_PADDING) {
+		if ((padding & AckedSetCodec.PAUSE_PADDING) != 0) {
 			pauses.add(PauseMark.UNSPECIFIED);
 		}
 		return ranges.build();

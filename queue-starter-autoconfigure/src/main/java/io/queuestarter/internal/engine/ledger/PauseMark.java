@@ -21,6 +21,9 @@ public record PauseMark(int target, long untilSecond) {
 	 */
 	public static final PauseMark UNSPECIFIED = new PauseMark(-1, 0);
 
+	/** A pause that has ended in 1970. It only makes a text longer. */
+	static final PauseMark FILLER = new PauseMark(0, 1);
+
 	private static final int TARGET_BITS = 18;
 
 	private static final int SECOND_BITS = 34;

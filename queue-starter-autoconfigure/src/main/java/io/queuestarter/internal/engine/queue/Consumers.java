@@ -37,6 +37,7 @@ import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.PollBudget;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.host.MetadataLimit;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
 import io.queuestarter.internal.engine.consumer.host.ResetPartitions;
@@ -85,6 +86,8 @@ final class Consumers implements ConsumerHost {
 	private final TopicIdTracker topicIds;
 
 	private final PartitionMemory memory = new PartitionMemory();
+
+	private final MetadataLimit metadataLimit = new MetadataLimit();
 
 	private final Handovers handovers;
 
@@ -562,6 +565,11 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public PartitionMemory memory() {
 		return this.memory;
+	}
+
+	@Override
+	public MetadataLimit metadataLimit() {
+		return this.metadataLimit;
 	}
 
 	@Override

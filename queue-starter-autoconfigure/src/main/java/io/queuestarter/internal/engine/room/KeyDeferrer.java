@@ -37,7 +37,7 @@ final class KeyDeferrer {
 
 	/**
 	 * Further room for failing keys, because any backlog with few keys makes all of them
-	 * busy.
+	 * busy. If the commit metadata has room for fewer keys, this shrinks in proportion.
 	 */
 	private static final int RESERVE_FOR_FAILING = 16;
 
@@ -89,16 +89,17 @@ final class KeyDeferrer {
 
 	private @Nullable DeferralObstacle defer(boolean mayReread, boolean hasFreeSlots) {
 		int stopping = this.failingKeys + (hasFreeSlots ? this.busy.size() : 0);
-		if (!mayReread || this.range.window().isShortened()) {
-			return (stopping == 0) ? null : mayReread ? DeferralObstacle.SMALL_METADATA : DeferralObstacle.INTERCEPTOR;
+		if (!mayReread) {
+			return (stopping == 0) ? null : DeferralObstacle.INTERCEPTOR;
 		}
 		boolean hasOutOfTurn = this.failing.removeIf(this::hasFinishedOutOfTurn);
 		hasOutOfTurn |= this.busy.removeIf(this::hasFinishedOutOfTurn);
 		int deferred = this.keys.all().size();
-		List<Backlog> ofFailing = first(this.failing,
-				Math.min(MAX_KEYS - deferredFailing(), MAX_KEYS + RESERVE_FOR_FAILING - deferred));
+		int room = Math.min(MAX_KEYS + RESERVE_FOR_FAILING, this.range.window().maxKeys());
+		int roomOfBusy = room * MAX_KEYS / (MAX_KEYS + RESERVE_FOR_FAILING);
+		List<Backlog> ofFailing = first(this.failing, Math.min(MAX_KEYS - deferredFailing(), room - deferred));
 		List<Backlog> ofBoth = Stream
-			.concat(ofFailing.stream(), first(this.busy, MAX_KEYS - deferred - ofFailing.size()).stream())
+			.concat(ofFailing.stream(), first(this.busy, roomOfBusy - deferred - ofFailing.size()).stream())
 			.toList();
 		if (tryToDefer(ofBoth) || (ofBoth.size() > ofFailing.size() && tryToDefer(ofFailing))) {
 			return null;
@@ -106,7 +107,7 @@ final class KeyDeferrer {
 		if (hasOutOfTurn) {
 			return DeferralObstacle.FINISHED_OUT_OF_TURN;
 		}
-		if (stopping > 0 && stopping + deferred > MAX_KEYS) {
+		if (stopping > 0 && stopping + deferred > roomOfBusy) {
 			return DeferralObstacle.TOO_MANY_KEYS;
 		}
 		return (this.scheduled > this.range.outstandingInLedger() / 2) ? DeferralObstacle.SCHEDULED_RECORDS : null;

@@ -107,13 +107,11 @@ final class PartitionCheck {
 	private static String reasonOf(DeferralObstacle refusal) {
 		return switch (refusal) {
 			case TOO_MANY_KEYS ->
-				"there are more than the 64 that a partition can defer. The partition continues as they finish. If they share a provider, give it its own queue and group";
+				"there are more than the 64 that a partition can defer, or than a lowered offset.metadata.max.bytes has room for. The partition continues as they finish. If they share a provider, give it its own queue and group";
 			case FINISHED_OUT_OF_TURN ->
 				"a later record of one was skipped or dead-lettered before its turn. Deferring the key would run that record. Finish, skip or dead-letter the earlier records of the key";
 			case SCHEDULED_RECORDS ->
 				"their records have a schedule header, and such records cannot be deferred. Let the producers leave it out for records that are due at once";
-			case SMALL_METADATA ->
-				"the brokers allow too little commit metadata to defer keys. Raise offset.metadata.max.bytes to 4096, and restart the queue";
 			case INTERCEPTOR ->
 				"a ConsumerInterceptor for bytes could change or drop their records when these are read again. Declare it for decoded records instead";
 		};

@@ -127,7 +127,7 @@ class AckedSetCodecRandomTests {
 					(round % 2 == 0) ? OffsetRanges.EMPTY : randomRanges(random, 100, 20_000));
 			List<Long> open = new ArrayList<>();
 			for (int records = 0; records < 60_000; records++) {
-				if (!this.codec.hasRoomFor(ledger, open.size())) {
+				if (!this.codec.hasRoomFor(ledger, open.size(), 0)) {
 					ledger.settle(open.remove(random.nextInt(open.size())));
 					ledger.advance();
 					continue;

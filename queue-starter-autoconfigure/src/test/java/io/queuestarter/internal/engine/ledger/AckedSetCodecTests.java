@@ -60,7 +60,7 @@ class AckedSetCodecTests {
 		int length = encode(0, settled).text().length();
 
 		while (length > 0) {
-			this.codec.shorten();
+			this.codec.limitTo(length / 2);
 			Encoded encoded = encode(0, settled);
 
 			assertThat(encoded.truncated()).isTrue();

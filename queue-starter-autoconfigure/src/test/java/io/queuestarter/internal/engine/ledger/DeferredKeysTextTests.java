@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -95,13 +97,33 @@ class DeferredKeysTextTests {
 		assertThat(read.deferred()).containsExactly(FAILING, new DeferredKey(7, end, 1));
 	}
 
+	/** Nothing would cover the settled records of a key that is left out. */
 	@Test
-	void noOffsetIsListedAsSettledIfTheKeysDoNotFit() {
-		List<DeferredKey> keys = LongStream.range(0, 64).mapToObj((digest) -> new DeferredKey(digest, 100, 1)).toList();
-		LongStream.range(0, 3).forEach((time) -> this.codec.shorten());
+	void keysThatDoNotFitEndTheSettledOffsets() {
+		List<DeferredKey> keys = LongStream.range(0, 64)
+			.mapToObj((digest) -> new DeferredKey(digest, 100 + digest, 1))
+			.toList();
+		AckedSet set = new AckedSet(scatteredAfter(200, 0), 200, List.of(), keys);
+		this.codec.limitTo(512);
 
-		assertThat(encode(new AckedSet(scatteredAfter(200, 0), 200, List.of(), keys)))
-			.isEqualTo(new AckedSetCodec.Encoded("", true));
+		AckedSetCodec.Encoded encoded = encode(set);
+
+		assertThat(encoded.truncated()).isTrue();
+		assertThat(AckedSetCodec.decode(100, encoded.text()))
+			.contains(new AckedSet(set.settled().below(136), 200, List.of(), keys.subList(0, 36)));
+	}
+
+	@Test
+	void markStaysIfNoKeyFits() {
+		List<DeferredKey> keys = LongStream.range(0, 64).mapToObj((digest) -> new DeferredKey(digest, 100, 1)).toList();
+		this.codec.limitTo(512);
+
+		AckedSetCodec.Encoded encoded = this.codec.encode(100,
+				new AckedSet(scatteredAfter(200, 0), 200, List.of(), keys), STAMP, CrashMark.START);
+
+		assertThat(encoded.truncated()).isTrue();
+		assertThat(AckedSetText.read(100, encoded.text())).contains(new AckedSetText(
+				new AckedSet(OffsetRanges.EMPTY, 200), PartitionStamp.NONE, CrashMark.START, List.of()));
 	}
 
 	@Test
@@ -121,13 +143,12 @@ class DeferredKeysTextTests {
 		assertThat(this.codec.load(8 * (3_045 - 10 - 64 * 16), 10_000, 64)).isCloseTo(1, within(1e-9));
 	}
 
-	@Test
-	void codecKnowsThatItWasShortened() {
-		assertThat(this.codec.isShortened()).isFalse();
+	@ParameterizedTest
+	@CsvSource({ "4096, 183", "1024, 39", "512, 15", "256, 3", "100, 0" })
+	void keysLeaveRoomForTheSmallestWindow(int limit, int keys) {
+		this.codec.limitTo(limit);
 
-		this.codec.shorten();
-
-		assertThat(this.codec.isShortened()).isTrue();
+		assertThat(this.codec.maxKeys()).isEqualTo(keys);
 	}
 
 	private static AckedSet withDigest(long digest) {

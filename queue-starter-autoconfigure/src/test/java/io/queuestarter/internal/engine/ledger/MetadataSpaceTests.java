@@ -50,38 +50,34 @@ class MetadataSpaceTests {
 	void markIsStoredAsLongAsItFits() {
 		OwnerMark mark = new HandoverMark(Integer.MAX_VALUE, 3_000_000);
 		PartitionStamp stamp = new PartitionStamp(1);
-		for (int i = 0; i < 7; i++) {
-			this.codec.shorten();
-		}
+		this.codec.limitTo(35);
 
 		String text = this.codec.encode(0, AckedSet.EMPTY, stamp, mark).text();
-		this.codec.shorten();
+		this.codec.limitTo(19);
 
 		assertThat(AckedSetText.read(0, text)).map(AckedSetText::mark).contains(mark);
 		assertThat(this.codec.encode(0, AckedSet.EMPTY, stamp, mark)).isEqualTo(new AckedSetCodec.Encoded("", false));
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "0, 24360, 761", "1, 12080, 377", "5, 10000, 312" })
-	void ledgerHasRoomIfItsSpanIsShortOrFewRecordsAreUnsettled(int halvings, int span, int unsettled) {
-		for (int i = 0; i < halvings; i++) {
-			this.codec.shorten();
-		}
+	@CsvSource({ "4096, 24360, 761", "1024, 5928, 185", "256, 1320, 41", "100, 800, 25" })
+	void ledgerHasRoomIfItsSpanIsShortOrFewRecordsAreUnsettled(int limit, int span, int unsettled) {
+		this.codec.limitTo(limit);
 
-		assertThat(this.codec.hasRoomFor(ledger(span), span)).isTrue();
-		assertThat(this.codec.hasRoomFor(ledger(span + 1), unsettled)).isTrue();
-		assertThat(this.codec.hasRoomFor(ledger(span + 1), unsettled + 1)).isFalse();
+		assertThat(this.codec.hasRoomFor(ledger(span), span, 0)).isTrue();
+		assertThat(this.codec.hasRoomFor(ledger(span + 1), unsettled, 0)).isTrue();
+		assertThat(this.codec.hasRoomFor(ledger(span + 1), unsettled + 1, 0)).isFalse();
 	}
 
 	@Test
 	void ledgerHasRoomUntilItHasReachedItsRestoredOffsets() {
-		assertThat(this.codec.hasRoomFor(ledger(30_000, alternating(WATERMARK + 30_000, 1, 1)), 30_000)).isTrue();
+		assertThat(this.codec.hasRoomFor(ledger(30_000, alternating(WATERMARK + 30_000, 1, 1)), 30_000, 0)).isTrue();
 	}
 
 	@Test
 	void loadIsThatOfTheSmallerEncoding() {
-		assertThat(this.codec.load(ledger(12_180), 12_180)).isEqualTo(0.5);
-		assertThat(this.codec.load(ledger(12_180), 10)).isEqualTo(40 / ESTIMATED_BYTES);
+		assertThat(this.codec.load(12_180, 12_180, 0)).isEqualTo(0.5);
+		assertThat(this.codec.load(12_180, 10, 0)).isEqualTo(40 / ESTIMATED_BYTES);
 	}
 
 	/** A range has two lengths of one or two bytes, and the header has ten bytes. */

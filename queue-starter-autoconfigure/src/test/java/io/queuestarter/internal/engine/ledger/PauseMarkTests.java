@@ -67,7 +67,7 @@ class PauseMarkTests {
 			AckedSetCodec.Encoded marked = this.codec.withPauses(42, full, STAMP, PAUSES);
 
 			assertThat(marked).isEqualTo(full);
-			this.codec.shorten();
+			this.codec.limitTo(AckedSetCodec.MAX_LENGTH >> (halvings + 1));
 		}
 	}
 

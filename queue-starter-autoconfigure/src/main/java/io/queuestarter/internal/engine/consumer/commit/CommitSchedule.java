@@ -32,6 +32,8 @@ public final class CommitSchedule {
 
 	private boolean isRetry;
 
+	private boolean isUrgent;
+
 	/** A shorter interval that the search for a crashing record has requested. */
 	private long intervalCapNanos = Long.MAX_VALUE;
 
@@ -86,7 +88,8 @@ public final class CommitSchedule {
 		if (isInFlight()) {
 			return Long.MAX_VALUE;
 		}
-		long pause = Math.min(this.intervalNanos, this.isRetry ? RETRY_NANOS : this.intervalCapNanos);
+		long pause = this.isUrgent ? 0
+				: Math.min(this.intervalNanos, this.isRetry ? RETRY_NANOS : this.intervalCapNanos);
 		return Math.max(this.lastNanos + pause - nowNanos, this.earliestNanos - nowNanos);
 	}
 
@@ -94,6 +97,11 @@ public final class CommitSchedule {
 	public long nanosLeftOfInterval(long nowNanos) {
 		long left = this.lastNanos + this.intervalNanos - nowNanos;
 		return (left > 0) ? left : Long.MAX_VALUE;
+	}
+
+	/** Makes the next commit due at once. */
+	void hurry() {
+		this.isUrgent = true;
 	}
 
 	/** Delays a commit that is due. */
@@ -117,6 +125,7 @@ public final class CommitSchedule {
 	void begin(long nowNanos, Map<OwnedPartition, OffsetAndMetadata> changes) {
 		this.lastNanos = nowNanos;
 		this.isRetry = false;
+		this.isUrgent = false;
 		this.inFlight = changes;
 	}
 

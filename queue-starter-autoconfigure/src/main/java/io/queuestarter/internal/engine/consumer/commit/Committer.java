@@ -1,17 +1,23 @@
 package io.queuestarter.internal.engine.consumer.commit;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +25,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.host.MetadataLimit;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RangeReader;
@@ -50,6 +57,11 @@ public final class Committer implements PollStep {
 	/** Without an answer in this time, the commit fails, and the next asks again. */
 	private static final long ID_TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
 
+	private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
+	/** After so many failed searches, only a refused commit starts another. */
+	private static final int MAX_SEARCHES = 10;
+
 	private final ConsumerHost queue;
 
 	private final Consumer<?, ?> consumer;
@@ -62,11 +74,18 @@ public final class Committer implements PollStep {
 
 	private final CommitSchedule schedule;
 
+	private final MetadataLimit limit;
+
 	/** Set by any thread. */
 	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
 
 	/** The request that the next commit waits for, or null. */
 	private @Nullable IdCheck idCheck;
+
+	/** Whether the next commit first finds the {@link MetadataLimit}. */
+	private boolean isSearchDue;
+
+	private int searches;
 
 	public Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
 			RecreatedTopicDetector recreatedTopics) {
@@ -75,6 +94,7 @@ public final class Committer implements PollStep {
 		this.time = time;
 		this.intake = intake;
 		this.recreatedTopics = recreatedTopics;
+		this.limit = queue.metadataLimit();
 		this.schedule = new CommitSchedule(queue.commitInterval().toNanos(), time.nanoTime());
 	}
 
@@ -126,6 +146,10 @@ public final class Committer implements PollStep {
 	/** Commits if that is due. */
 	@Override
 	public void run(long now) {
+		this.intake.partitions().forEach((each) -> each.reader().range().window().limitTo(this.limit.length()));
+		if (!this.limit.isKnown() && !this.isSearchDue && this.searches < MAX_SEARCHES) {
+			requestSearchIfNeeded();
+		}
 		if (this.schedule.nanosUntilDue(now) > 0) {
 			return;
 		}
@@ -150,6 +174,43 @@ public final class Committer implements PollStep {
 	}
 
 	/**
+	 * The limit must be known before a window outgrows it or keys are deferred, because
+	 * neither can be undone. A refused commit would come too late.
+	 */
+	private void requestSearchIfNeeded() {
+		if (this.schedule.isInFlight() || this.schedule.failures() > 0) {
+			return;
+		}
+		for (RangeReader reader : this.intake.flowControl().busy()) {
+			if (reader.range().window().dependsOnMetadataLimit()) {
+				this.intake.requirePartition(reader.id()).renew();
+				this.isSearchDue = true;
+				this.schedule.hurry();
+			}
+		}
+	}
+
+	/** Waits for the broker, so that no window grows meanwhile. */
+	private void findLimit(Map<OwnedPartition, OffsetAndMetadata> changes) {
+		OwnedPartition partition = Collections.min(changes.keySet(),
+				Comparator.comparingInt((each) -> Objects.requireNonNull(changes.get(each)).metadata().length()));
+		this.searches++;
+		try {
+			this.limit.find(Objects.requireNonNull(changes.get(partition)), (probe) -> {
+				partition.sent(probe);
+				this.consumer.commitSync(Map.of(partition.id(), probe), PROBE_TIMEOUT);
+			});
+		}
+		catch (WakeupException ex) {
+			// It is meant for the next poll.
+			this.consumer.wakeup();
+		}
+		catch (KafkaException ex) {
+			LOGGER.debug("Queue '{}' could not find the limit of its commit metadata", this.queue.id(), ex);
+		}
+	}
+
+	/**
 	 * If polls are longer than usual, so is this wait, because only it ends with the
 	 * answer.
 	 */
@@ -164,11 +225,22 @@ public final class Committer implements PollStep {
 		return changes;
 	}
 
-	private void commit(IdCheck check, long now) {
-		// Read again, because partitions may have been revoked or found stale meanwhile.
+	private Map<OwnedPartition, OffsetAndMetadata> changesOf(IdCheck check) {
 		Map<OwnedPartition, OffsetAndMetadata> changes = check.partitions().isEmpty() ? new LinkedHashMap<>()
 				: changes();
 		changes.keySet().retainAll(check.partitions());
+		return changes;
+	}
+
+	private void commit(IdCheck check, long now) {
+		// Read again, because partitions may have been revoked or found stale meanwhile.
+		Map<OwnedPartition, OffsetAndMetadata> changes = changesOf(check);
+		if (this.isSearchDue && !this.limit.isKnown() && !changes.isEmpty() && check.request().failure() == null) {
+			findLimit(changes);
+			this.intake.partitions().forEach((each) -> each.reader().range().window().limitTo(this.limit.length()));
+			changes = changesOf(check);
+		}
+		this.isSearchDue = false;
 		this.schedule.begin(now, changes);
 		if (changes.isEmpty()) {
 			return;
@@ -179,20 +251,26 @@ public final class Committer implements PollStep {
 					unconfirmed));
 			return;
 		}
+		Map<TopicPartition, OffsetAndMetadata> sent = CommitSchedule.toSend(changes);
 		try {
-			this.consumer.commitAsync(CommitSchedule.toSend(changes), (offsets, error) -> {
-				if (error == null) {
-					this.schedule.succeeded();
-					this.queue.committed(null);
-				}
-				else {
-					commitFailed(error);
-				}
-			});
+			this.consumer.commitAsync(sent, (offsets, error) -> answered(sent, error));
 		}
 		catch (RuntimeException ex) {
-			commitFailed(ex);
+			answered(sent, ex);
 		}
+	}
+
+	private void answered(Map<TopicPartition, OffsetAndMetadata> sent, @Nullable Exception error) {
+		if (error == null) {
+			this.schedule.succeeded();
+			this.queue.committed(null);
+			return;
+		}
+		if (error instanceof OffsetMetadataTooLarge) {
+			this.limit.refused(sent.values());
+			this.isSearchDue = true;
+		}
+		commitFailed(error);
 	}
 
 	private void commitFailed(Exception error) {
@@ -200,9 +278,6 @@ public final class Committer implements PollStep {
 		this.queue.committed(error.toString());
 		if (isUnknownTopic(error) || isUnknownTopic(error.getCause())) {
 			this.recreatedTopics.checkSoon();
-		}
-		if (error instanceof OffsetMetadataTooLarge) {
-			this.intake.shortenCommits();
 		}
 		boolean isRebalancing = error instanceof RebalanceInProgressException
 				|| error.getCause() instanceof RebalanceInProgressException;

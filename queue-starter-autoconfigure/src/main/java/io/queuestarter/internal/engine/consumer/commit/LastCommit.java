@@ -17,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.engine.consumer.host.MetadataLimit;
 
 /**
  * Commits partitions before they are revoked or the consumer leaves, within a time limit.
@@ -44,6 +45,8 @@ public final class LastCommit {
 
 	private final Consumer<?, ?> consumer;
 
+	private final MetadataLimit limit;
+
 	private final TimeSource time;
 
 	/** Whether a regular, asynchronous commit has no answer yet. */
@@ -54,9 +57,11 @@ public final class LastCommit {
 
 	private int failures;
 
-	public LastCommit(String queue, Consumer<?, ?> consumer, TimeSource time, BooleanSupplier isCommitInFlight) {
+	public LastCommit(String queue, Consumer<?, ?> consumer, MetadataLimit limit, TimeSource time,
+			BooleanSupplier isCommitInFlight) {
 		this.queue = queue;
 		this.consumer = consumer;
+		this.limit = limit;
 		this.time = time;
 		this.isCommitInFlight = isCommitInFlight;
 	}
@@ -101,7 +106,7 @@ public final class LastCommit {
 		int attempts = 0;
 		while (!offsets.isEmpty()) {
 			try {
-				this.consumer.commitSync(offsets, TIMEOUT);
+				this.limit.commitSync(this.consumer, offsets, TIMEOUT);
 				repeatWhileOlderCommitIsOpen(offsets, start);
 				return woken;
 			}
@@ -137,7 +142,7 @@ public final class LastCommit {
 		while (isOpen && !hasTimedOut(startNanos)) {
 			this.time.sleep(POLL_TIMEOUT);
 			isOpen = this.isCommitInFlight.getAsBoolean();
-			this.consumer.commitSync(offsets, TIMEOUT);
+			this.limit.commitSync(this.consumer, offsets, TIMEOUT);
 		}
 		if (isOpen) {
 			LOGGER.warn(

@@ -221,6 +221,11 @@ public interface ConsumerHost {
 	/** Progress of partitions that were revoked from or lost by this instance. */
 	PartitionMemory memory();
 
+	/** The length of commit metadata that the brokers allow. */
+	default MetadataLimit metadataLimit() {
+		return new MetadataLimit();
+	}
+
 	/**
 	 * What the search for a record that crashes the process needs, or null if the search
 	 * is off.

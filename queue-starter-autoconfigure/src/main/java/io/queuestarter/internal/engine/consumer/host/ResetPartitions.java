@@ -18,9 +18,10 @@ import org.apache.kafka.common.TopicPartition;
  * @param isStarted whether that consumer already reads a side partition, and so would
  * overwrite a commit for it
  * @param memory has what this instance has settled without committing it
+ * @param limit the length that their metadata may have
  */
 public record ResetPartitions(List<TopicPartition> sources, Map<TopicPartition, OffsetAndMetadata> commits,
-		Consumer<?, ?> consumer, Predicate<TopicPartition> isStarted, PartitionMemory memory) {
+		Consumer<?, ?> consumer, Predicate<TopicPartition> isStarted, PartitionMemory memory, MetadataLimit limit) {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -41,7 +42,7 @@ public record ResetPartitions(List<TopicPartition> sources, Map<TopicPartition, 
 	 */
 	public void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
 		this.sources.forEach(this.memory::forget);
-		this.consumer.commitSync(offsets, TIMEOUT);
+		this.limit.commitSync(this.consumer, offsets, TIMEOUT);
 	}
 
 }

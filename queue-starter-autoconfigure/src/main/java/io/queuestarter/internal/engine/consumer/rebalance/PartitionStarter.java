@@ -256,7 +256,7 @@ public final class PartitionStarter {
 		}
 		Map<TopicPartition, OffsetAndMetadata> all = new HashMap<>(found);
 		all.putAll(this.queue.skipMergedCopies(new ResetPartitions(sources, found, this.consumer,
-				(side) -> this.intake.partition(side) != null, this.queue.memory())));
+				(side) -> this.intake.partition(side) != null, this.queue.memory(), this.queue.metadataLimit())));
 		return all;
 	}
 

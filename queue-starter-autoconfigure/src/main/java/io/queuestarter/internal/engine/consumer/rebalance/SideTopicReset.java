@@ -85,7 +85,7 @@ final class SideTopicReset {
 	}
 
 	private void skip(SkippedCopies copies) {
-		this.consumer.commitSync(copies.commits(), TIMEOUT);
+		this.queue.metadataLimit().commitSync(this.consumer, copies.commits(), TIMEOUT);
 		LOGGER.warn(
 				"Queue '{}' has no commit for '{}', and auto.offset.reset skips its old records. So it also skips {} copies in the side and schedule topics, whether they have run or not. Records that wait for their time and still run: {}",
 				this.queue.id(), copies.source(), copies.skipped(), copies.kept());
@@ -106,7 +106,7 @@ final class SideTopicReset {
 		}
 		try {
 			for (SkippedCopies copies : this.queue.copiesToSkip(sources, false)) {
-				this.consumer.commitSync(copies.commits(), TIMEOUT);
+				this.queue.metadataLimit().commitSync(this.consumer, copies.commits(), TIMEOUT);
 				LOGGER.info(
 						"Queue '{}' has no commit for '{}'. In the schedule topic, it skips {} copies whose records have moved on, and keeps {}",
 						this.queue.id(), copies.source(), copies.skipped(), copies.kept());

@@ -23,7 +23,7 @@ public final class RangeSplit {
 
 	/**
 	 * Maximum number of runs of consecutive released records. Each run takes space in the
-	 * commit metadata until the gap is read.
+	 * commit metadata until the gap is read, so fewer fit if the broker allows less.
 	 */
 	private static final int MAX_RUNS = 256;
 
@@ -64,7 +64,7 @@ public final class RangeSplit {
 			runs += (delivery.sequence != next) ? 1 : 0;
 			next = delivery.sequence + 1;
 		}
-		return runs <= MAX_RUNS;
+		return runs <= Math.ceil(MAX_RUNS * this.range.ranges().codec().shareOfDefault());
 	}
 
 	/**

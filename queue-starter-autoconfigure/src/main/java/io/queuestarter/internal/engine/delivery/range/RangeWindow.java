@@ -6,11 +6,11 @@ package io.queuestarter.internal.engine.delivery.range;
  * polled offsets, has a fixed capacity. And the commit metadata must be able to list all
  * settled offsets, in whatever order the records finish.
  * <p>
- * The metadata is either a bitmap of up to about 24,000 offsets, or a list in which each
- * unsettled record may need an entry. Its "load" is the used fraction in the smaller
- * form. So ten slow records among 100,000 settled ones have a low load. Waiting records
- * whose content was dropped from memory cannot finish, so a run of consecutive dropped
- * records shares an entry.
+ * The metadata is either a bitmap, by default of up to about 24,000 offsets, or a list in
+ * which each unsettled record may need an entry. Its "load" is the used fraction in the
+ * smaller form. So ten slow records among 100,000 settled ones have a low load. Waiting
+ * records whose content was dropped from memory cannot finish, so a run of consecutive
+ * dropped records shares an entry.
  * <p>
  * A full window stops the partition. The lower thresholds let the queue act before that,
  * by moving waiting records to another topic or dropping their content. <em>Consumer
@@ -21,6 +21,9 @@ public record RangeWindow(PartitionRange range) {
 	static final double NEARLY_FULL = 0.9;
 
 	private static final double SOON_FULL = 0.75;
+
+	/** So many offsets fit into the commit metadata of any broker. */
+	private static final int NARROW = 500;
 
 	/**
 	 * Number of unsettled records that may each need an entry in the commit metadata.
@@ -46,9 +49,22 @@ public record RangeWindow(PartitionRange range) {
 		return this.range.ranges().codec().load(span, unsettledRecords, deferredKeys) <= 1;
 	}
 
-	/** Whether the broker allows less commit metadata than by default. */
-	public boolean isShortened() {
-		return this.range.ranges().codec().isShortened();
+	public void limitTo(int length) {
+		this.range.ranges().codec().limitTo(length);
+	}
+
+	/**
+	 * Whether the window may soon need more commit metadata than some brokers allow,
+	 * because it is growing, or a lack of memory may defer keys.
+	 */
+	public boolean dependsOnMetadataLimit() {
+		return this.range.ledger().knownEnd() - this.range.ranges().watermark() > NARROW
+				|| this.range.memory().isSpent(0.5);
+	}
+
+	/** The number of deferred keys for which the commit metadata has space. */
+	public int maxKeys() {
+		return this.range.ranges().codec().maxKeys();
 	}
 
 	/**

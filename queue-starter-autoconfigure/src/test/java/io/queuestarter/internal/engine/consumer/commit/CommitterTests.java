@@ -251,7 +251,7 @@ class CommitterTests {
 	}
 
 	@Test
-	void metadataIsHalvedOnlyIfTheBrokerFindsItTooLarge() {
+	void metadataIsShortenedOnlyIfTheBrokerFindsItTooLarge() {
 		OffsetRanges.Builder settled = new OffsetRanges.Builder();
 		for (long offset = 100; offset < 150_000; offset += 100) {
 			settled.add(offset, offset);
@@ -261,7 +261,8 @@ class CommitterTests {
 		failCommit(new TimeoutException());
 		assertThat(commitAfter(INTERVAL).get(P0).metadata()).hasSizeGreaterThan(4_000);
 		this.consumer.answer(new OffsetMetadataTooLarge());
-		assertThat(commitAfter(INTERVAL).get(P0).metadata()).hasSizeBetween(2_000, 2_050);
+		this.consumer.metadataLimit = 1_000;
+		assertThat(commitAfter(INTERVAL).get(P0).metadata()).hasSizeBetween(995, 1_000);
 	}
 
 	@Test
@@ -357,6 +358,8 @@ class CommitterTests {
 
 		private final Deque<KafkaException> refusals = new ArrayDeque<>();
 
+		private int metadataLimit = 4_096;
+
 		// Kafka 3.9 has only this constructor.
 		@SuppressWarnings("deprecation")
 		RecordingConsumer() {
@@ -370,6 +373,13 @@ class CommitterTests {
 			}
 			this.sent.add(offsets);
 			this.callbacks.add(callback);
+		}
+
+		@Override
+		public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+			if (offsets.values().stream().anyMatch((commit) -> commit.metadata().length() > this.metadataLimit)) {
+				throw new OffsetMetadataTooLarge();
+			}
 		}
 
 		void answer(@Nullable Exception error) {

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import io.queuestarter.internal.engine.consumer.host.MetadataLimit;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.Records;
@@ -49,7 +50,7 @@ class LastCommitTests {
 	/** The answer to the last regular commit arrives during this synchronous one. */
 	private int commitWithOlderAnswer;
 
-	private final LastCommit lastCommit = new LastCommit("orders", this.consumer, this.clock,
+	private final LastCommit lastCommit = new LastCommit("orders", this.consumer, new MetadataLimit(), this.clock,
 			() -> this.consumer.accepted.size() < this.commitWithOlderAnswer);
 
 	/** Each commit takes a second, so the time limit ends the last case. */

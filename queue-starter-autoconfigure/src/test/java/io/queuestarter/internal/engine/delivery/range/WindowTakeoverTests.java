@@ -101,7 +101,7 @@ class WindowTakeoverTests {
 		}
 		Progress progress = first.progress();
 		AckedSetCodec shorter = new AckedSetCodec();
-		shorter.shorten();
+		shorter.limitTo(2_048);
 		PartitionRange next = begin(progress, shorter);
 
 		assertThat(next.outstanding()).isZero();
