@@ -27,7 +27,7 @@ record OutboxRow(String id, boolean isNamed, String topic, byte @Nullable [] key
 
 	/** Also replaces the id, because the id of a named row is derived from its name. */
 	OutboxRow withoutName() {
-		return new OutboxRow(OutboxTable.newId(), false, this.topic, this.key, this.headers, this.payload,
+		return new OutboxRow(OutboxTable.newIdAfter(this.id), false, this.topic, this.key, this.headers, this.payload,
 				this.orderKey, this.attempts, this.bytes);
 	}
 

@@ -274,6 +274,16 @@ public final class OutboxTable {
 				+ UUID.randomUUID().toString().replace("-", "").substring(8);
 	}
 
+	/**
+	 * A random id that directly follows the id of a named row in the index. A cancel that
+	 * waits while the row changes its id can end up with InnoDB's lock on the gap that
+	 * the row has left. Two cancels in one gap would deadlock, so the row stays between
+	 * their gaps.
+	 */
+	static String newIdAfter(String namedId) {
+		return namedId.substring(0, 17) + "z" + newId().substring(18);
+	}
+
 	/** For tests: brings the time of all scheduled rows forward. */
 	public void advance(Duration time) {
 		inSeparateTransaction((session) -> session.jdbc()

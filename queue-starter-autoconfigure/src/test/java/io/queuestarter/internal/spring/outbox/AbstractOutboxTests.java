@@ -173,6 +173,43 @@ abstract class AbstractOutboxTests {
 		assertThat(this.one.sentTo(this.topic)).containsExactlyInAnyOrderElementsOf(tooLate);
 	}
 
+	/**
+	 * A cancel that has waited for the claim of its row locks the gap that the row has
+	 * left, if InnoDB purges the row before the cancel continues. Here, a locking read of
+	 * the row's former id takes that lock.
+	 */
+	@Test
+	void cancelsThatWaitedForOneClaimDoNotDeadlock() {
+		// The broker refuses these records, so their rows stay after the claim.
+		this.one.commit((outbox) -> IntStream.range(0, 4)
+			.forEach((number) -> outbox.to(this.topic).name("name" + number).after(DAYS).send("x".repeat(60_000))));
+		Map<String, String> ids = this.one.jdbc()
+			.queryForList("SELECT name, id FROM kafka_queue_outbox WHERE topic = ?", this.topic)
+			.stream()
+			.collect(Collectors.toMap((row) -> (String) row.get("name"), (row) -> (String) row.get("id")));
+		this.one.advance(DAYS);
+		Phaser together = new Phaser(4);
+		try {
+			QueueApp.eventually()
+				.until(() -> this.one.jdbc()
+					.queryForObject("SELECT COUNT(*) FROM kafka_queue_outbox WHERE topic = ? AND attempts > 0",
+							Integer.class, this.topic) == 4);
+
+			inParallel(4, (thread) -> this.one.commit((outbox) -> {
+				String name = "name" + thread;
+				this.one.jdbc()
+					.queryForList("SELECT id FROM kafka_queue_outbox WHERE id = ? FOR UPDATE", ids.get(name));
+				together.arriveAndAwaitAdvance();
+				assertThat(outbox.cancel(this.topic, name)).isFalse();
+			}));
+		}
+		finally {
+			this.one.jdbc()
+				.queryForList("SELECT id FROM kafka_queue_outbox WHERE topic = ?", String.class, this.topic)
+				.forEach((id) -> this.one.jdbc().update("DELETE FROM kafka_queue_outbox WHERE id = ?", id));
+		}
+	}
+
 	@Test
 	void cancelsOfMissingNamesDoNotDeadlockWithSends() {
 		Phaser together = new Phaser(4);
