@@ -17,9 +17,18 @@ public final class Clones {
 	}
 
 	public static ConsumerRecord<byte[], byte[]> of(ConsumerRecord<byte[], byte[]> record) {
+		return with(record, of(record.key()), of(record.value()), of(record.headers()));
+	}
+
+	/**
+	 * A record with the position, timestamp and sizes of another one, but the given
+	 * content.
+	 */
+	public static <K, V> ConsumerRecord<K, V> with(ConsumerRecord<?, ?> record, @Nullable K key, @Nullable V value,
+			Headers headers) {
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), of(record.key()),
-				of(record.value()), of(record.headers()), record.leaderEpoch());
+				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), key, value, headers,
+				record.leaderEpoch());
 	}
 
 	public static Headers of(Headers headers) {

@@ -5,12 +5,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.context.StoredHeaders;
 
 /**
  * Marks a record that a queue has written for its own purposes, such as a copy in its
@@ -54,7 +54,7 @@ public record WriterLabel(String group, String source) {
 	 * to this topic
 	 */
 	public static @Nullable WriterLabel of(String topic, Headers headers) {
-		String[] fields = text(headers, HEADER).split("/", 3);
+		String[] fields = StoredHeaders.text(headers, HEADER).split("/", 3);
 		return (fields.length == 3 && fields[0].equals(topic)) ? new WriterLabel(fields[2], fields[1])
 				: implied(topic, headers);
 	}
@@ -66,13 +66,13 @@ public record WriterLabel(String group, String source) {
 	 * {@code trips-billing-retry} is internal.
 	 */
 	private static @Nullable WriterLabel implied(String topic, Headers headers) {
-		String source = text(headers, KafkaHeaders.DLT_ORIGINAL_TOPIC);
-		String group = text(headers, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP);
+		String source = StoredHeaders.text(headers, KafkaHeaders.DLT_ORIGINAL_TOPIC);
+		String group = StoredHeaders.text(headers, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP);
 		if (source.isEmpty() || group.isEmpty() || !topic.startsWith(source)) {
 			return null;
 		}
 		String suffix = topic.substring(source.length());
-		String queue = text(headers, DeadLetterHeaders.LISTENER);
+		String queue = StoredHeaders.text(headers, DeadLetterHeaders.LISTENER);
 		Matcher side = SIDE_SUFFIX.matcher(suffix);
 		if (!side.matches()) {
 			return (suffix.equals("-dlq") && !queue.isEmpty()) ? new WriterLabel(group, source) : null;
@@ -83,12 +83,8 @@ public record WriterLabel(String group, String source) {
 		// Without a queue's id, this is either the copy of a record that has not failed,
 		// or a copy by Spring Kafka, which has an exception. The topic's name alone
 		// proves little, so only a group that also reads the source may skip the record.
-		return text(headers, KafkaHeaders.DLT_EXCEPTION_FQCN).isEmpty() ? new WriterLabel(group, source) : null;
-	}
-
-	private static String text(Headers headers, String name) {
-		Header header = headers.lastHeader(name);
-		return (header != null && header.value() != null) ? new String(header.value(), StandardCharsets.UTF_8) : "";
+		return StoredHeaders.text(headers, KafkaHeaders.DLT_EXCEPTION_FQCN).isEmpty() ? new WriterLabel(group, source)
+				: null;
 	}
 
 	/**

@@ -105,25 +105,18 @@ public final class ExceptionTypes {
 
 	/** Whether the type of an exception is never retried, whatever its causes are. */
 	boolean isInDlqFor(Throwable error) {
-		return Stream.<Class<?>>iterate(error.getClass(), Objects::nonNull, Class::getSuperclass)
-			.map(Class::getName)
-			.anyMatch(this.dlqFor::contains);
+		return isAmong(this.dlqFor, error);
 	}
 
-	/**
-	 * The fewest superclass steps from the exception or one of its causes to one of the
-	 * types; {@link Integer#MAX_VALUE} without a match.
-	 */
-	private static int distance(Throwable error, Set<String> types) {
-		int minSteps = Integer.MAX_VALUE;
-		for (Throwable current : Failures.chain(error)) {
-			int steps = 0;
-			for (Class<?> type = current.getClass(); type != null && steps < minSteps; type = type.getSuperclass()) {
-				minSteps = types.contains(type.getName()) ? steps : minSteps;
-				steps++;
-			}
-		}
-		return minSteps;
+	/** Whether the exception or one of its causes has a type of {@code outage-for}. */
+	private boolean hasCauseInOutageFor(Throwable error) {
+		return Failures.chain(error).stream().anyMatch((cause) -> isAmong(this.outageFor, cause));
+	}
+
+	private static boolean isAmong(Set<String> types, Throwable error) {
+		return Stream.<Class<?>>iterate(error.getClass(), Objects::nonNull, Class::getSuperclass)
+			.map(Class::getName)
+			.anyMatch(types::contains);
 	}
 
 	/** Reason for the dead letter if the record keeps failing with this exception. */
@@ -183,7 +176,7 @@ public final class ExceptionTypes {
 	 */
 	private DeadLetterReason reasonOfCauses(Throwable error) {
 		DeadLetterReason reason = reasonOf(error);
-		boolean isBadData = reason == DeadLetterReason.OUTAGE && distance(error, this.outageFor) == Integer.MAX_VALUE
+		boolean isBadData = reason == DeadLetterReason.OUTAGE && !hasCauseInOutageFor(error)
 				&& Failures.chain(error).stream().anyMatch(ReadFailures::isDecoderError);
 		return isBadData ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
 	}
@@ -196,8 +189,7 @@ public final class ExceptionTypes {
 	boolean isOutageWhileReading(Throwable error) {
 		List<Throwable> chain = Failures.chain(error);
 		return switch (reasonOf(error)) {
-			case OUTAGE -> distance(error, this.outageFor) < Integer.MAX_VALUE
-					|| chain.stream().noneMatch(ReadFailures::isCorruptData);
+			case OUTAGE -> hasCauseInOutageFor(error) || chain.stream().noneMatch(ReadFailures::isCorruptData);
 			case NOT_RETRYABLE -> false;
 			default -> chain.stream().anyMatch(ReadFailures::isRegistryFailure);
 		};

@@ -6,9 +6,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
 
 import io.queuestarter.QueuePartialCommitException;
+import io.queuestarter.internal.base.context.StoredHeaders;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.spring.inbox.InboxIds;
@@ -40,10 +40,8 @@ record ForwardedRecord(String name, List<String> ids, String unfinishedId) imple
 	 * the record. Groups can share a retry topic, and must not store each other's ids.
 	 */
 	static ForwardedRecord takeFrom(ConsumerRecord<?, ?> record, String group) {
-		Header header = record.headers().lastHeader(HEADER);
+		Matcher text = TEXT.matcher(StoredHeaders.text(record.headers(), HEADER));
 		record.headers().remove(HEADER);
-		Matcher text = TEXT.matcher(
-				(header != null && header.value() != null) ? new String(header.value(), StandardCharsets.UTF_8) : "");
 		String name = record.topic() + "-" + record.partition() + "@" + record.offset();
 		if (text.matches() && text.group(3).equals(group)) {
 			return new ForwardedRecord(name, List.of(text.group(2).split(",")), text.group(1));

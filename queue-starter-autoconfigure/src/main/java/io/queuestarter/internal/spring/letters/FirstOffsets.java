@@ -1,6 +1,5 @@
 package io.queuestarter.internal.spring.letters;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -12,9 +11,9 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.header.Header;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.context.StoredHeaders;
 import io.queuestarter.internal.control.browse.scan.DeadLetter;
 import io.queuestarter.internal.control.browse.scan.LetterScanner;
 import io.queuestarter.internal.control.browse.scan.LetterSource;
@@ -139,9 +138,8 @@ final class FirstOffsets {
 	 * Whether the letter's mark names the group of this queue's dead-letter listener.
 	 */
 	static boolean isMarkedFor(Queue queue, DeadLetter letter) {
-		Header mark = letter.record().headers().lastHeader(DeadLetterHeaders.NOTIFY);
-		return mark != null && mark.value() != null
-				&& new String(mark.value(), StandardCharsets.UTF_8).equals(queue.copyWriter().listenerGroup());
+		return StoredHeaders.text(letter.record().headers(), DeadLetterHeaders.NOTIFY)
+			.equals(queue.copyWriter().listenerGroup());
 	}
 
 }

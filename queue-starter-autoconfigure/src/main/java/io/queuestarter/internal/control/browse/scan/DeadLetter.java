@@ -9,6 +9,7 @@ import org.springframework.kafka.retrytopic.RetryTopicHeaders;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueRejectException;
+import io.queuestarter.internal.base.context.StoredHeaders;
 import io.queuestarter.internal.engine.copies.DeadLetterHeaders;
 import io.queuestarter.internal.engine.copies.DeadLetterReason;
 
@@ -98,7 +99,7 @@ public final class DeadLetter {
 
 	/** Number of attempts; 0 if unknown. */
 	public int attempts() {
-		int ours = this.headers.decimal(DeadLetterHeaders.ATTEMPTS);
+		int ours = StoredHeaders.count(record().headers(), DeadLetterHeaders.ATTEMPTS);
 		if (ours >= 0) {
 			return ours;
 		}
@@ -108,7 +109,7 @@ public final class DeadLetter {
 
 	/** How often the record was merged before it was dead-lettered again. */
 	public int merges() {
-		return Math.max(0, this.headers.decimal(DeadLetterHeaders.MERGES));
+		return Math.max(0, StoredHeaders.count(record().headers(), DeadLetterHeaders.MERGES));
 	}
 
 	/** Exception class of the last attempt. */

@@ -3,10 +3,10 @@ package io.queuestarter.internal.control.browse.scan;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 
-import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.context.StoredHeaders;
 import io.queuestarter.internal.base.names.Utf8;
 
 /**
@@ -38,7 +38,7 @@ public final class LetterHeaders {
 
 	private @Nullable String text(int longest, String... headers) {
 		for (String header : headers) {
-			byte[] value = bytes(header);
+			byte[] value = StoredHeaders.bytes(this.headers, header);
 			String text = (value != null && value.length <= longest) ? Utf8.textOf(value) : null;
 			if (text != null && !text.isEmpty()) {
 				return text;
@@ -50,7 +50,7 @@ public final class LetterHeaders {
 	/** Partition: four bytes, big endian, not negative. */
 	@Nullable Integer fourBytes(String... names) {
 		for (String name : names) {
-			byte[] value = bytes(name);
+			byte[] value = StoredHeaders.bytes(this.headers, name);
 			if (value != null && value.length == Integer.BYTES && value[0] >= 0) {
 				return ByteBuffer.wrap(value).getInt();
 			}
@@ -61,7 +61,7 @@ public final class LetterHeaders {
 	/** Offset or time: eight bytes, big endian, not negative. */
 	@Nullable Long eightBytes(String... names) {
 		for (String name : names) {
-			byte[] value = bytes(name);
+			byte[] value = StoredHeaders.bytes(this.headers, name);
 			if (value != null && value.length == Long.BYTES && value[0] >= 0) {
 				return ByteBuffer.wrap(value).getLong();
 			}
@@ -71,32 +71,11 @@ public final class LetterHeaders {
 
 	/** Number of variable length, as written by Spring Kafka's retry topics. */
 	@Nullable Long anyBytes(String name) {
-		byte[] value = bytes(name);
+		byte[] value = StoredHeaders.bytes(this.headers, name);
 		if (value == null || value.length == 0 || value.length > Long.BYTES || value[0] < 0) {
 			return null;
 		}
 		return new BigInteger(value).longValueExact();
-	}
-
-	/** Count in decimal digits, or -1. */
-	int decimal(String name) {
-		byte[] value = bytes(name);
-		if (value == null || value.length < 1 || value.length > 9) {
-			return -1;
-		}
-		int number = 0;
-		for (byte digit : value) {
-			if (digit < '0' || digit > '9') {
-				return -1;
-			}
-			number = 10 * number + digit - '0';
-		}
-		return number;
-	}
-
-	private byte @Nullable [] bytes(String name) {
-		Header header = this.headers.lastHeader(name);
-		return (header != null) ? header.value() : null;
 	}
 
 }

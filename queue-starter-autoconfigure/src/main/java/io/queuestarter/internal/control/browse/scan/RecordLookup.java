@@ -10,12 +10,12 @@ import java.util.function.LongSupplier;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.clock.Deadline;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
  * Reads single records by their offsets, so that an instance can show the keys of
@@ -82,21 +82,13 @@ public final class RecordLookup implements AutoCloseable {
 
 	private synchronized Kept keep(Place place, @Nullable ConsumerRecord<byte[], byte[]> record) {
 		Kept read = new Kept(record, this.nanoTime.getAsLong());
-		if (record == null || sizeOf(record) <= MAX_KEPT_BYTES) {
+		if (record == null || RangeMemory.sizeOf(record) <= MAX_KEPT_BYTES) {
 			if (this.kept.size() >= MAX_KEPT) {
 				this.kept.remove(this.kept.keySet().iterator().next());
 			}
 			this.kept.put(place, read);
 		}
 		return read;
-	}
-
-	private static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
-		long size = (long) record.serializedKeySize() + record.serializedValueSize();
-		for (Header header : record.headers()) {
-			size += header.key().length() + ((header.value() != null) ? header.value().length : 0);
-		}
-		return size;
 	}
 
 	@Override

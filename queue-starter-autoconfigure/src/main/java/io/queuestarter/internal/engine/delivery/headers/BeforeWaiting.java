@@ -5,6 +5,8 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.context.Clones;
+
 /**
  * Marks a merged dead letter that runs before the waiting records of its key.
  */
@@ -32,9 +34,7 @@ public final class BeforeWaiting {
 	static ConsumerRecord<byte[], byte[]> withHeader(ConsumerRecord<byte[], byte[]> letter, String name,
 			byte @Nullable [] value) {
 		Headers headers = new RecordHeaders(letter.headers().toArray()).remove(name);
-		return new ConsumerRecord<>(letter.topic(), letter.partition(), letter.offset(), letter.timestamp(),
-				letter.timestampType(), letter.serializedKeySize(), letter.serializedValueSize(), letter.key(),
-				letter.value(), (value != null) ? headers.add(name, value) : headers, letter.leaderEpoch());
+		return Clones.with(letter, letter.key(), letter.value(), (value != null) ? headers.add(name, value) : headers);
 	}
 
 }

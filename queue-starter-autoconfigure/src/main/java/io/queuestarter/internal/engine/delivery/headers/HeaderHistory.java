@@ -1,7 +1,8 @@
 package io.queuestarter.internal.engine.delivery.headers;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
+
+import io.queuestarter.internal.base.context.StoredHeaders;
 
 /**
  * Earlier attempts and merges of a record, read from its headers in a topic that the
@@ -41,18 +42,7 @@ public record HeaderHistory(int attempts, int merges) {
 	 * @return the count; 0 if the header is missing or not such a number
 	 */
 	public static int number(ConsumerRecord<?, ?> record, String name) {
-		Header header = record.headers().lastHeader(name);
-		if (header == null || header.value() == null || header.value().length > 9) {
-			return 0;
-		}
-		int number = 0;
-		for (byte digit : header.value()) {
-			if (digit < '0' || digit > '9') {
-				return 0;
-			}
-			number = 10 * number + digit - '0';
-		}
-		return number;
+		return Math.max(0, StoredHeaders.count(record.headers(), name));
 	}
 
 }

@@ -8,6 +8,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.context.StoredHeaders;
+
 /**
  * Asks the owner of a merged letter's partition to check at the letter's turn that no
  * later record of its key has finished. The job has checked everything before the offsets
@@ -35,7 +37,7 @@ public record MergeTicket(String job, TopicPartition letters, long letter, long 
 	 * @return {@code null} if the copy has none for this merge
 	 */
 	public static @Nullable MergeTicket of(ConsumerRecord<?, ?> copy, int merges) {
-		Matcher text = TEXT.matcher(Origin.text(copy, HEADER));
+		Matcher text = TEXT.matcher(StoredHeaders.text(copy.headers(), HEADER));
 		if (!text.matches() || !text.group(1).equals(subjectOf(copy, merges))) {
 			return null;
 		}

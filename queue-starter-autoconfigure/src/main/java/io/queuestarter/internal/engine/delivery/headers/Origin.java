@@ -1,15 +1,15 @@
 package io.queuestarter.internal.engine.delivery.headers;
 
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
+
+import io.queuestarter.internal.base.context.StoredHeaders;
 
 /**
  * The position at which a record was first read. Copies carry it in their headers, so it
@@ -84,7 +84,7 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	 * if there is none.
 	 */
 	static @Nullable Origin claimed(ConsumerRecord<?, ?> record) {
-		Matcher copied = TEXT.matcher(text(record, HEADER));
+		Matcher copied = TEXT.matcher(StoredHeaders.text(record.headers(), HEADER));
 		return copied.matches() ? new Origin(copied.group(1), Integer.parseInt(copied.group(2)),
 				Long.parseLong(copied.group(3)), Long.parseLong(copied.group(4))) : null;
 	}
@@ -95,7 +95,7 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	 * the record's own position.
 	 */
 	public static Origin ofCopy(ConsumerRecord<?, ?> record) {
-		return (value(record, KafkaHeaders.DLT_ORIGINAL_TOPIC) != null)
+		return (StoredHeaders.bytes(record.headers(), KafkaHeaders.DLT_ORIGINAL_TOPIC) != null)
 				? read(record, KafkaHeaders.DLT_ORIGINAL_TOPIC, KafkaHeaders.DLT_ORIGINAL_PARTITION,
 						KafkaHeaders.DLT_ORIGINAL_OFFSET, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)
 				: read(record, KafkaHeaders.ORIGINAL_TOPIC, KafkaHeaders.ORIGINAL_PARTITION,
@@ -111,8 +111,8 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 				|| offset.getLong(0) < 0) {
 			return at(record);
 		}
-		return new Origin(text(record, topicHeader), partition.getInt(), offset.getLong(), timestamp.getLong(),
-				text(record, TOPIC_ID));
+		return new Origin(StoredHeaders.text(record.headers(), topicHeader), partition.getInt(), offset.getLong(),
+				timestamp.getLong(), StoredHeaders.text(record.headers(), TOPIC_ID));
 	}
 
 	/**
@@ -126,19 +126,9 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 				record.value(), new RecordHeaders(RetryState.withoutDueTime(record)), record.leaderEpoch());
 	}
 
-	static String text(ConsumerRecord<?, ?> record, String name) {
-		byte[] value = value(record, name);
-		return (value != null) ? new String(value, StandardCharsets.UTF_8) : "";
-	}
-
 	static @Nullable ByteBuffer number(ConsumerRecord<?, ?> record, String name, int bytes) {
-		byte[] value = value(record, name);
+		byte[] value = StoredHeaders.bytes(record.headers(), name);
 		return (value != null && value.length == bytes) ? ByteBuffer.wrap(value) : null;
-	}
-
-	private static byte @Nullable [] value(ConsumerRecord<?, ?> record, String name) {
-		Header header = record.headers().lastHeader(name);
-		return (header != null) ? header.value() : null;
 	}
 
 	/** Value of the header {@link #HEADER}. */

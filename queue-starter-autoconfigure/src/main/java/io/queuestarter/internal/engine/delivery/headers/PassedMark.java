@@ -4,11 +4,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
-import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.serializer.DeserializationException;
+
+import io.queuestarter.internal.base.context.StoredHeaders;
 
 /**
  * Says on a copy that the filter of a queue has passed its record. The mark is a hash of
@@ -29,7 +29,7 @@ public record PassedMark(String group, TopicRole role) {
 	/** Whether a record has passed the filter before it was copied or merged. */
 	public boolean isOn(ConsumerRecord<?, ?> record) {
 		if (record.headers().lastHeader(HEADER) != null) {
-			return textOf(record).equals(text(record, HEADER));
+			return textOf(record).equals(StoredHeaders.text(record.headers(), HEADER));
 		}
 		return this.role.addedHeaders() != TopicRole.AddedHeaders.NONE && hasReachedHandler(record);
 	}
@@ -40,17 +40,17 @@ public record PassedMark(String group, TopicRole role) {
 	 * the handler's, because the other mistake would lose the record.
 	 */
 	private boolean hasReachedHandler(ConsumerRecord<?, ?> copy) {
-		if (!this.group.equals(text(copy, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP))) {
+		if (!this.group.equals(StoredHeaders.text(copy.headers(), KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP))) {
 			return false;
 		}
-		String reason = text(copy, HeaderHistory.REASON);
-		if (reason != null) {
+		String reason = StoredHeaders.text(copy.headers(), HeaderHistory.REASON);
+		if (!reason.isEmpty()) {
 			return !reason.equals("undecodable") && HeaderHistory.number(copy, HeaderHistory.ATTEMPTS) > 0;
 		}
-		String exception = text(copy, KafkaHeaders.DLT_EXCEPTION_FQCN);
+		String exception = StoredHeaders.text(copy.headers(), KafkaHeaders.DLT_EXCEPTION_FQCN);
 		String undecodable = DeserializationException.class.getName();
-		return exception != null && !exception.equals(undecodable)
-				&& !undecodable.equals(text(copy, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN));
+		return !exception.isEmpty() && !exception.equals(undecodable)
+				&& !undecodable.equals(StoredHeaders.text(copy.headers(), KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN));
 	}
 
 	/**
@@ -70,12 +70,6 @@ public record PassedMark(String group, TopicRole role) {
 		CRC32C hash = new CRC32C();
 		hash.update(text.getBytes(StandardCharsets.UTF_8));
 		return Long.toString(hash.getValue(), Character.MAX_RADIX);
-	}
-
-	private static @Nullable String text(ConsumerRecord<?, ?> record, String name) {
-		Header header = record.headers().lastHeader(name);
-		return (header != null && header.value() != null && header.value().length > 0)
-				? new String(header.value(), StandardCharsets.UTF_8) : null;
 	}
 
 }

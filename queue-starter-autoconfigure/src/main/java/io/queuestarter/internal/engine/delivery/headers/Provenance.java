@@ -13,6 +13,8 @@ import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.internal.base.context.StoredHeaders;
+
 /**
  * The origin and merge count of a record in a source topic. A queue may have written the
  * record there, by merging a dead letter or forwarding it to another lane. Headers then
@@ -52,8 +54,9 @@ public record Provenance(Origin origin, int merges) {
 		if (record.headers().lastHeader(SEAL) == null) {
 			return unsealed(record, position, claimed);
 		}
-		Matcher seal = TEXT.matcher(Origin.text(record, SEAL));
-		String timestampType = isFromOwnTopic ? Origin.text(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE)
+		Matcher seal = TEXT.matcher(StoredHeaders.text(record.headers(), SEAL));
+		String timestampType = isFromOwnTopic
+				? StoredHeaders.text(record.headers(), KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE)
 				: record.timestampType().toString();
 		boolean isSealValid = seal.matches() && seal.group(1).equals(position.topic())
 				&& (Long.parseLong(seal.group(2)) == position.timestamp()

@@ -10,6 +10,7 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.internal.base.context.StoredHeaders;
 
 /**
  * The failure counts and next attempt of a record that is being retried. Copies in side
@@ -50,7 +51,7 @@ public record RetryState(int faults, int outages, int retries, long sinceMillis,
 		if (copy == null) {
 			return null;
 		}
-		Matcher text = TEXT.matcher(Origin.text(copy, HEADER));
+		Matcher text = TEXT.matcher(StoredHeaders.text(copy.headers(), HEADER));
 		return text.matches() ? new RetryState(Integer.parseInt(text.group(1)), Integer.parseInt(text.group(2)),
 				HeaderHistory.number(copy, RETRIES), Long.parseLong(text.group(3)), 0) : null;
 	}

@@ -23,6 +23,7 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.support.MessageBuilder;
 
+import io.queuestarter.internal.base.context.Clones;
 import io.queuestarter.internal.engine.handler.decode.type.TypeRule;
 
 /**
@@ -141,9 +142,7 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 	}
 
 	private static <K, V> ConsumerRecord<K, V> withHeaders(Header[] headers, ConsumerRecord<K, V> record) {
-		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
-				record.value(), new RecordHeaders(headers), record.leaderEpoch());
+		return Clones.with(record, record.key(), record.value(), new RecordHeaders(headers));
 	}
 
 	private static MessageHeaders withGroup(@Nullable String group, MessageHeaders headers) {

@@ -78,9 +78,7 @@ public final class RecordDecoder {
 		if (!this.isPlain && value instanceof String text && this.values.isUtf8()) {
 			return new TextRecord(record, key, text, headers);
 		}
-		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), key, value, headers,
-				record.leaderEpoch());
+		return Clones.with(record, key, value, headers);
 	}
 
 	/**

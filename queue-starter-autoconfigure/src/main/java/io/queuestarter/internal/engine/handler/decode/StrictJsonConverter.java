@@ -14,6 +14,8 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 import org.springframework.util.ReflectionUtils;
 
+import io.queuestarter.internal.base.context.Clones;
+
 /**
  * Corrects or refuses values that one of Spring Kafka's JSON converters would silently
  * misread. A {@code StringDeserializer} replaces bytes that are not valid UTF-8, and the
@@ -71,10 +73,7 @@ public final class StrictJsonConverter implements PortableConverter {
 			TrailingText.refuse("value", sent);
 		}
 		byte[] value = this.json.forConverter(this.converter, record, sent, type);
-		return (value == sent) ? record
-				: new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-						record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
-						value, record.headers(), record.leaderEpoch());
+		return (value == sent) ? record : Clones.with(record, record.key(), value, record.headers());
 	}
 
 	@Override

@@ -12,6 +12,8 @@ import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 
+import io.queuestarter.internal.base.context.Clones;
+
 /**
  * Converts the value inside a {@code ConsumerRecord} parameter to its declared type.
  * Spring Kafka passes such a record on as the deserializer left it, so a {@code
@@ -87,9 +89,7 @@ public final class TypedRecords {
 		if (value == record.value()) {
 			return record;
 		}
-		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
-				(value instanceof KafkaNull) ? null : value, record.headers(), record.leaderEpoch());
+		return Clones.with(record, record.key(), (value instanceof KafkaNull) ? null : value, record.headers());
 	}
 
 	private @Nullable Object valueOf(ConsumerRecord<?, ?> record, Message<?> message) {
