@@ -11,7 +11,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +22,7 @@ import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.actuate.answer.Problem;
 import io.queuestarter.internal.actuate.guard.PayloadAccess;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.control.browse.search.ContentSearch;
 import io.queuestarter.internal.control.browse.search.InvalidParameterException;
@@ -58,8 +58,6 @@ import io.queuestarter.internal.view.search.JournalMergeResults;
 public final class DeadLetterActions {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterActions.class);
-
-	private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
 
 	private static final String GIVE_UP = "give-up";
 
@@ -241,7 +239,7 @@ public final class DeadLetterActions {
 			case "source" -> JobTarget.SOURCE;
 			default -> {
 				if (action == JobAction.REPLAY || queue.topics().deadLetters().contains(text)
-						|| !TOPIC.matcher(text).matches() || !queue.cluster().writtenTopics().state(text).exists()) {
+						|| !TopicState.isLegalName(text) || !queue.cluster().writtenTopics().state(text).exists()) {
 					throw new InvalidParameterException("target", text,
 							(action == JobAction.REPLAY) ? List.of("handler", "source") : List.of("handler", "source",
 									"an existing topic that is not a dead-letter topic of this queue"));

@@ -34,8 +34,6 @@ import io.queuestarter.internal.spring.registry.TypedMethod;
 record CodeQueue(QueueDefinition definition, Map<String, String> consumerProperties, Object handler,
 		Map<String, Object> settings) implements QueueRecipe {
 
-	private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1," + TopicState.MAX_NAME_LENGTH + "}");
-
 	/** Web servers refuse or drop these characters in a path. */
 	private static final Pattern NOT_IN_PATH = Pattern.compile("[/\\\\;%\\p{Cntrl}]");
 
@@ -48,7 +46,7 @@ record CodeQueue(QueueDefinition definition, Map<String, String> consumerPropert
 		// The annotation would split "trips-Acme Corp", and read another customer's
 		// topic.
 		chosen.topics.forEach(
-				(topic) -> require(TOPIC.matcher(topic).matches(), "Queue '" + id + "' has the topic '" + topic + "'.",
+				(topic) -> require(TopicState.isLegalName(topic), "Queue '" + id + "' has the topic '" + topic + "'.",
 						"Use 1 to 249 ASCII letters, digits, '.', '_' and '-' in the name of a topic."));
 		require(!NOT_IN_PATH.matcher(id).find(),
 				"The endpoints could not be asked about a queue with the id '" + id + "'.",

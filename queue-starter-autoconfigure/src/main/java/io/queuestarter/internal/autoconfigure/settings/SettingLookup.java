@@ -17,11 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
-import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.convert.ConversionException;
 import org.springframework.core.env.Environment;
@@ -29,7 +25,6 @@ import org.springframework.util.Assert;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.KafkaQueueProperties;
-import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.base.names.Quotes;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
 import io.queuestarter.internal.spring.listener.definition.AdoptedListener;
@@ -306,13 +301,13 @@ final class SettingLookup {
 
 	private String source(Level level, SettingKey setting) {
 		return switch (level) {
-			case LANE -> source(lanePropertyName(setting.name()));
-			case QUEUE -> source(queuePropertyName(setting.name()));
+			case LANE -> KeyOrigins.of(lanePropertyName(setting.name()), this.environment);
+			case QUEUE -> KeyOrigins.of(queuePropertyName(setting.name()), this.environment);
 			case ANNOTATION -> (adopted() != null) ? "the adopted @KafkaListener on " + this.definition.methodName()
 					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
 							: (this.definition.settings() != null) ? this.definition.methodName()
 									: describeAttribute(setting.definition().attribute());
-			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
+			case DEFAULTS -> KeyOrigins.of(PREFIX.append("defaults").append(setting.name()), this.environment);
 		};
 	}
 
@@ -373,31 +368,6 @@ final class SettingLookup {
 		String id = this.listenerKey;
 		boolean plain = !id.contains(".") && ConfigurationPropertyName.isValid(id);
 		return PREFIX.append("listeners").append(plain ? id : "[" + id + "]").append(key);
-	}
-
-	private String source(ConfigurationPropertyName name) {
-		ConfigurationProperty property = propertyOf(name);
-		return name + ((property != null && property.getOrigin() != null) ? " (" + property.getOrigin() + ")" : "");
-	}
-
-	private @Nullable ConfigurationProperty propertyOf(ConfigurationPropertyName name) {
-		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
-			ConfigurationProperty property = source.getConfigurationProperty(name);
-			if (property == null && source instanceof IterableConfigurationPropertySource names) {
-				// A list or map has no origin itself, so take that of an element. Also
-				// accept other spellings of the queue's id.
-				property = names.stream()
-					.filter((other) -> name.isAncestorOf(other) || (PREFIX.isAncestorOf(other)
-							&& Names.fold(other.toString()).equals(Names.fold(name.toString()))))
-					.findFirst()
-					.map(source::getConfigurationProperty)
-					.orElse(null);
-			}
-			if (property != null) {
-				return property;
-			}
-		}
-		return null;
 	}
 
 	/**

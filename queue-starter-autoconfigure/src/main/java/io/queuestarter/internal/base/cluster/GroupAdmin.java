@@ -72,6 +72,11 @@ public final class GroupAdmin {
 		return requestMembers(Set.of(group)).apply(group);
 	}
 
+	/** Returns the partitions that the members of a group have been assigned. */
+	public List<TopicPartition> assigned(String group) {
+		return members(group).stream().flatMap((member) -> member.assignment().topicPartitions().stream()).toList();
+	}
+
 	/**
 	 * Requests the members of several groups together, without waiting.
 	 * @return waits for the answer for one of them, and throws a {@link ClusterException}

@@ -266,14 +266,10 @@ public final class TopicAdmin {
 	 * the result is Kafka's -1, a time before the epoch.
 	 */
 	public Optional<Instant> latestTimestamp(Collection<TopicPartition> partitions) {
-		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
-		partitions.forEach((partition) -> specs.put(partition, OffsetSpec.maxTimestamp()));
 		try {
 			return this.requests
-				.sendAndAwait("read the latest timestamps",
-						(admin) -> admin
-							.listOffsets(specs, new ListOffsetsOptions().timeoutMs(this.requests.timeoutMillis()))
-							.all())
+				.await("read the latest timestamps",
+						listOffsets(partitions, OffsetSpec.maxTimestamp(), IsolationLevel.READ_UNCOMMITTED).all())
 				.values()
 				.stream()
 				.map((found) -> Instant.ofEpochMilli(found.timestamp()))
@@ -289,14 +285,10 @@ public final class TopicAdmin {
 
 	/** The timestamp of the first record of each partition that has one. */
 	public Map<TopicPartition, Instant> firstTimestamps(Collection<TopicPartition> partitions) {
-		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
-		partitions.forEach((partition) -> specs.put(partition, OffsetSpec.forTimestamp(0)));
 		Map<TopicPartition, Instant> timestamps = new HashMap<>();
 		this.requests
-			.sendAndAwait("read the first timestamps",
-					(admin) -> admin
-						.listOffsets(specs, new ListOffsetsOptions().timeoutMs(this.requests.timeoutMillis()))
-						.all())
+			.await("read the first timestamps",
+					listOffsets(partitions, OffsetSpec.forTimestamp(0), IsolationLevel.READ_UNCOMMITTED).all())
 			.forEach((partition, first) -> {
 				if (first.offset() >= 0) {
 					timestamps.put(partition, Instant.ofEpochMilli(first.timestamp()));
@@ -307,10 +299,7 @@ public final class TopicAdmin {
 
 	private Map<TopicPartition, Long> offsets(Collection<TopicPartition> partitions, OffsetSpec which,
 			IsolationLevel isolation, Consumer<ClusterException> failed) {
-		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
-		partitions.forEach((partition) -> specs.put(partition, which));
-		ListOffsetsResult answers = this.requests.send((admin) -> admin.listOffsets(specs,
-				new ListOffsetsOptions(isolation).timeoutMs(this.requests.timeoutMillis())));
+		ListOffsetsResult answers = listOffsets(partitions, which, isolation);
 		Map<TopicPartition, Long> offsets = new HashMap<>();
 		for (TopicPartition partition : partitions) {
 			try {
@@ -324,6 +313,14 @@ public final class TopicAdmin {
 			}
 		}
 		return offsets;
+	}
+
+	private ListOffsetsResult listOffsets(Collection<TopicPartition> partitions, OffsetSpec which,
+			IsolationLevel isolation) {
+		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
+		partitions.forEach((partition) -> specs.put(partition, which));
+		return this.requests.send((admin) -> admin.listOffsets(specs,
+				new ListOffsetsOptions(isolation).timeoutMs(this.requests.timeoutMillis())));
 	}
 
 	/** Whether the cluster would create a topic with its defaults. Creates nothing. */

@@ -86,11 +86,15 @@ public record TopicRetention(boolean isCompacted, @Nullable Duration time, @Null
 		return value >= 0 && value < NO_LIMIT;
 	}
 
-	private static long number(Config config, String name) {
+	/**
+	 * The number in a setting, or -1 if it is negative or the cluster does not show it.
+	 */
+	public static long number(Config config, String name) {
 		return Math.max(-1, Long.parseLong(value(config, name, "-1")));
 	}
 
-	private static String value(Config config, String name, String otherwise) {
+	/** The value of a setting, or {@code otherwise} if the cluster does not show it. */
+	public static String value(Config config, String name, String otherwise) {
 		ConfigEntry entry = config.get(name);
 		return (entry != null && entry.value() != null) ? entry.value() : otherwise;
 	}

@@ -57,6 +57,13 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 		return this.description != null;
 	}
 
+	/**
+	 * Whether the cluster says that the topic does not exist. A denied topic may exist.
+	 */
+	public boolean isAbsent() {
+		return !this.isDenied && this.description == null;
+	}
+
 	/** Whether the topic exists and the application has a permission for it. */
 	public boolean allows(AclOperation operation) {
 		return this.allowed.contains(operation);
@@ -141,6 +148,13 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	/** Replaces each character that Kafka does not allow in a topic name with '_'. */
 	public static String toLegalName(String text) {
 		return text.replaceAll("[^a-zA-Z0-9._-]", "_");
+	}
+
+	/**
+	 * Whether a text has only the characters and the length that a topic name may have.
+	 */
+	public static boolean isLegalName(String text) {
+		return text.matches("[a-zA-Z0-9._-]{1," + MAX_NAME_LENGTH + "}");
 	}
 
 }

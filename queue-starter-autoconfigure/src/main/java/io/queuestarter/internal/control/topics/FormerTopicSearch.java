@@ -84,9 +84,8 @@ final class FormerTopicSearch {
 		if (!this.named.containsAll(candidates)) {
 			// Another listener of the group must keep its topic, whatever that holds.
 			this.cluster.groups()
-				.members(this.queue.group())
+				.assigned(this.queue.group())
 				.stream()
-				.flatMap((member) -> member.assignment().topicPartitions().stream())
 				.map(TopicPartition::topic)
 				.filter((topic) -> !this.named.contains(topic))
 				.forEach(candidates::remove);

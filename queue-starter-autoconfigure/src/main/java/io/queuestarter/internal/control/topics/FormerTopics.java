@@ -152,7 +152,7 @@ final class FormerTopics {
 		if (role != null) {
 			this.topics.sideTopics().registerFormer(name, role, false);
 		}
-		if ((topic.isDenied() || topic.exists()) && (this.draining.contains(name) || search.isLikelyOwn(name))) {
+		if (!topic.isAbsent() && (this.draining.contains(name) || search.isLikelyOwn(name))) {
 			grants.needed(topic, AclOperation.READ, NOT_READ);
 			searchSoon();
 		}

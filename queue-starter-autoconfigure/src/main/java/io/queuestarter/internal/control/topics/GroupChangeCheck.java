@@ -2,11 +2,12 @@ package io.queuestarter.internal.control.topics;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.internal.base.cluster.GroupAdmin;
 import io.queuestarter.internal.control.topics.FirstStartCheck.Requests;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -31,18 +32,17 @@ final class GroupChangeCheck {
 		}
 		// The list has only groups that this application may see. Checking it first
 		// avoids a denied request, which the broker would log.
-		if (committedSources(queue, requests.groups(), queue.group()).isEmpty()
+		if (sourcesIn(requests.groups().commits(queue.group()), queue).isEmpty()
 				&& requests.groups().names().contains(queue.id())) {
-			List<String> topics = committedSources(queue, requests.groups(), queue.id());
+			List<String> topics = sourcesIn(requests.groups().commits(queue.id()), queue);
 			if (!topics.isEmpty()) {
 				throw refusal(queue, topics);
 			}
 		}
 	}
 
-	private static List<String> committedSources(Queue queue, GroupAdmin groups, String group) {
-		return groups.commits(group)
-			.keySet()
+	static List<String> sourcesIn(Map<TopicPartition, OffsetAndMetadata> commits, Queue queue) {
+		return commits.keySet()
 			.stream()
 			.map(TopicPartition::topic)
 			.filter(queue.topics()::consumes)

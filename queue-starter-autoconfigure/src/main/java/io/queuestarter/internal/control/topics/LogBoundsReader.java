@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.admin.Config;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
@@ -23,6 +22,7 @@ import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.LogSpan;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.cluster.TopicRetention;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
@@ -121,15 +121,8 @@ public final class LogBoundsReader {
 
 	/** Returns -1 if there is no limit, or if it is unknown. */
 	private static long retention(@Nullable Config config, String name) {
-		String policy = value(config, TopicConfig.CLEANUP_POLICY_CONFIG);
-		String limit = value(config, name);
-		return (policy != null && limit != null && policy.contains(TopicConfig.CLEANUP_POLICY_DELETE))
-				? Long.parseLong(limit) : -1;
-	}
-
-	private static @Nullable String value(@Nullable Config config, String name) {
-		ConfigEntry entry = (config != null) ? config.get(name) : null;
-		return (entry != null) ? entry.value() : null;
+		return (config != null && TopicRetention.value(config, TopicConfig.CLEANUP_POLICY_CONFIG, "")
+			.contains(TopicConfig.CLEANUP_POLICY_DELETE)) ? TopicRetention.number(config, name) : -1;
 	}
 
 }

@@ -122,7 +122,7 @@ public final class SidePlacement {
 		topicsToRead.stream().map(state).forEach(this::checkExists);
 		Set<String> orphans = topicsToRead.stream()
 			.filter((topic) -> state.apply(topic).description() != null)
-			.filter((topic) -> isAbsent(state.apply(this.topics.role(topic).source())))
+			.filter((topic) -> state.apply(this.topics.role(topic).source()).isAbsent())
 			.collect(Collectors.toSet());
 		this.topics.orphans(orphans);
 		Set<TopicPartition> assignedByGroup = assigned();
@@ -142,17 +142,13 @@ public final class SidePlacement {
 		return assignedByGroup.isEmpty();
 	}
 
-	private static boolean isAbsent(TopicState topic) {
-		return !topic.isDenied() && !topic.exists();
-	}
-
 	/**
 	 * If a topic was deleted, logs how many records are lost. If records are being moved,
 	 * it also creates the topic again, because their write would wait a minute before it
 	 * fails and creates the topic.
 	 */
 	private void checkExists(TopicState topic) {
-		if (!isAbsent(topic)) {
+		if (!topic.isAbsent()) {
 			this.existed.add(topic.name());
 			return;
 		}
@@ -196,12 +192,8 @@ public final class SidePlacement {
 	 */
 	private @Nullable Set<TopicPartition> assigned() {
 		try {
-			Set<TopicPartition> assigned = new HashSet<>();
-			this.queue.cluster()
-				.groups()
-				.withDenialBackoff()
-				.members(this.queue.group())
-				.forEach((member) -> assigned.addAll(member.assignment().topicPartitions()));
+			Set<TopicPartition> assigned = new HashSet<>(
+					this.queue.cluster().groups().withDenialBackoff().assigned(this.queue.group()));
 			return assigned.isEmpty() ? null : assigned;
 		}
 		catch (ClusterException ex) {

@@ -211,12 +211,7 @@ final class StrandedCopies {
 			this.suspects.remove(writer);
 			return Optional.empty();
 		}
-		List<String> assigned = cluster.groups()
-			.members(writer.group())
-			.stream()
-			.flatMap((member) -> member.assignment().topicPartitions().stream())
-			.map(TopicPartition::topic)
-			.toList();
+		List<String> assigned = cluster.groups().assigned(writer.group()).stream().map(TopicPartition::topic).toList();
 		// In a rebalance, it is unknown what the group reads.
 		if (assigned.isEmpty()) {
 			return this.findings.stream().filter((earlier) -> writer.topic().equals(earlier.topic())).findAny();

@@ -89,14 +89,7 @@ final class TakeoverCheck {
 			.anyMatch((commit) -> topics.consumes(commit.getKey().topic())
 					? AckedSetText.isOfQueue(commit.getValue().metadata())
 					: topics.consumes(topics.role(commit.getKey().topic()).source()));
-		return hasRun ? List.of()
-				: commits.keySet()
-					.stream()
-					.map(TopicPartition::topic)
-					.filter(topics::consumes)
-					.distinct()
-					.sorted()
-					.toList();
+		return hasRun ? List.of() : GroupChangeCheck.sourcesIn(commits, queue);
 	}
 
 	private static boolean hasNeverRun(Queue queue, Requests requests, Map<TopicPartition, OffsetAndMetadata> commits) {
@@ -108,13 +101,13 @@ final class TakeoverCheck {
 		Collection<TopicState> states = requests.topics()
 			.states(targets.stream().map(TargetTopic::name).toList())
 			.values();
-		boolean lacksTargets = states.stream().allMatch(TakeoverCheck::isMissing) && targets.stream()
+		boolean lacksTargets = states.stream().allMatch(TopicState::isAbsent) && targets.stream()
 			.filter(queue.topics()::isNeededInAdvance)
 			.limit(1)
 			.anyMatch((target) -> wouldCreate(queue, requests, target.name()));
 		String name = queue.settings().reportTopicOf(queue.group());
 		TopicState reports = (name != null) ? requests.topics().state(name) : null;
-		if (reports != null && isMissing(reports)) {
+		if (reports != null && reports.isAbsent()) {
 			// The first formats have no reports, but their topics show them.
 			return lacksTargets
 					|| (wouldCreate(queue, requests, reports.name()) && areOfOthers(queue, requests, states));
@@ -131,10 +124,6 @@ final class TakeoverCheck {
 			.containsValue(0L);
 	}
 
-	private static boolean isMissing(TopicState topic) {
-		return !topic.isDenied() && !topic.exists();
-	}
-
 	private static boolean isUsable(TopicState reports) {
 		return reports.allows(AclOperation.READ) && reports.allows(AclOperation.WRITE)
 				&& reports.partitions().size() > ReportPartitions.JOBS;
@@ -148,7 +137,7 @@ final class TakeoverCheck {
 	private static boolean areOfOthers(Queue queue, Requests requests, Collection<TopicState> topics) {
 		Map<String, Config> configs = requests.topics().configs(topics);
 		SideTopics side = queue.topics().sideTopics();
-		return topics.stream().filter((topic) -> !isMissing(topic)).allMatch((topic) -> {
+		return topics.stream().filter((topic) -> !topic.isAbsent()).allMatch((topic) -> {
 			Config config = configs.get(topic.name());
 			return config != null && (!isSet(config, TopicConfig.CLEANUP_POLICY_CONFIG)
 					|| !isSet(config, TopicConfig.MAX_MESSAGE_BYTES_CONFIG)

@@ -256,7 +256,7 @@ final class TopicSurvey {
 	}
 
 	private void checkSource(TopicState source) {
-		if (source.isDenied() || source.exists()) {
+		if (!source.isAbsent()) {
 			this.grants.needed(source, AclOperation.READ, NOT_PROCESSED);
 			this.grants.optional(source, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
 			if (hasDeadLetters()) {
@@ -267,7 +267,7 @@ final class TopicSurvey {
 
 	private void checkPermissions(TargetTopic target) {
 		TopicState topic = state(target.name());
-		if (!topic.isDenied() && !topic.exists()) {
+		if (topic.isAbsent()) {
 			return;
 		}
 		this.grants.needed(topic, AclOperation.WRITE, target.consequence());

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.cluster.TopicRetention;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -91,17 +92,13 @@ public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
 	/** How long a topic can have a record, or null if it has no known limit. */
 	private static @Nullable Duration lifetimeIn(Config config) {
 		ConfigEntry policy = config.get(TopicConfig.CLEANUP_POLICY_CONFIG);
-		long retention = millis(config, TopicConfig.RETENTION_MS_CONFIG);
+		long retention = TopicRetention.number(config, TopicConfig.RETENTION_MS_CONFIG);
 		if (retention < 0
 				|| (policy != null && !String.valueOf(policy.value()).contains(TopicConfig.CLEANUP_POLICY_DELETE))) {
 			return null;
 		}
-		return Duration.ofMillis(retention).plusMillis(Math.max(0, millis(config, TopicConfig.SEGMENT_MS_CONFIG)));
-	}
-
-	private static long millis(Config config, String name) {
-		ConfigEntry entry = config.get(name);
-		return (entry != null && entry.value() != null) ? Long.parseLong(entry.value()) : -1;
+		return Duration.ofMillis(retention)
+			.plusMillis(Math.max(0, TopicRetention.number(config, TopicConfig.SEGMENT_MS_CONFIG)));
 	}
 
 	private static IdLifetime lifetime(Queue queue, Duration age, String reason) {
@@ -142,7 +139,7 @@ public record IdLifetimes(Supplier<? extends Collection<Queue>> queues,
 			IdLifetime longest = lifetime(this.queue, IdLifetime.USUAL, "that is the default");
 			for (String topic : this.sources) {
 				TopicState state = Objects.requireNonNull(states.get(topic));
-				if (!state.isDenied() && !state.exists()) {
+				if (state.isAbsent()) {
 					continue;
 				}
 				Config config = configs.get(topic);

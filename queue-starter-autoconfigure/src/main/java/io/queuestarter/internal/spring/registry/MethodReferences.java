@@ -11,13 +11,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Type;
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
+import io.queuestarter.internal.spring.listener.definition.MethodChecks;
 import io.queuestarter.internal.spring.listener.definition.QueueDefinition;
 
 /**
@@ -34,8 +33,7 @@ public final class MethodReferences {
 
 	public static void requireSynchronous(String queue, Serializable handler) {
 		Method method = methodOf(handler);
-		if (method != null && (returnsLaterResult(method) || AnnotatedElementUtils.hasAnnotation(method, Async.class)
-				|| AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class))) {
+		if (method != null && (returnsLaterResult(method) || MethodChecks.isAsync(method))) {
 			throw new QueueConfigurationException(
 					"The handler of queue '" + queue + "', " + QueueDefinition.nameOf(method)
 							+ ", is asynchronous, so its records would be committed before they have run.",

@@ -100,11 +100,7 @@ final class SourceCheck {
 	 * because it is a spare.
 	 */
 	private static boolean isUnread(String group, KafkaCluster cluster) {
-		return cluster.groups()
-			.withDenialBackoff()
-			.members(group)
-			.stream()
-			.allMatch((member) -> member.assignment().topicPartitions().isEmpty());
+		return cluster.groups().withDenialBackoff().assigned(group).isEmpty();
 	}
 
 	/**

@@ -212,7 +212,7 @@ public final class MethodChecks {
 		}
 	}
 
-	static boolean isAsync(Method method) {
+	public static boolean isAsync(Method method) {
 		return AnnotatedElementUtils.hasAnnotation(method, Async.class)
 				|| AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class);
 	}

@@ -6,6 +6,7 @@ import java.util.stream.Stream;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.context.LenientHeaders;
 
 /**
@@ -31,7 +32,7 @@ public final class TopicNames {
 					"Set a topic, or several with commas between them.");
 		}
 		for (String topic : topics) {
-			if (!topic.matches("[a-zA-Z0-9._-]{1,249}")) {
+			if (!TopicState.isLegalName(topic)) {
 				throw new QueueConfigurationException(
 						messageStart + ", but '" + topic + "' is not the name of a topic.", adviceFor(topic));
 			}

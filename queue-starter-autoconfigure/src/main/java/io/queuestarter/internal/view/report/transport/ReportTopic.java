@@ -198,7 +198,7 @@ public final class ReportTopic {
 		}
 		boolean creates = queue.settings().properties().dlq().create();
 		TopicState topic = cluster.writtenTopics().withDenialBackoff().state(this.name);
-		if (!topic.isDenied() && !topic.exists()) {
+		if (topic.isAbsent()) {
 			TopicState source = cluster.topics()
 				.withDenialBackoff()
 				.states(queue.topics().sources())
