@@ -48,12 +48,6 @@ public final class StartCheck implements StartCondition {
 	/** Set before the lane starts. */
 	private @Nullable RecordHolder stuckHandlers;
 
-	/** Creates the check of a lane without {@code max-age} and directives for keys. */
-	public StartCheck(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords parkedRecords,
-			@Nullable DeliveryOrder order, FreezeDetector freezeDetector) {
-		this(dispatcher, circuits, parkedRecords, order, freezeDetector, null, null, null);
-	}
-
 	/**
 	 * Creates the check of a lane.
 	 * @param order tells which records have the same key, or {@code null} in an unordered

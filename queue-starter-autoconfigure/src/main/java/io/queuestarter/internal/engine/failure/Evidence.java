@@ -24,14 +24,9 @@ import io.queuestarter.internal.engine.outage.Scope;
 public record Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor, int hangingKeys,
 		@Nullable Keys keys) {
 
-	/** Creates the evidence of a queue that does not pause for failing keys. */
-	public Evidence(State state, Scope scope, @Nullable TimeoutCause timeoutCause, Duration downFor, int hangingKeys) {
-		this(state, scope, timeoutCause, downFor, hangingKeys, null);
-	}
-
 	/** The evidence for a record that a busy service or resource has refused. */
 	public static Evidence busyFor(Scope scope) {
-		return new Evidence(State.WELL, scope, null, Duration.ZERO, 0);
+		return new Evidence(State.WELL, scope, null, Duration.ZERO, 0, null);
 	}
 
 	/**

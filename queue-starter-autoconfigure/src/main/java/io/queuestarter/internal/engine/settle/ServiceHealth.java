@@ -166,7 +166,7 @@ final class ServiceHealth {
 		}
 		State ofLane = (noted.timeoutCause() == TimeoutCause.OVERLOAD) ? State.OVERLOADED : State.WELL;
 		if (!countsTowardsOutage(history)) {
-			return new Evidence(ofLane, noted.scope(), noted.timeoutCause(), Duration.ZERO, 0);
+			return new Evidence(ofLane, noted.scope(), noted.timeoutCause(), Duration.ZERO, 0, null);
 		}
 		Circuit circuit = attempt.circuit();
 		boolean isTimeout = failure.kind() == Kind.TIMEOUT;

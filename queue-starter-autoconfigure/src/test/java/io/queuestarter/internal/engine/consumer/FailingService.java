@@ -188,7 +188,7 @@ final class FailingService {
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, () -> Duration.ofSeconds(30), Duration.ofSeconds(30),
 						new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
-								new FreezeDetector(this.clock)),
+								new FreezeDetector(this.clock), null, null, null),
 						(first) -> {
 						}),
 				HandlerEnvironment.NONE);

@@ -55,7 +55,7 @@ class FailureRuleTests {
 			Count count, String reason) {
 		Decision decision = decide(kind,
 				new RecordHistory(faults, outages, Duration.ofMinutes(minutes), Duration.ZERO, false, false),
-				new Evidence(service, Scope.LANE, null, Duration.ZERO, 0));
+				new Evidence(service, Scope.LANE, null, Duration.ZERO, 0, null));
 
 		assertThat(decision).extracting(Decision::action, Decision::count).containsExactly(result, count);
 		assertThat(decision.reason()).contains(reason);
@@ -71,7 +71,7 @@ class FailureRuleTests {
 			""")
 	void queuePausesInsteadIfTheOtherRecordsFailToo(Kind kind, int minutes, int keys, Action result) {
 		assertThat(decide(kind, atItsLimit(false),
-				new Evidence(State.WELL, Scope.LANE, null, Duration.ofMinutes(minutes), keys))
+				new Evidence(State.WELL, Scope.LANE, null, Duration.ofMinutes(minutes), keys, null))
 			.action()).isEqualTo(result);
 	}
 
@@ -88,15 +88,14 @@ class FailureRuleTests {
 			TIMEOUT       | LANE        | TASK                 | false
 			""")
 	void limitFallsIfFewerCallsWouldHelp(Kind kind, Scope scope, TimeoutCause cause, boolean falls) {
-		assertThat(
-				decide(kind, atItsLimit(false), new Evidence(State.WELL, scope, cause, Duration.ZERO, 0)).lowersLimit())
-			.isEqualTo(falls);
+		assertThat(decide(kind, atItsLimit(false), new Evidence(State.WELL, scope, cause, Duration.ZERO, 0, null))
+			.lowersLimit()).isEqualTo(falls);
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void failureOfAWholeBatchCountsForNoRecord(Kind kind) {
-		assertThat(decide(kind, atItsLimit(true), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0)))
+		assertThat(decide(kind, atItsLimit(true), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0, null)))
 			.extracting(Decision::action, Decision::count)
 			.containsExactly(Action.RETRY, Count.NO_ATTEMPT);
 	}
@@ -106,7 +105,7 @@ class FailureRuleTests {
 	void recordWithoutADeadLetterTopicIsKept(Kind kind) {
 		Decision decision = RULE.decide(
 				new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
-				atItsLimit(false), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0), false);
+				atItsLimit(false), new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0, null), false);
 
 		assertThat(decision.action()).isEqualTo(Action.KEEP);
 	}
@@ -143,7 +142,7 @@ class FailureRuleTests {
 			.decide(new AttemptFailure(kind, DeadLetterReason.RETRIES_EXHAUSTED, new Exception(), null, false, false),
 					new RecordHistory(failures, failures, Duration.ofMinutes(minutes), Duration.ZERO,
 							set.equals("merged"), false),
-					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0), true);
+					new Evidence(State.WELL, Scope.LANE, null, Duration.ZERO, 0, null), true);
 
 		assertThat(decision.action()).isEqualTo(result);
 		assertThat(decision.reason()).contains(reason);
@@ -158,7 +157,7 @@ class FailureRuleTests {
 		assertThat(rule
 			.decide(new AttemptFailure(Kind.TIMEOUT, DeadLetterReason.TIMEOUT, new Exception(), null, true, false),
 					new RecordHistory(0, 20, Duration.ofMinutes(minutes), Duration.ZERO, false, false),
-					new Evidence(State.HANGS_FOR_SOME, Scope.LANE, null, Duration.ZERO, 0), true)
+					new Evidence(State.HANGS_FOR_SOME, Scope.LANE, null, Duration.ZERO, 0, null), true)
 			.action()).isEqualTo(result);
 	}
 

@@ -113,7 +113,7 @@ final class ManualLane implements CopyWriter {
 		ParkedRecords parkedRecords = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		// The detector has its own clock, because it would take each leap for a freeze.
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, order,
-				new FreezeDetector(new ManualClock()));
+				new FreezeDetector(new ManualClock()), null, null, null);
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.markExisting("orders", 1);
 		this.routes = new Routes(sideTopics, has(Option.NO_DEAD_LETTERS) ? null : "{topic}-dlq");

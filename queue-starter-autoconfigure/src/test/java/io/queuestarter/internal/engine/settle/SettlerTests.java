@@ -988,7 +988,7 @@ class SettlerTests {
 		}, new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, () -> Duration.ofSeconds(30), Duration.ofSeconds(30),
 						new StartCheck(this.dispatcher, this.circuits, this.parkedRecords, null,
-								new FreezeDetector(this.clock)),
+								new FreezeDetector(this.clock), null, null, null),
 						(first) -> {
 						}),
 				HandlerEnvironment.NONE)

@@ -63,7 +63,7 @@ final class Stages {
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), 1, () -> 0.5);
 		ParkedRecords parkedRecords = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
 		this.startCheck = new StartCheck(this.dispatcher, this.circuits, parkedRecords, null,
-				new FreezeDetector(TimeSource.SYSTEM));
+				new FreezeDetector(TimeSource.SYSTEM), null, null, null);
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");
