@@ -78,7 +78,7 @@ class ArchitectureTests {
 	/** The packages of the engine. Each may use those before it. */
 	private static final List<String> ENGINE = Stream
 		.of("step", "ledger", "dispatch", "outage", "spread", "delivery", "deferred", "journal", "crash", "handler",
-				"copies", "waiting", "failure", "settle", "admission", "room", "consumer", "queue")
+				"copies", "reread", "waiting", "failure", "settle", "admission", "room", "consumer", "queue")
 		.map("internal.engine."::concat)
 		.toList();
 

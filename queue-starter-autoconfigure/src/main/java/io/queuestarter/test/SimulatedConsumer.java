@@ -19,7 +19,7 @@ import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueEvents;
-import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.reread.Readers;
 
 /**
  * Replaces the broker and the listener container for one queue of a

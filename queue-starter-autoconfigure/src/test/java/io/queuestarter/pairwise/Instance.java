@@ -188,7 +188,7 @@ final class Instance {
 		this.waits = 0;
 		this.member.isDraining = false;
 		this.member.standsStill = this.clock.standstill();
-		return this.queue.add(this.member.proxy(), (purpose) -> this.world.kafka.reader(purpose.properties()),
+		return this.queue.add(this.member.proxy(), (purpose) -> this.world.kafka.reader(purpose.properties(null)),
 				new Signal(), this.world.offsetReset);
 	}
 

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.consumer;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -16,9 +17,9 @@ import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.commit.LastCommit;
-import io.queuestarter.internal.engine.consumer.deferred.DeferredKeyReader;
+import io.queuestarter.internal.engine.consumer.deferred.Sweeps;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
-import io.queuestarter.internal.engine.consumer.freshfirst.GapReader;
+import io.queuestarter.internal.engine.consumer.freshfirst.Gaps;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.consumer.intake.FetchFlowControl;
@@ -39,10 +40,11 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
+import io.queuestarter.internal.engine.reread.Readers;
+import io.queuestarter.internal.engine.reread.Rereader;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
 import io.queuestarter.internal.engine.step.PollStep;
 import io.queuestarter.internal.engine.step.PollSteps;
-import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
@@ -83,10 +85,11 @@ public final class ConsumerWiring {
 		Membership membership = new Membership(queue, member, consumer, pauses, time);
 		Admitter admitter = new Admitter(queue, intake, membership, starter, crashSearch,
 				new PriorityTracker(consumer, intake, time), pauses);
-		GapReader gapReader = new GapReader(queue, readers, intake, time);
-		DeferredKeyReader keyReader = new DeferredKeyReader(queue, readers, intake, time);
 		Refetcher refetcher = unblocker.refetcher();
-		FreshFirst freshFirst = new FreshFirst(queue, intake, gapReader, positions, time);
+		Gaps gaps = new Gaps(queue.id(), intake, pauses::byContainer, time.nanoTime());
+		Rereader rereader = new Rereader(List.of(refetcher, new Sweeps(queue.id(), intake), gaps), readers,
+				intake::bytesForDeferredKeys, queue::rereadFailed, time);
+		FreshFirst freshFirst = new FreshFirst(queue, intake, rereader, gaps, positions, time);
 		Committer committer = new Committer(queue, consumer, time, intake, recreatedTopics);
 		PartitionViews views = new PartitionViews(consumer, intake, committer, freshFirst, queue, time);
 		// A wait for late calls can outlast the session, and the workers still run the
@@ -129,7 +132,7 @@ public final class ConsumerWiring {
 						views.outdate();
 					}
 				}, (now) -> freshFirst.nanosUntilCheck()),
-				PollStep.of((now) -> gapReader.pollGaps(pauses.byContainer()), (now) -> PollStep.NO_DEADLINE, gapReader::close),
+				gaps,
 				(now) -> starter.seekWhereRequired(),
 
 				// 5. Admit records. The crash search is first, because it decides which may start.
@@ -138,12 +141,12 @@ public final class ConsumerWiring {
 				(now) -> queue.checkLetters(rangesOf),
 				(now) -> flowControl.measureReadAheadIfDue(positions, now),
 				admitter,
-				PollStep.of(keyReader::read, (now) -> keyReader.nanosUntilRead(), keyReader::close),
 
-				// 6. Make room, and fetch dropped records again. Admission has shown what does not fit.
+				// 6. Make room, and read again what waits in the log. Admission has shown what fits.
 				new PendingRecordEvictor(consumer, flowControl, time.nanoTime())::evictIfNeeded,
 				(now) -> unblocker.unblockIfDue(ranges, now),
-				PollStep.of((now) -> refetcher.fetchWanted(ranges, now), (now) -> refetcher.nanosUntilNextFetch(), refetcher::close),
+				(now) -> refetcher.collectWanted(ranges, now),
+				rereader,
 
 				// 7. Commit the newest watermarks and crash marks. Records may wait for a crash mark, so
 				// the crash search can ask for an early commit.
@@ -155,7 +158,7 @@ public final class ConsumerWiring {
 
 				// 9. Pause the partitions that are still full after a brief wait.
 				(now) -> {
-					if (admitter.shouldAwaitRoom() && keyReader.nanosUntilRead() >= PollStep.SOON_NANOS) {
+					if (admitter.shouldAwaitRoom() && rereader.nanosUntilDue(now) >= PollStep.SOON_NANOS) {
 						signal.await(PollStep.SOON_NANOS);
 						admitter.run(time.nanoTime());
 					}

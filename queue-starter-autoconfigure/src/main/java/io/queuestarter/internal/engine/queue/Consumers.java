@@ -60,8 +60,8 @@ import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
-import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -531,24 +531,12 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public void gapsRead(@Nullable RuntimeException error) {
+	public void rereadFailed(String subject, @Nullable RuntimeException error) {
 		if (error != null) {
-			this.findings.reportFailedCheck("gaps",
-					"fresh-first cannot read the old records with its second consumer, so they wait", error);
+			this.findings.reportFailedCheck("reread", subject + " cannot be read, so they wait", error);
 		}
 		else {
-			this.findings.report("gaps", List.of());
-		}
-	}
-
-	@Override
-	public void deferredKeysRead(@Nullable RuntimeException error) {
-		if (error != null) {
-			this.findings.reportFailedCheck("deferred keys",
-					"the records of deferred keys cannot be read, so they wait", error);
-		}
-		else {
-			this.findings.report("deferred keys", List.of());
+			this.findings.report("reread", List.of());
 		}
 	}
 

@@ -54,10 +54,10 @@ import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
 import io.queuestarter.internal.engine.spread.GroupMembership;
-import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**

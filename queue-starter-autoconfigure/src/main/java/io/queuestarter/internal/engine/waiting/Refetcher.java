@@ -1,22 +1,29 @@
 package io.queuestarter.internal.engine.waiting;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.clock.TimeSource;
+import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.reread.Pass;
+import io.queuestarter.internal.engine.reread.Readers;
+import io.queuestarter.internal.engine.reread.RereadClient;
 
 /**
  * Frees the memory of waiting records that cannot move to another topic. It
@@ -26,10 +33,10 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * <p>
  * Each combination of partition, lane and tenant has a {@link RefetchQueue}. In a side
  * partition, retries have separate queues, so that they delay no first attempt. So do
- * records that wait for their key. All queues take turns on one additional consumer.
- * <em>Consumer thread only.</em>
+ * records that wait for their key. The queues of a partition take turns, each with a
+ * {@link RefetchPass}. <em>Consumer thread only.</em>
  */
-public final class Refetcher {
+public final class Refetcher implements RereadClient {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Refetcher.class);
 
@@ -59,10 +66,6 @@ public final class Refetcher {
 	 */
 	private static final long RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-	private static final long IDLE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-
-	private static final long BUSY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-
 	/** Maximum number of dropped records. */
 	private final long capacity;
 
@@ -71,12 +74,18 @@ public final class Refetcher {
 
 	private final LossCounter lossCounter;
 
-	private final RefetchReader reader;
+	private final LogLimit changeLogLimit;
 
 	private final RetryMemory retryMemory;
 
 	/** The refetch queue whose turn is next comes first. */
 	private final Map<Key, RefetchQueue> queues = new LinkedHashMap<>();
+
+	/** By partition, the keys of the queues that have wanted records, in that order. */
+	private final Map<TopicPartition, List<Key>> wanting = new LinkedHashMap<>();
+
+	/** The part of the allowance for each of those queues. */
+	private MemoryAllowance allowancePerQueue;
 
 	private final List<Delivery> dueRetries = new ArrayList<>();
 
@@ -94,11 +103,12 @@ public final class Refetcher {
 	 */
 	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, long heapBytes, LossCounter lossCounter,
 			TimeSource time) {
-		this.reader = new RefetchReader(readers, time);
+		this.changeLogLimit = new LogLimit(time::nanoTime);
 		this.capacity = (readers != Readers.NONE)
 				? Math.min(Math.max(10_000, bufferBytes / RECORD_BYTES * BUFFER_FACTOR), heapBytes / RECORD_BYTES) : 0;
 		this.allowance = new MemoryAllowance(Math.min(partitionBytes, Math.min(bufferBytes, heapBytes) / 2) / 4,
 				MAX_RECORDS_IN_MEMORY);
+		this.allowancePerQueue = this.allowance;
 		this.lossCounter = lossCounter;
 		this.retryMemory = new RetryMemory(time);
 		this.tidiedNanos = time.nanoTime();
@@ -179,8 +189,8 @@ public final class Refetcher {
 		return queue != null && queue.size() > 0;
 	}
 
-	/** Fetches records that are wanted. Never waits for the broker. */
-	public void fetchWanted(Iterable<PartitionRange> ranges, long nowNanos) {
+	/** Finds the records that are wanted. Call it before each run of the reader. */
+	public void collectWanted(Iterable<PartitionRange> ranges, long nowNanos) {
 		boolean isTidyDue = nowNanos - this.tidiedNanos >= TIDY_NANOS;
 		this.tidiedNanos = isTidyDue ? nowNanos : this.tidiedNanos;
 		// Without dropped records a rare check is enough, because a record is then
@@ -194,25 +204,20 @@ public final class Refetcher {
 		}
 		if (isTidyDue) {
 			this.retryMemory.forgetFreed();
-		}
-		if (this.queues.isEmpty()) {
-			return;
-		}
-		MemoryAllowance allowancePerQueue = this.allowance
-			.divide(this.queues.values().stream().filter((queue) -> queue.firstWanted() != null).count());
-		RefetchQueue queue = (this.reader.activeQueue() != null) ? this.reader.activeQueue() : next(allowancePerQueue);
-		if (queue != null) {
-			queue.setBytesPerKey(
-					this.allowance.divide(this.queues.values().stream().mapToInt(RefetchQueue::keys).sum()).bytes());
-			report(this.reader.fetch(queue, allowancePerQueue), queue);
-		}
-		if (isTidyDue) {
 			this.queues.values().forEach(RefetchQueue::forgetEnded);
 			this.queues.values().removeIf(RefetchQueue::isEmpty);
 		}
-		this.size = this.queues.values().stream().mapToInt(RefetchQueue::size).sum();
-		if (this.queues.isEmpty()) {
-			close();
+		this.size = 0;
+		this.wanting.clear();
+		if (!this.queues.isEmpty()) {
+			this.queues.forEach((key, queue) -> {
+				this.size += queue.size();
+				List<Key> keys = this.wanting.computeIfAbsent(key.range().partition(), (same) -> new ArrayList<>());
+				if (queue.firstWanted() != null) {
+					keys.add(key);
+				}
+			});
+			this.allowancePerQueue = this.allowance.divide(this.wanting.values().stream().mapToLong(List::size).sum());
 		}
 	}
 
@@ -271,45 +276,54 @@ public final class Refetcher {
 		}
 	}
 
+	@Override
+	public String subject() {
+		return "the records that were dropped from memory";
+	}
+
+	@Override
+	public Collection<TopicPartition> partitionsToRead() {
+		return this.wanting.keySet();
+	}
+
 	/**
-	 * The next refetch queue that has wanted records and uses less than half of its
-	 * allowance, or null.
+	 * Serves the next refetch queue that has wanted records and uses less than half of
+	 * its allowance.
 	 */
-	private @Nullable RefetchQueue next(MemoryAllowance allowancePerQueue) {
-		for (Map.Entry<Key, RefetchQueue> entry : this.queues.entrySet()) {
-			RefetchQueue queue = entry.getValue();
-			if (queue.firstWanted() != null && queue.canRestoreNext(allowancePerQueue.divide(2))) {
-				Key key = entry.getKey();
+	@Override
+	public @Nullable Pass nextPass(TopicPartition partition) {
+		for (Key key : this.wanting.getOrDefault(partition, List.of())) {
+			RefetchQueue queue = Objects.requireNonNull(this.queues.get(key));
+			Delivery first = queue.firstWanted();
+			if (first != null && queue.canRestoreNext(this.allowancePerQueue.divide(2))) {
 				this.queues.remove(key);
 				this.queues.put(key, queue);
-				return queue;
+				return new RefetchPass(this, queue, first);
 			}
 		}
 		return null;
 	}
 
-	private void report(RefetchReader.Loss loss, RefetchQueue queue) {
-		if (loss.records() > 0) {
-			this.lossCounter.add(loss.records(), loss.isCompacted());
-			LOGGER.warn("{} records of '{}' were lost to retention or compaction while they waited", loss.records(),
+	/** Gives a queue its memory for each key, and returns its allowance. */
+	MemoryAllowance allot(RefetchQueue queue) {
+		queue.setBytesPerKey(
+				this.allowance.divide(this.queues.values().stream().mapToInt(RefetchQueue::keys).sum()).bytes());
+		return this.allowancePerQueue;
+	}
+
+	void reportLost(RefetchQueue queue, int records, boolean isCompacted) {
+		if (records > 0) {
+			this.lossCounter.add(records, isCompacted);
+			LOGGER.warn("{} records of '{}' were lost to retention or compaction while they waited", records,
 					queue.range().partition());
 		}
 	}
 
-	/**
-	 * Time after which {@link #fetchWanted} should be called again.
-	 * @return the nanoseconds, or {@link Long#MAX_VALUE} if the refetcher is empty
-	 */
-	public long nanosUntilNextFetch() {
-		if (this.queues.isEmpty()) {
-			return Long.MAX_VALUE;
-		}
-		return (this.reader.activeQueue() != null) ? BUSY_POLL_NANOS : IDLE_POLL_NANOS;
-	}
-
-	/** Closes the consumer. The next fetch opens a new consumer. */
-	public void close() {
-		this.reader.close();
+	void reportChanged(Delivery delivery) {
+		this.changeLogLimit.warn(LOGGER,
+				"{} has changed since it was first read, and keeps waiting. Either its log was "
+						+ "truncated, or a consumer interceptor changes records in a different way each time",
+				delivery);
 	}
 
 	/**

@@ -27,7 +27,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.reread.Readers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;

@@ -29,7 +29,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.reread.Readers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -30,8 +30,8 @@ import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.room.PartitionUnblocker;
-import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 

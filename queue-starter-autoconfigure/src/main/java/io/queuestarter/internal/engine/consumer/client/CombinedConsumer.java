@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.clock.TimeSource;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
-import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.reread.Readers;
 
 /**
  * Presents two Kafka consumers as one. The <em>member</em> belongs to the consumer group

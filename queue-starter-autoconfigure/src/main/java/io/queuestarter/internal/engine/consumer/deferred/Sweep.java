@@ -2,17 +2,18 @@ package io.queuestarter.internal.engine.consumer.deferred;
 
 import java.util.Deque;
 import java.util.HashSet;
-import java.util.Objects;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.deferred.DeferredBacklog;
 import io.queuestarter.internal.engine.deferred.DeferredKeys;
-import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.reread.Pass;
 
 /**
  * One pass over a part of a partition's log, which gives deferred keys their next
@@ -20,16 +21,14 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
  * that has no room for a record keeps its cursor there, and so gets no later record of
  * this sweep. <em>Consumer thread only.</em>
  */
-public final class Sweep {
+final class Sweep implements Pass {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Sweep.class);
 
 	/** A sweep begins up to this many offsets earlier, to serve other keys as well. */
 	private static final long NEAR_OFFSETS = 5_000;
 
-	/** After this many bytes, other keys and partitions have their turn. */
-	private static final long MAX_BYTES = 2 * 1024 * 1024;
-
-	/** Bytes that the log holds for a record besides its content. */
-	private static final int RECORD_BYTES = 20;
+	private final String queueId;
 
 	private final Intake intake;
 
@@ -42,9 +41,8 @@ public final class Sweep {
 	/** All records before this offset have been offered. */
 	private long position;
 
-	private long bytes;
-
-	private Sweep(Intake intake, OwnedPartition partition, DeferredKeys keys, DeferredBacklog chosen) {
+	Sweep(String queueId, Intake intake, OwnedPartition partition, DeferredKeys keys, DeferredBacklog chosen) {
+		this.queueId = queueId;
 		this.intake = intake;
 		this.partition = partition;
 		this.keys = keys;
@@ -58,43 +56,26 @@ public final class Sweep {
 			.orElse(chosen.cursor());
 	}
 
-	/**
-	 * Begins a sweep for the key whose turn it is, or returns null if no key needs
-	 * records.
-	 */
-	public static @Nullable Sweep next(Intake intake, OwnedPartition partition) {
-		DeferredKeys keys = Objects.requireNonNull(DeferredKeys.of(partition.ranges().last()));
-		DeferredBacklog chosen = intake.admitsDeferred(partition) ? keys.shares().nextToRead() : null;
-		return (chosen != null) ? new Sweep(intake, partition, keys, chosen) : null;
+	@Override
+	public PartitionRange range() {
+		return this.partition.reader().range();
 	}
 
-	OwnedPartition partition() {
-		return this.partition;
-	}
-
-	/** The offset from which it needs the log. */
+	/** It is over if it has served its key, or must not go on. */
+	@Override
 	public long position() {
-		return this.position;
-	}
-
-	/** Whether it has served its key, or must not go on. */
-	public boolean isOver() {
-		return this.intake.partition(this.partition.id()) != this.partition
+		boolean isOver = this.intake.partition(this.partition.id()) != this.partition
 				|| !this.intake.admitsDeferred(this.partition) || !wantsRecords(this.chosen)
-				|| this.chosen.cursor() < this.position || this.bytes >= MAX_BYTES;
+				|| this.chosen.cursor() < this.position;
+		return isOver ? OVER : this.position;
 	}
 
 	private boolean wantsRecords(DeferredBacklog backlog) {
 		return backlog.hasRecordsInLog() && this.keys.shares().hasRoom(backlog);
 	}
 
-	/**
-	 * Offers records to their keys, and removes them from the list until the sweep is
-	 * over.
-	 * @param records all records of the log from {@link #position()} to {@code end};
-	 * earlier ones are ignored
-	 */
-	public void read(Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
+	@Override
+	public void read(long from, Deque<ConsumerRecord<byte[], byte[]>> records, long end, long nowNanos) {
 		Set<DeferredBacklog> served = new HashSet<>(this.keys.all());
 		served.removeIf((backlog) -> backlog.cursor() < this.position);
 		// Later records are left to the partition's own reader.
@@ -109,7 +90,6 @@ public final class Sweep {
 	}
 
 	private void offer(ConsumerRecord<byte[], byte[]> record, Set<DeferredBacklog> served, long nowNanos) {
-		this.bytes += RangeMemory.sizeOf(record) + RECORD_BYTES;
 		DeferredBacklog backlog = this.keys.covering(record);
 		if (backlog == null || !served.contains(backlog)) {
 			return;
@@ -120,6 +100,20 @@ public final class Sweep {
 		else {
 			backlog.skipTo(record.offset());
 			served.remove(backlog);
+		}
+	}
+
+	@Override
+	public void deleted(long from, long logStart) {
+		long lost = 0;
+		for (DeferredBacklog backlog : this.keys.all()) {
+			lost += backlog.loseBefore(logStart);
+		}
+		if (lost > 0) {
+			this.intake.counts().lost(lost, false);
+			LOGGER.warn(
+					"About {} records of '{}' were lost to retention: deferred keys of queue '{}' still needed offsets before {}",
+					lost, this.partition.id(), this.queueId, logStart);
 		}
 	}
 

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,12 +25,13 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.reread.Rereader;
 
 /**
  * Implements {@code fresh-first}, so that new records do not wait behind a backlog. If
  * the next record of a partition is too old, the partition <em>jumps</em> to the end of
  * its log. For example, a partition at offset 100 whose last record is 9,000 continues at
- * 9,000. The offsets 100 to 8,999 become a gap, which the {@link GapReader} reads beside
+ * 9,000. The offsets 100 to 8,999 become a gap, which is {@linkplain Gaps read} beside
  * the new records. Both parts are <em>ranges</em>, each with its own ledger.
  * <p>
  * While the setting is off, or retention threatens a gap, the oldest records go first.
@@ -41,6 +43,9 @@ public final class FreshFirst {
 
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+	/** Time without requests for end offsets after such a request has timed out. */
+	private static final Duration ASK_AGAIN = Duration.ofSeconds(15);
+
 	/**
 	 * Maximum number of ranges of a partition. That includes ranges that are read
 	 * completely, and only wait for their last records.
@@ -51,7 +56,9 @@ public final class FreshFirst {
 
 	private final Intake intake;
 
-	private final GapReader gapReader;
+	private final Rereader rereader;
+
+	private final Gaps gaps;
 
 	private final Positions positions;
 
@@ -64,12 +71,17 @@ public final class FreshFirst {
 
 	private long checkedNanos;
 
-	public FreshFirst(ConsumerHost queue, Intake intake, GapReader gapReader, Positions positions, TimeSource time) {
+	private long askFromNanos;
+
+	public FreshFirst(ConsumerHost queue, Intake intake, Rereader rereader, Gaps gaps, Positions positions,
+			TimeSource time) {
 		this.queue = queue;
 		this.intake = intake;
-		this.gapReader = gapReader;
+		this.rereader = rereader;
+		this.gaps = gaps;
 		this.positions = positions;
 		this.time = time;
+		this.askFromNanos = time.nanoTime();
 	}
 
 	/**
@@ -192,7 +204,7 @@ public final class FreshFirst {
 	 */
 	private boolean jump(Map<TopicPartition, RangeSplit> splits) {
 		boolean hasJumped = false;
-		for (Map.Entry<TopicPartition, Long> end : this.gapReader.endOffsets(splits.keySet()).entrySet()) {
+		for (Map.Entry<TopicPartition, Long> end : endOffsets(splits.keySet()).entrySet()) {
 			OwnedPartition partition = this.intake.requirePartition(end.getKey());
 			RangeSplit split = Objects.requireNonNull(splits.get(end.getKey()));
 			long offset = end.getValue() - 1;
@@ -213,6 +225,20 @@ public final class FreshFirst {
 		return hasJumped;
 	}
 
+	/** Partitions without an answer are left out. */
+	private Map<TopicPartition, Long> endOffsets(Set<TopicPartition> partitions) {
+		try {
+			return (this.time.nanoTime() - this.askFromNanos >= 0) ? this.rereader.endOffsets(this.gaps, partitions)
+					: Map.of();
+		}
+		catch (TimeoutException ex) {
+			LOGGER.warn("Queue '{}' could not read the ends of {}, so new records still wait; next attempt in {} s: {}",
+					this.queue.id(), partitions, ASK_AGAIN.toSeconds(), ex.toString());
+			this.askFromNanos = this.time.nanoTime() + ASK_AGAIN.toNanos();
+			return Map.of();
+		}
+	}
+
 	/**
 	 * Maximum duration of the next poll. It is short while partitions with gaps may be
 	 * assigned, because these return no record before a seek, which follows only after
@@ -220,7 +246,7 @@ public final class FreshFirst {
 	 */
 	public long nanosUntilCheck() {
 		boolean mayGetGaps = this.queue.freshFirst() != null || !this.queue.arePausesKnown();
-		return Math.min(this.gapReader.nanosUntilPoll(), mayGetGaps ? 2 * INTERVAL_NANOS : Long.MAX_VALUE);
+		return mayGetGaps ? 2 * INTERVAL_NANOS : Long.MAX_VALUE;
 	}
 
 	/**

@@ -207,12 +207,12 @@ public interface ConsumerHost {
 	}
 
 	/**
-	 * Reports the result of reading the old records that {@code fresh-first} has jumped
-	 * over.
+	 * Reports that records cannot be read again.
+	 * @param subject the records that wait
 	 * @param error a failure, which the queue shows as a finding, or {@code null} to end
 	 * that finding
 	 */
-	default void gapsRead(@Nullable RuntimeException error) {
+	default void rereadFailed(String subject, @Nullable RuntimeException error) {
 	}
 
 	/** Tracks whether topics were deleted and recreated. */
@@ -334,12 +334,5 @@ public interface ConsumerHost {
 	 * identifies that consumer.
 	 */
 	void closed(ConsumerSignal signal);
-
-	/**
-	 * Notes whether the backlogs of deferred keys can be read.
-	 * @param error why they cannot, or {@code null}
-	 */
-	default void deferredKeysRead(@Nullable RuntimeException error) {
-	}
 
 }

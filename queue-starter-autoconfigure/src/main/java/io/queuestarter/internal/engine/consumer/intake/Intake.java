@@ -199,12 +199,11 @@ public final class Intake {
 		ranges.advance();
 	}
 
-	/** Chooses the gap that is read. The reader must seek before its next poll. */
+	/** Chooses the gap that is read. */
 	public void readGap(OwnedPartition partition, @Nullable PartitionRange gap) {
 		RangeReader reader = (gap != null) ? new RangeReader(gap, this.counts) : null;
 		partition.setGapReader(reader);
 		if (reader != null) {
-			reader.requireSeek();
 			this.gapFlowControl.put(reader);
 		}
 		else {

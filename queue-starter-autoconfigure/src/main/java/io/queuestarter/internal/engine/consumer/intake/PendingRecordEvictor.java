@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +37,8 @@ public final class PendingRecordEvictor {
 	 */
 	private static final long STANDSTILL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-	private final Consumer<?, ?> consumer;
+	/** Null for gaps, whose reader returns to the dropped records by itself. */
+	private final @Nullable Consumer<?, ?> consumer;
 
 	private final FetchFlowControl flowControl;
 
@@ -48,7 +50,7 @@ public final class PendingRecordEvictor {
 	/** Last time at which the pending bytes changed. */
 	private long changedNanos;
 
-	public PendingRecordEvictor(Consumer<?, ?> consumer, FetchFlowControl flowControl, long nowNanos) {
+	public PendingRecordEvictor(@Nullable Consumer<?, ?> consumer, FetchFlowControl flowControl, long nowNanos) {
 		this.consumer = consumer;
 		this.flowControl = flowControl;
 		this.unblockedNanos = nowNanos;
@@ -95,32 +97,29 @@ public final class PendingRecordEvictor {
 			long before = partition.pending().bytes();
 			ConsumerRecord<byte[], byte[]> first = (excess > 0)
 					? partition.pending().firstBeyond(allowed / holders.size()) : null;
-			if (first != null && !wentBack(partition)) {
-				seekBackAndDrop(partition, first);
+			if (first != null && (this.consumer == null || seekBack(this.consumer, partition, first))) {
+				partition.dropFrom(first);
 				excess -= before - partition.pending().bytes();
 			}
 		}
 	}
 
-	/**
-	 * Whether the consumer has moved back because the log was truncated. A seek would
-	 * hide that, and could skip the new records.
-	 */
-	private boolean wentBack(RangeReader partition) {
-		long position = new Positions(this.consumer).of(partition.id());
-		return position >= 0 && position < partition.next();
-	}
-
-	/** Seeks before it drops the records, because they must stay if the seek fails. */
-	private void seekBackAndDrop(RangeReader partition, ConsumerRecord<byte[], byte[]> first) {
+	/** Returns false if the records must stay, because the consumer cannot seek. */
+	private static boolean seekBack(Consumer<?, ?> consumer, RangeReader partition,
+			ConsumerRecord<byte[], byte[]> first) {
+		long position = new Positions(consumer).of(partition.id());
+		if (position >= 0 && position < partition.next()) {
+			// The log was truncated. A seek would hide that, and could skip new records.
+			return false;
+		}
 		try {
-			this.consumer.seek(partition.id(), new OffsetAndMetadata(first.offset(), first.leaderEpoch(), ""));
+			consumer.seek(partition.id(), new OffsetAndMetadata(first.offset(), first.leaderEpoch(), ""));
+			return true;
 		}
 		catch (IllegalStateException ex) {
 			LOGGER.debug("Could not seek in '{}', which is being revoked", partition.id(), ex);
-			return;
+			return false;
 		}
-		partition.dropFrom(first);
 	}
 
 }

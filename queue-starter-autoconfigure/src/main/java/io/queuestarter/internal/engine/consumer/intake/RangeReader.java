@@ -104,11 +104,16 @@ public final class RangeReader {
 	 * the consumer notices if the log was truncated below that offset.
 	 */
 	public void seekToNext(Consumer<?, ?> consumer) {
-		ConsumerRecord<byte[], byte[]> last = this.pending.last();
-		int epoch = Math.max(this.range.leaderEpoch(), (last != null) ? last.leaderEpoch().orElse(-1) : -1);
+		int epoch = leaderEpoch();
 		consumer.seek(id(), new OffsetAndMetadata(next(), (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), ""));
 		this.reached = -1;
 		this.isPositioned = true;
+	}
+
+	/** The highest leader epoch of the polled records, or -1. */
+	public int leaderEpoch() {
+		ConsumerRecord<byte[], byte[]> last = this.pending.last();
+		return Math.max(this.range.leaderEpoch(), (last != null) ? last.leaderEpoch().orElse(-1) : -1);
 	}
 
 	/**

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
-import io.queuestarter.internal.engine.waiting.LogStart;
+import io.queuestarter.internal.engine.reread.LogStart;
 
 /**
  * Detects, counts and logs records that retention deleted before they were fetched.
@@ -75,7 +75,7 @@ public final class RetentionLoss {
 			long first = records.records(id).get(0).offset();
 			OffsetAndMetadata position = positions.get(id);
 			if (partition != null && expected >= 0 && first > expected && position != null) {
-				countLost(partition, expected,
+				countLost(this.queue, this.counts, partition, expected,
 						Math.min(first, LogStart.of(this.consumers.apply(id), id, position.offset()).orElse(0)));
 			}
 		}
@@ -94,21 +94,21 @@ public final class RetentionLoss {
 			long expected = partition.expectedPosition();
 			long position = (expected >= 0 && partition.isPositioned()) ? this.positions.of(partition.id()) : -1;
 			if (position > expected) {
-				countLost(partition, expected, position);
+				countLost(this.queue, this.counts, partition, expected, position);
 				this.flowControl.reached(partition, position);
 			}
 		}
 	}
 
 	/** Counts the skipped offsets as lost, except those that were settled already. */
-	private void countLost(RangeReader partition, long from, long position) {
+	public static void countLost(String queue, IntakeCounts counts, RangeReader partition, long from, long position) {
 		long to = Math.min(position, partition.range().end());
 		OffsetRanges settled = partition.ledger().settledAboveWatermark();
 		long lost = to - from - (settled.below(to).count() - settled.below(from).count());
 		if (lost > 0) {
-			this.counts.lost(lost, false);
+			counts.lost(lost, false);
 			LOGGER.warn("{} records of '{}' were lost to retention: queue '{}' had not yet fetched offsets {} to {}",
-					lost, partition.id(), this.queue, from, to - 1);
+					lost, partition.id(), queue, from, to - 1);
 		}
 	}
 

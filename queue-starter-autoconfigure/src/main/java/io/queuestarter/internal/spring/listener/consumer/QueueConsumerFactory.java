@@ -25,9 +25,9 @@ import io.queuestarter.internal.engine.consumer.host.OffsetReset;
 import io.queuestarter.internal.engine.handler.decode.type.TypeSettings;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.reread.Readers;
 import io.queuestarter.internal.engine.spread.GroupMembership;
 import io.queuestarter.internal.engine.spread.SpreadAssignor;
-import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
  * Creates the consumers of one queue with the application's consumer factory, and sets
@@ -183,7 +183,8 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 		}
 		this.interceptors.configure(properties);
 		UnaryOperator<Properties> withSession = chooseSession(settings);
-		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties);
+		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties,
+				settings.get(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG));
 		String instanceId = instanceId(settings, clientIdSuffix);
 		Supplier<Consumer<byte[], byte[]>> members = () -> this.wrapper
 			.apply(this.byteConsumers.create(groupId, clientIdPrefix, clientIdSuffix, withSession.apply(properties)));
@@ -269,11 +270,11 @@ public final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[
 	 * never subscribe, so they do not join the group.
 	 */
 	private Readers readers(@Nullable String groupId, @Nullable String prefix, @Nullable String suffix,
-			Properties member) {
+			Properties member, @Nullable Object fetchWait) {
 		return (purpose) -> {
 			Properties properties = new Properties();
 			properties.putAll(member);
-			properties.putAll(purpose.properties());
+			properties.putAll(purpose.properties(fetchWait));
 			return this.byteConsumers.create(groupId, prefix,
 					Objects.toString(suffix, "") + "-" + purpose.name().toLowerCase(Locale.ROOT), properties);
 		};

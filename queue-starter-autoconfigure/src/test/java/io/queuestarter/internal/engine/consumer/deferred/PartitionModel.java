@@ -42,6 +42,7 @@ import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.reread.Pass;
 
 /**
  * One partition, its log and its successive owners, with the real intake, ledger, codec
@@ -363,10 +364,11 @@ final class PartitionModel {
 		}
 
 		void sweep(int count) {
-			Sweep sweep = Sweep.next(this.intake, partition());
+			Pass sweep = new Sweeps("entries", this.intake).nextPass(ID);
 			if (sweep != null) {
 				Deque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>(read(sweep.position(), count));
-				sweep.read(records, records.isEmpty() ? PartitionModel.this.end : records.getLast().offset() + 1, 0);
+				sweep.read(sweep.position(), records,
+						records.isEmpty() ? PartitionModel.this.end : records.getLast().offset() + 1, 0);
 			}
 		}
 

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.waiting;
+package io.queuestarter.internal.engine.reread;
 
 import java.util.Map;
 import java.util.OptionalLong;

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.waiting;
+package io.queuestarter.internal.engine.reread;
 
 import java.time.Duration;
 import java.util.HashMap;
@@ -7,9 +7,11 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.base.cluster.Consumers;
+import io.queuestarter.internal.base.cluster.StoredReads;
 
 /**
  * Creates the additional Kafka consumers of a queue, whose partitions are assigned
@@ -50,32 +52,28 @@ public interface Readers {
 		/** Side and schedule partitions. */
 		SIDE,
 
+		/** What the {@link Rereader} reads, a few records at a time. */
+		REREAD,
+
+		/** What the {@link Rereader} reads once a client needs large fetches. */
+		BACKLOG;
+
 		/**
-		 * Records whose content was dropped from memory and is fetched again, a few at a
-		 * time. The name is part of the client id.
+		 * The consumer properties that differ from those of the group's members.
+		 * @param configuredWait the members' {@code fetch.max.wait.ms}
 		 */
-		SHELF,
-
-		/** The gaps that {@code fresh-first} has left in source partitions. */
-		BACKLOG,
-
-		/** The backlogs of deferred keys. */
-		KEYS;
-
-		/** The consumer properties that differ from those of the group's members. */
-		public Map<String, String> properties() {
+		public Map<String, String> properties(@Nullable Object configuredWait) {
 			Map<String, String> properties = new HashMap<>();
 			properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
 			properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
 			// A record that is due must not wait for further records to fill a fetch.
 			properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, "1");
-			if (this == SHELF || this == KEYS) {
-				// Fetches are small and short, because each seek discards what was
-				// fetched ahead, and waits for the last fetch.
+			if (this == REREAD) {
+				// Fetches are small, because each seek discards what was fetched ahead.
 				properties.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, "262144");
 			}
 			if (this != SIDE) {
-				properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "20");
+				properties.putAll(StoredReads.properties(configuredWait));
 			}
 			return properties;
 		}
