@@ -183,6 +183,22 @@ class ConsumerProxyHandlerTests {
 	}
 
 	@Test
+	void pollEndsWhenTheEarliestStepIsDue() {
+		assign(P0);
+		poll();
+		this.consumer.poll(Duration.ofSeconds(5));
+		assertThat(this.kafka.timeout).as("without work").isEqualTo(Duration.ofSeconds(5));
+
+		send(P0, 0, 1);
+		((ProxiedConsumer) this.consumer).queue().accept(poll());
+		this.consumer.poll(Duration.ofSeconds(5));
+		assertThat(this.kafka.timeout).as("until the commit").isPositive().isLessThanOrEqualTo(Duration.ofSeconds(1));
+
+		this.consumer.poll(Duration.ofNanos(10));
+		assertThat(this.kafka.timeout).as("the container's timeout").isEqualTo(Duration.ofNanos(10));
+	}
+
+	@Test
 	void nobodyElseCommits() {
 		assign(P0);
 
