@@ -184,7 +184,8 @@ class ConsumerProxyHandlerTests {
 
 	@Test
 	void pollEndsWhenTheEarliestStepIsDue() {
-		assign(P0);
+		// The second partition is never paused, so the consumer waits in Kafka's poll.
+		assign(P0, P1);
 		poll();
 		this.consumer.poll(Duration.ofSeconds(5));
 		assertThat(this.kafka.timeout).as("without work").isEqualTo(Duration.ofSeconds(5));
@@ -192,7 +193,9 @@ class ConsumerProxyHandlerTests {
 		send(P0, 0, 1);
 		((ProxiedConsumer) this.consumer).queue().accept(poll());
 		this.consumer.poll(Duration.ofSeconds(5));
-		assertThat(this.kafka.timeout).as("until the commit").isPositive().isLessThanOrEqualTo(Duration.ofSeconds(1));
+		assertThat(this.kafka.timeout).as("with a record to commit")
+			.isPositive()
+			.isLessThanOrEqualTo(Duration.ofSeconds(1));
 
 		this.consumer.poll(Duration.ofNanos(10));
 		assertThat(this.kafka.timeout).as("the container's timeout").isEqualTo(Duration.ofNanos(10));
